@@ -44,15 +44,22 @@ if TYPE_CHECKING:
     from model.verdict import Outcome
     from reference.cluster import (
         Application,
+        Assignment,
         Cluster,
         CompositeGroup,
+        Eviction,
+        EvictionRule,
         Node,
         NodeType,
+        Placement,
         Queue,
         QueueTree,
         Resources,
         TaskGroup,
     )
+    from reference.cluster.features import Feature
+    from reference.external.errors import InvalidPlacement, PolicyError
+    from reference.framework import Policy
 
     __version__: str
 
@@ -64,6 +71,7 @@ __all__ = [
     "explain_pending", "export", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place", "prove",
     "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "state_graph",
     "sweep", "to_json", "verify_certificate",
+    "Assignment", "Eviction", "EvictionRule", "Feature", "InvalidPlacement", "Placement", "Policy", "PolicyError",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -93,7 +101,11 @@ _MODULES: Final = {
     "model.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",
+        "Assignment", "Eviction", "EvictionRule", "Placement",
     ),
+    "reference.cluster.features": ("Feature",),
+    "reference.external.errors": ("InvalidPlacement", "PolicyError"),
+    "reference.framework": ("Policy",),
 }  # fmt: skip
 
 if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name

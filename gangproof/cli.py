@@ -206,7 +206,7 @@ def run(arguments: list[str] | None = None) -> int:
             for warning in getattr(error, "warnings", ()):
                 click.echo(f"warning: {warning}", err=True)
             click.echo(f"error: {error}", err=True)
-            return BAD_INPUT
+            return error.exit_status
         if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:
             _report_output_error(f"error: the output cannot be written: {error.strerror}")
             return BAD_INPUT

@@ -4,6 +4,8 @@
 class UserError(Exception):
     """Bad input: a file, spec or argument that cannot be used. Commands print the message and exit with status 2."""
 
+    exit_status = 2
+
 
 class FileError(UserError):
     """A file or directory cannot be read or written."""

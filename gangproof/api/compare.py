@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, fields_of, names_of, with_checked_limits
-from gangproof.api.inputs import Input, check_policy, reading
+from gangproof.api.inputs import Input, policy_name, reading
 from gangproof.api.place import objectives_of
 from gangproof.files import make_directory
 from gangproof.plots import write_plots
@@ -15,8 +15,11 @@ from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
-from reference.framework import PolicyRun, get_policy, policy_names
+from reference.external.guard import RESERVED_OPTIONS
+from reference.framework import Policy as PolicyRecord
+from reference.framework import PolicyLike, PolicyRun, get_policy, policy_names
 from reference.framework.policy import with_gangs_on_hold
+from reference.framework.registry import EXEC, is_external, without_validation
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison
 from solver_placement.comparison.compare import compare as compare_with_optimum
@@ -53,7 +56,11 @@ def compare_policies(
     """
     names = tuple(policies) or (default_policy(cluster),)
     chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
-    engines = {name: get_policy(name).supported(options) for name in names}
+    options_of = dict.fromkeys(names, options)
+    if options and any(map(is_external, names)):
+        shared = {name: value for name, value in options.items() if name not in RESERVED_OPTIONS}
+        options_of |= {name: shared for name in names if not is_external(name)}
+    engines = {name: get_policy(name).supported(options_of[name]) for name in names}
     caveats = list(cluster.caveats)
     summing = [name for name, known in engines.items() if Feature.FLAVORS not in known]
     if 0 < len(summing) < len(engines) and needs_flavors(cluster):
@@ -67,8 +74,10 @@ def compare_policies(
     runs: dict[str, PolicyRun] = {}
 
     def runner(name: str) -> Policy:
+        lenient = without_validation(name)  # the comparison reports what the validator refuses
+
         def place(part: Cluster) -> Placement:
-            run = run_scheduler(part, name, options)
+            run = run_scheduler(part, lenient, options_of[name])
             runs.setdefault(name, run)  # later calls are on parts of the cluster
             return run.placement
 
@@ -96,7 +105,7 @@ class ComparisonReport(Compared):
 @with_checked_limits
 def compare(
     cluster: Input,
-    policies: Sequence[str] = (),
+    policies: PolicyLike | Sequence[PolicyLike] = (),
     *,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
@@ -107,9 +116,7 @@ def compare(
     gang_seed: int = 1,
 ) -> ComparisonReport:
     """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy."""
-    for name in (asked := names_of(policies)):
-        check_policy(name, "all")
-    names = [name for each in asked for name in (policy_names() if each == "all" else [each])]
+    names = _names(policies)
     chosen = objectives_of(objectives)
     if plots is not None:
         make_directory(Path(plots))
@@ -122,3 +129,18 @@ def compare(
         write_plots(Path(plots), found.cluster, found.comparison)
     warnings = loaded.warnings_with(found.caveats)
     return ComparisonReport(**fields_of(found), snapshot=loaded.cluster, compaction=nodes, warnings=warnings)
+
+
+def _names(policies: PolicyLike | Sequence[PolicyLike]) -> list[str]:
+    """Load the policies. Different functions of one name, such as lambdas, are numbered."""
+    if isinstance(policies, str):
+        policies = [policies] if policies.startswith(EXEC) else names_of(policies)
+    elif isinstance(policies, PolicyRecord) or callable(policies):
+        policies = [policies]
+    names: list[str] = []
+    for each in {each if isinstance(each, str) else id(each): each for each in policies}.values():
+        name = policy_name(each, "all")
+        if name in names and not isinstance(each, str):
+            name = policy_name(replace(get_policy(name), name=f"{name} #{len(names) + 1}"))
+        names += policy_names() if name == "all" else [name]
+    return list(dict.fromkeys(names))

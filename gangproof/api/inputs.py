@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TypeAlias
+from typing import TypeAlias, overload
 
 import reference.manifests
 from gangproof.api.arguments import StrPath, check_choice
@@ -15,7 +15,8 @@ from gangproof.errors import UsageError
 from gangproof.systems import SYSTEMS
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
-from reference.framework import policy_names
+from reference.framework import PolicyLike, get_policy, policy_names
+from reference.framework.registry import is_external, unknown_policy
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
 
@@ -90,7 +91,18 @@ def check_system(system: str | None) -> None:
 
 
 def check_policy(name: str | None, *more: str) -> None:
-    """Raise InputError unless ``name`` is None, a registered policy, or one of ``more``."""
-    known = list(dict.fromkeys((*policy_names(), *more)))
-    if name is not None and name not in known:
-        raise InputError(f"unknown policy {name!r}; choose one of {', '.join(known)}", "")
+    """Raise InputError unless ``name`` is None, names a policy, or is one of ``more``."""
+    if name is not None and name not in (*policy_names(), *more) and not is_external(name):
+        raise unknown_policy(name, *more)
+
+
+@overload
+def policy_name(policy: PolicyLike, *more: str) -> str: ...
+@overload
+def policy_name(policy: None, *more: str) -> None: ...
+def policy_name(policy: PolicyLike | None, *more: str) -> str | None:
+    """Load a user's policy once, and return the name that ``get_policy`` finds it by. Raises InputError."""
+    if policy is None or (isinstance(policy, str) and not is_external(policy)):
+        check_policy(policy, *more)
+        return policy
+    return get_policy(policy).name

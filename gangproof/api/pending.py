@@ -7,12 +7,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from gangproof.api.arguments import with_checked_limits
-from gangproof.api.inputs import RAY, Input, check_policy, is_ray_input, paths_of, reading
+from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
+from reference.framework import PolicyLike
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.ray import SchedulingRequest, schedule
@@ -67,7 +68,7 @@ def explain_pending(
     cluster: Input,
     gang: str | None = None,
     *,
-    policy: str | None = None,
+    policy: PolicyLike | None = None,
     options: Mapping[str, object] | None = None,
     alone: bool = False,
     time_limit: float = 10.0,
@@ -78,7 +79,7 @@ def explain_pending(
 
     Without ``gang``, give the cause for every pending gang. Files for Ray's autoscaler are detected.
     """
-    check_policy(policy, RAY)
+    policy = policy_name(policy, RAY)
     if alone and (gang is None or policy or options):
         raise UsageError("`alone` needs a gang, and cannot be combined with `policy` or `options`")
     may_be_ray = policy is None and system in (None, RAY) and not isinstance(cluster, Cluster | LoadResult)

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import check_system, paths_of
+from gangproof.api.inputs import RAY, check_system, paths_of, policy_name
 from gangproof.api.place import objectives_of
 from gangproof.errors import FileError, UsageError
 from gangproof.files import check_file, make_directory, write_text
@@ -15,6 +15,7 @@ from gangproof.fixes.report import write_fixes
 from gangproof.review import Budget, Changes, Review, changes, render, with_fixes
 from gangproof.review.build import build
 from gangproof.review.subject import read, read_one_or_two
+from reference.framework import PolicyLike
 from reference.manifests import System
 from reference.parsing.files import SUFFIXES
 from reference.parsing.pipes import pipes_read_once
@@ -42,7 +43,7 @@ def review_cluster(
     *paths: StrPath,
     output: StrPath | None = None,
     fixes: StrPath | None = None,
-    policy: str | None = None,
+    policy: PolicyLike | None = None,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
     common: Sequence[StrPath] = (),
@@ -57,6 +58,7 @@ def review_cluster(
     Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else.
     """
     check_system(system)
+    policy = policy_name(policy, RAY)
     inputs, shared, chosen = paths_of(paths), paths_of(common) if common else [], objectives_of(objectives)
     if output is not None:
         check_file(Path(output), [Path(path) for path in (*inputs, *shared)])

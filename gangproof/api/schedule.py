@@ -8,11 +8,13 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, overload
 
 from gangproof.api.arguments import StrPath
-from gangproof.api.inputs import RAY, Input, check_policy, paths_of, reading
+from gangproof.api.inputs import RAY, Input, paths_of, policy_name, reading
 from gangproof.api.usage import Usage, usage
 from gangproof.errors import UsageError
 from gangproof.systems import run_scheduler
 from reference.cluster import Caveat, Cluster
+from reference.framework import PolicyLike
+from reference.framework.registry import without_validation
 from reference.manifests import LoadResult
 from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
@@ -23,7 +25,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Scheduled(ScheduleResult):
-    """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless gangproof has a bug."""
+    """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless the policy has a bug."""
 
     cluster: Cluster = field(repr=False)
     """The input without the rules that the policy does not support."""
@@ -51,12 +53,12 @@ class Autoscaled:
 
 @overload
 def schedule(
-    cluster: Cluster | LoadResult, policy: str | None = None, *, options: Mapping[str, object] | None = None
+    cluster: Cluster | LoadResult, policy: PolicyLike | None = None, *, options: Mapping[str, object] | None = None
 ) -> Scheduled: ...
 @overload
 def schedule(
     cluster: StrPath | Sequence[StrPath],
-    policy: str | None = None,
+    policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
     system: str | None = None,
@@ -64,7 +66,7 @@ def schedule(
 ) -> Scheduled | Autoscaled: ...
 def schedule(
     cluster: Input,
-    policy: str | None = None,
+    policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
     system: str | None = None,
@@ -74,14 +76,14 @@ def schedule(
 
     The policy ``ray`` takes files with node types and demand, and returns `Autoscaled`.
     """
-    check_policy(policy, RAY)
+    policy = policy_name(policy, RAY)
     if policy == RAY and not isinstance(cluster, Cluster | LoadResult):
         if options:
             raise UsageError(f"`options` {next(iter(options))}: the policy ray has no options")
         return _autoscale(paths_of(cluster))
     with reading(cluster, system, gang_seed) as loaded:
         started = time.monotonic()
-        run = run_scheduler(loaded.cluster, policy, options)
+        run = run_scheduler(loaded.cluster, policy and without_validation(policy), options)
         seconds = time.monotonic() - started
     return Scheduled(
         run.policy,

@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import Input, paths_of, reading
+from gangproof.api.inputs import Input, paths_of, policy_name, reading
 from gangproof.files import check_file, write_text
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.features import reduce_to
-from reference.framework import get_policy
+from reference.framework import PolicyLike, get_policy
 from reference.manifests import LoadResult
 from reference.parsing.files import find_files
 from reference.simulation import Run, Settings, Workload, make, simulate
@@ -42,7 +42,7 @@ class Simulated:
 @with_checked_limits
 def simulate_cluster(
     cluster: Input,
-    policy: str,
+    policy: PolicyLike,
     *,
     options: Mapping[str, object] | None = None,
     trace: StrPath | None = None,
@@ -55,13 +55,14 @@ def simulate_cluster(
     system: str | None = None,
 ) -> Simulated:
     """Simulate the jobs of ``trace``, by default random ones, under a policy."""
+    policy = policy_name(policy)
     if log is not None:
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
         check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])
     given = read_settings(None if settings is None else os.fspath(settings), seed)
     with reading(cluster, system) as loaded:
         reduced, dropped = reduce_to(
-            loaded.cluster, simulated_features(get_policy(policy)), f"the simulation of {policy}"
+            loaded.cluster, simulated_features(get_policy(policy), options), f"the simulation of {policy}"
         )
     warnings = [*loaded.warnings, *dropped]
     caveats = [*(each for each in reduced.caveats if not each.gang), *(Caveat("policy", text) for text in dropped)]

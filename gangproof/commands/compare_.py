@@ -29,7 +29,8 @@ UNPROVED = 3
     "policies",
     metavar="NAME",
     multiple=True,
-    help="A policy of `gangproof schedule`, or `all`. May be repeated.  [default: the cluster's own scheduler]",
+    help="A policy of `gangproof schedule`, FILE.py:NAME, exec:COMMAND, or `all`. May be repeated.  "
+    "[default: the cluster's own scheduler]",
 )
 @policy_options
 @objective_option

@@ -16,7 +16,10 @@ from reference.framework import policy_names
 @cluster_input
 @system_option
 @click.option(
-    "--policy", metavar="NAME", help=f"One of {', '.join(policy_names())}, ray.  [default: the cluster's own scheduler]"
+    "--policy",
+    metavar="POLICY",
+    help=f"FILE.py:NAME, exec:COMMAND, or one of {', '.join(policy_names())}, ray.  "
+    "[default: the cluster's own scheduler]",
 )
 @policy_options
 @gang_seed_option

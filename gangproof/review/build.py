@@ -171,7 +171,7 @@ def _waiting(
     gangs = [each.definition for name, each in cluster.gangs().items() if name in greedy or name in optimal]
     gangs.sort(key=lambda app: (app.name not in greedy, app.submitted, app.name))
     diagnoses = {}
-    if placed.run:
+    if placed.run and not placed.refusals:
         found = explain.diagnose(cluster, placed.policy, placed.run, options=options, time_limit=budget.check_seconds)
         diagnoses = {each.gang: stuck.get(each.gang, each) for each in found}
     explained = []

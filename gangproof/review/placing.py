@@ -12,6 +12,7 @@ from gangproof.render.gap import GapJson, gap_json, gap_text
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
 from reference.framework import PolicyRun, policy_names
+from reference.framework.registry import is_external
 from reference.schedulers.ray import SchedulingRequest
 from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.validate import validate
@@ -82,7 +83,7 @@ def place(
 ) -> Placed:
     """Schedule, solve within ``seconds``, and validate. Raises InputError for a policy that cannot answer this."""
     known = policy_names() if isinstance(question, Cluster) else ("ray",)
-    if policy is not None and policy not in known:
+    if policy is not None and policy not in known and not (isinstance(question, Cluster) and is_external(policy)):
         raise InputError(f"policy {policy!r} does not apply to this input; choose one of {', '.join(known)}", "")
     if not isinstance(question, Cluster):
         if objectives or options:

@@ -11,9 +11,9 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from gangproof._user_files import INSTALLED
 from model.language import Machine, SpecError
 from specs._support.loading import SpecLoadError, load_spec
-from specs._support.user_files import INSTALLED
 
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()

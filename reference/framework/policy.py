@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Protocol, TypeAlias
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
@@ -67,6 +67,19 @@ class Policy:
         result = self.schedule(reduced, **(options or {}))
         caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats)))
         return PolicyRun(self.name, reduced, with_gangs_on_hold(cluster, result.placement), caveats, result.log)
+
+
+class PolicyName(str):
+    """The name of a policy that is not registered. ``get_policy`` needs this object, not only its text."""
+
+    policy: Policy
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        return str, (str(self),)  # a result can be pickled even if the policy is a lambda
+
+
+PolicyLike: TypeAlias = "str | Policy | Callable[..., object]"
+"""A registered name, ``FILE.py:NAME``, ``exec:COMMAND``, a function of a cluster, or a ``Policy``."""
 
 
 def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:

@@ -3,13 +3,17 @@
 from __future__ import annotations
 
 import pkgutil
+import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from typing import TypeVar
+from dataclasses import replace
+from typing import Final, TypeVar
 
+from reference.errors import InputError
 from reference.framework.options import unknown_name
-from reference.framework.policy import Policy
+from reference.framework.policy import Policy, PolicyLike, PolicyName
 
 T = TypeVar("T")
+EXEC: Final = "exec:"
 
 _HEURISTICS = [
     rule + order for rule in ("first-fit", "best-fit", "dot-product") for order in ("", "-by-size", "-by-density")
@@ -25,6 +29,7 @@ _LOCATIONS: dict[str, str] = {
     **dict.fromkeys(_HEURISTICS, "reference.schedulers.heuristics:policy"),
     **dict.fromkeys(_GPU_RULES, "reference.schedulers.gpu_sharing:policy"),
 }
+_BUNDLED: Final = frozenset(_LOCATIONS)
 
 
 def register(name: str, location: str) -> None:
@@ -38,12 +43,53 @@ def policy_names() -> tuple[str, ...]:
     return tuple(_LOCATIONS)
 
 
-def get_policy(name: str) -> Policy:
-    """Return the policy called ``name``. Raises InputError if there is none."""
-    if name not in _LOCATIONS:
-        raise unknown_name("policy", name, _LOCATIONS)
-    found: Policy | Callable[[str], Policy] = pkgutil.resolve_name(_LOCATIONS[name])
-    return found if isinstance(found, Policy) else found(name)
+def is_external(name: str) -> bool:
+    """Return whether ``name`` is ``FILE.py:NAME``, ``exec:COMMAND`` or the name of a policy that is already loaded."""
+    return isinstance(name, PolicyName) or name.startswith(EXEC) or bool(re.search(r"\.py(:[^:/]*)?$", name))
+
+
+def unknown_policy(name: str, *more: str) -> InputError:
+    """Return the error for a policy that does not exist. ``more`` are other names that the caller accepts."""
+    return unknown_name("policy", name, [*dict.fromkeys((*_LOCATIONS, *more)), "FILE.py:NAME", "exec:COMMAND"])
+
+
+def get_policy(name: PolicyLike) -> Policy:
+    """Return a policy. Raises InputError if there is none.
+
+    Unless the policy is bundled, its ``schedule`` and ``run`` raise ``PolicyError`` if it crashes, hangs or returns an
+    invalid placement. Its ``name`` is accepted by this function again.
+    """
+    if isinstance(name, PolicyName):
+        return name.policy
+    if isinstance(name, str) and name in _LOCATIONS:
+        found: Policy | Callable[[str], Policy] = pkgutil.resolve_name(_LOCATIONS[name])
+        policy = found if isinstance(found, Policy) else found(name)
+        if name in _BUNDLED:
+            return policy
+        from reference.external.guard import Guard
+
+        return replace(policy, schedule=Guard(name, policy.schedule, is_registered=True))
+    from reference.external.loading import guarded, load
+
+    if isinstance(name, Policy) or callable(name):
+        label = name.name if isinstance(name, Policy) else getattr(name, "__name__", type(name).__name__)
+        # Callers recognise bundled policies by name.
+        return guarded(f"{label} (custom)" if label in (*_LOCATIONS, "ray", "all", "optimal") else label, name)
+    if not is_external(str(name)):
+        raise unknown_policy(name)
+    return load(str(name))
+
+
+def without_validation(name: str) -> str:
+    """Return a name for the same policy that returns an invalid placement, for a caller that validates it itself."""
+    if not isinstance(name, PolicyName) and name in _BUNDLED:
+        return name
+    from reference.external.guard import Guard
+
+    policy, lenient = get_policy(name), PolicyName(name)
+    assert isinstance(policy.schedule, Guard)
+    lenient.policy = replace(policy, schedule=replace(policy.schedule, validates=False))
+    return lenient
 
 
 class RegistryView(Mapping[str, T]):

@@ -17,13 +17,13 @@ from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, Final
 
+from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
 from model.language import Machine, SpecError
 from model.language.errors import explained
 from model.language.undeclared import check_declared
 from specs._support.editions import of_edition
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
-from specs._support.user_files import SourceOnly, neighbours_in
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
 
 if TYPE_CHECKING:

@@ -32,7 +32,7 @@ MAY_IMPORT = {
 }
 BOUND_FOLDERS = {("seed",), ("current",), ("reclaim",)}
 # These import nothing of the project, so every package may use them.
-LEAVES = {"gangproof._aliases", "gangproof.errors"}
+LEAVES = {"gangproof._aliases", "gangproof._user_files", "gangproof.errors"}
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 
 

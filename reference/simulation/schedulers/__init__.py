@@ -48,10 +48,10 @@ def _factory(policy: Policy) -> Callable[[Cluster, Order, bool, int], OnlineSche
     return lambda cluster, order, strict, ms: make(policy.name, cluster, order.value, strict=strict, release_ms=ms)
 
 
-def simulated_features(policy: Policy) -> frozenset[Feature]:
+def simulated_features(policy: Policy, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
     """Return the features that a policy supports in a simulation."""
     if not policy.simulator:
-        return policy.features & SUPPORTED
+        return policy.supported(options) & SUPPORTED
     return getattr(pkgutil.resolve_name(policy.simulator), "knows", frozenset())
 
 

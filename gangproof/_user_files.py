@@ -1,4 +1,4 @@
-"""Imports a user's spec and its sibling modules from their current source.
+"""Imports a user's file and its sibling modules from their current source. Every package may import this module.
 
 Python trusts cached bytecode while a file's size and modification second are unchanged, and it keeps one module per
 name. Either could give a verdict on stale code.
@@ -15,7 +15,7 @@ from types import CodeType, ModuleType
 from typing import Final
 
 INSTALLED: Final = ("gangproof", "model", "reference", "solver_placement", "specs")
-"""This project's packages, which are never treated as siblings of a spec, even in the root of a clone."""
+"""This project's packages, which are never treated as siblings of a file, even in the root of a clone."""
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
 """The folder and source of each imported sibling, by its relative path."""

@@ -1,0 +1,3 @@
+module firstfit
+
+go 1.21

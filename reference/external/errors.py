@@ -1,0 +1,58 @@
+"""The failures of a user's policy."""
+
+from __future__ import annotations
+
+import os
+import traceback
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from gangproof.errors import UserError
+from reference.errors import one_line, shorten
+
+if TYPE_CHECKING:
+    from reference.validate import Violation
+
+_LIBRARY_FOLDERS: Final = tuple(
+    f"{Path(__file__).resolve().parents[2] / package}{os.sep}"
+    for package in ("gangproof", "reference", "solver_placement")
+)
+
+
+class PolicyError(UserError):
+    """A policy crashed, did not answer in time, or returned something that is not a placement."""
+
+    input_file: str = ""
+    """The cluster that the policy was given, as cluster/v1. Empty if it was not saved."""
+
+    def __str__(self) -> str:
+        return super().__str__() + (f"\nIts input is saved in {self.input_file}" if self.input_file else "")
+
+
+class PolicyTimeout(PolicyError):
+    """A policy did not answer in time."""
+
+
+class InvalidPlacement(PolicyError):
+    """A policy's placement failed validation."""
+
+    exit_status = 1
+    violations: tuple[Violation, ...] = ()
+
+
+def user_line(error: BaseException) -> str:
+    """Return ``FILE:LINE`` of the innermost frame of the user's code, or of the innermost frame if there is none."""
+    frames = traceback.extract_tb(error.__traceback__)
+    own = [each for each in frames if not each.filename.startswith(_LIBRARY_FOLDERS)]
+    if own:  # the first is the policy itself, and libraries that it calls are in other folders
+        own = [each for each in own if Path(each.filename).parent == Path(own[0].filename).parent]
+    own = [each for each in own if not each.filename.startswith("<frozen")] or frames
+    file = own[-1].filename
+    if "ipykernel_" in file or file.startswith("<ipython"):
+        return f"line {own[-1].lineno} of its cell"
+    return f"{file.removeprefix(f'{Path.cwd()}{os.sep}')}:{own[-1].lineno}"
+
+
+def describe(error: BaseException) -> str:
+    """Return the type and message of an exception in one line."""
+    return shorten(one_line(f"{type(error).__name__}: {error}".removesuffix(": ")), 300)

@@ -1,0 +1,151 @@
+"""Runs a policy with a timeout, converts its answer, and validates it."""
+
+from __future__ import annotations
+
+import inspect
+import json
+import math
+import signal
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, redirect_stdout, suppress
+from dataclasses import dataclass
+from typing import Final
+
+from reference.cluster import Cluster
+from reference.errors import InputError
+from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout, describe, user_line
+from reference.external.program import Program
+from reference.external.results import BadOutput, from_counts, to_result
+from reference.framework.options import check_names
+from reference.manifests.native.write import to_native
+from reference.schedulers.result import ScheduleResult
+from reference.validate import validate
+
+RESERVED_OPTIONS: Final = ("features", "timeout")
+"""The options that gangproof reads itself, for a policy that is not registered."""
+
+_BASE_SECONDS: Final = 10
+_OBJECTS_PER_SECOND: Final = 100
+
+
+@dataclass(frozen=True, slots=True)
+class Guard:
+    """A ``Scheduler`` that raises PolicyError for every failure of ``target``."""
+
+    name: str
+    target: Callable[..., object] | Program
+    is_registered: bool = False
+    """A registered policy gets all options and all clusters, and has no default timeout."""
+    timeout: float | None = None
+    validates: bool = True
+    saves_input: bool = True
+
+    def __call__(self, cluster: Cluster, **options: object) -> ScheduleResult:
+        try:
+            result = self._run(cluster, options)
+            if self.validates and (violations := validate(cluster, result.placement)):
+                more = f" (and {len(violations) - 1} more)" if violations[1:] else ""
+                invalid = InvalidPlacement(f"the placement of {self.name} failed validation: {violations[0]}{more}")
+                invalid.violations = tuple(violations)
+                raise invalid
+        except PolicyError as error:
+            if self.saves_input and not error.input_file:
+                error.input_file = _save(cluster)
+            raise
+        return result
+
+    def _run(self, cluster: Cluster, options: Mapping[str, object]) -> ScheduleResult:
+        seconds = self.timeout or math.inf
+        if not self.is_registered:
+            seconds = _seconds(options["timeout"]) if "timeout" in options else self.timeout or _default(cluster)
+            options = {name: value for name, value in options.items() if name not in RESERVED_OPTIONS}
+            self._check_signature(cluster, options)
+            if not cluster.applications or not (cluster.nodes or cluster.node_types):
+                return ScheduleResult(self.name, from_counts(cluster, {}))
+        try:
+            if isinstance(self.target, Program):
+                return ScheduleResult(self.name, self.target.run(cluster, options, seconds))
+            return to_result(self.name, cluster, self._call(self.target, cluster, options, seconds))
+        except BadOutput as error:
+            raise PolicyError(f"the policy {self.name} {error}") from None
+        except (TimeoutError, _Alarm) as error:
+            where = f", and was stopped at {user_line(error)}" if isinstance(error, _Alarm) else ""
+            hint = "" if self.is_registered else "; the option timeout=SECONDS allows more"
+            raise PolicyTimeout(f"the policy {self.name} did not answer in {seconds:g} s{where}{hint}") from None
+
+    def _call(
+        self, function: Callable[..., object], cluster: Cluster, options: Mapping[str, object], seconds: float
+    ) -> object:
+        try:
+            with redirect_stdout(sys.stderr), _alarm(seconds):  # standard output is for the answer
+                return function(cluster, **options)
+        except (InputError, PolicyError):
+            raise
+        except (Exception, SystemExit) as error:
+            raise PolicyError(f"the policy {self.name} crashed at {user_line(error)}: {describe(error)}") from error
+
+    def _check_signature(self, cluster: Cluster, options: Mapping[str, object]) -> None:
+        if isinstance(self.target, Program):
+            return
+        try:
+            signature = inspect.signature(self.target)
+        except ValueError:  # compiled code may have none
+            return
+        parameters = list(signature.parameters.values())
+        if not any(each.kind is each.VAR_KEYWORD for each in parameters):
+            check_names(self.name, options, [*(each.name for each in parameters[1:]), *RESERVED_OPTIONS])
+        try:
+            signature.bind(cluster, **options)
+        except TypeError as error:
+            raise InputError(f"the policy {self.name} cannot be called with a cluster: {error}", "") from None
+
+
+def _default(cluster: Cluster) -> int:
+    pods = len(cluster.running) + sum(app.members for app in cluster.applications)
+    return _BASE_SECONDS + min((len(cluster.nodes) + pods) // _OBJECTS_PER_SECOND, 3600)
+
+
+def _seconds(value: object) -> float:
+    with suppress(ValueError):
+        if 0 < (seconds := float(str(value))) < math.inf:
+            return seconds
+    raise InputError(repr(value), "a positive number of seconds", where="option timeout")
+
+
+class _Alarm(BaseException):
+    """Not an Exception, so that a policy's ``except Exception`` does not catch it."""
+
+
+@contextmanager
+def _alarm(seconds: float) -> Iterator[None]:
+    """Raise _Alarm in the block after ``seconds``. Only the main thread receives signals, so others have no limit."""
+    if seconds > 1e8 or threading.current_thread() is not threading.main_thread():
+        yield
+        return
+
+    def ring(*_: object) -> None:
+        raise _Alarm
+
+    handler, started = signal.signal(signal.SIGALRM, ring), time.monotonic()
+    outer, interval = signal.setitimer(signal.ITIMER_REAL, seconds, 0.1)  # repeats, in case the policy catches it
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, handler)
+        if outer:
+            signal.setitimer(signal.ITIMER_REAL, max(outer - (time.monotonic() - started), 0.001), interval)
+
+
+def _save(cluster: Cluster) -> str:
+    """Write the cluster to a new temporary file, and return its path, or "" if that fails."""
+    try:
+        with tempfile.NamedTemporaryFile("w", prefix="gangproof-input-", suffix=".json", delete=False) as file:
+            json.dump(to_native(cluster), file, indent=1)
+    except OSError:
+        return ""
+    return file.name
