@@ -163,6 +163,8 @@ def needs_flavors(cluster: Cluster) -> bool:
     settings = cluster.settings.kueue
     if settings is None or not settings.queues:
         return False
+    if settings.transformations:
+        return True
     flavors, tree = Flavors(settings), quota_tree(settings.queues)
     for node in tree.values():
         resources = [resource for _, resource in node.nominal]

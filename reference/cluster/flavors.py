@@ -2,13 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+import math
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
+from fractions import Fraction
 
 from reference.cluster.gang import Application
 from reference.cluster.node import Constraints, TaintEffect
 from reference.cluster.resources import PODS
-from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor, ResourceGroup, Workload
+from reference.cluster.settings.kueue import (
+    KueueSettings,
+    PodSet,
+    QueueSpec,
+    ResourceFlavor,
+    ResourceGroup,
+    Transformation,
+    Workload,
+)
 
 
 class Flavors:
@@ -18,7 +29,7 @@ class Flavors:
         self.queues = {each.name: each for each in settings.queues}
         self.workloads = {each.name: each for each in settings.workloads}
         self._flavors = {each.name: each for each in settings.flavors}
-        self._excluded = settings.excluded_prefixes
+        self._settings = settings
 
     def __getitem__(self, name: str) -> ResourceFlavor:
         return self._flavors.get(name) or ResourceFlavor(name)
@@ -42,10 +53,12 @@ class Flavors:
     def charged(self, queue: QueueSpec, request: Mapping[str, int]) -> dict[str, int]:
         """Return the part of one pod's request that needs quota. Pods count only if the queue covers them."""
         covered = {name for group in queue.resource_groups for name in group.resources}
+        settings = self._settings
+        kept = {name: n for name, n in {**request, PODS: 1}.items() if not name.startswith(settings.excluded_prefixes)}
         return {
             name: amount
-            for name, amount in {**request, PODS: 1}.items()
-            if (name in covered or (amount and name != PODS)) and not name.startswith(self._excluded)
+            for name, amount in transformed(kept, settings.transformations).items()
+            if name in covered or (amount and name != PODS and not settings.ignores_undeclared)
         }
 
     def options(self, queue: QueueSpec, pod_set: PodSet) -> dict[ResourceGroup, list[ResourceFlavor]]:
@@ -79,6 +92,20 @@ class Flavors:
         if not any(all(r.matches(labels) for r in term if r.key in labels) for term in own.affinity_terms or [()]):
             return f"flavor {name} does not match the required node affinity"
         return ""
+
+
+def transformed(request: Mapping[str, int], rules: Sequence[Transformation]) -> Mapping[str, int]:
+    """Return a pod's request after ``resources.transformations``. Negative outputs offset only other outputs."""
+    if not rules:
+        return request
+    result, generated = dict(request), defaultdict[str, Fraction](Fraction)
+    for rule in (each for each in rules if each.input in request):
+        factor = Fraction(request.get(rule.multiply_by, rule.multiplier_unit), rule.multiplier_unit or 1)
+        for name, numerator, denominator in rule.outputs:
+            generated[name] += request[rule.input] * factor * Fraction(numerator, denominator or 1)
+        if rule.replaces:
+            result.pop(rule.input, None)
+    return result | {name: result.get(name, 0) + max(math.ceil(amount), 0) for name, amount in generated.items()}
 
 
 def with_flavors(constraints: Constraints, pod_set: PodSet, flavors: Iterable[ResourceFlavor]) -> Constraints:

@@ -17,6 +17,7 @@ from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import CORE, Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, read_pod
 from reference.manifests.core.templates import at, merged, text_at
+from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.notices import Notices
 from reference.manifests.openb import Table
@@ -66,7 +67,7 @@ class Collection:
         self.config_maps: list[Field] = []
         """ConfigMaps that carry a queues.yaml. All ConfigMaps are also in ``index``."""
         self.scheduler_configs: list[Field] = []
-        """Bare KubeSchedulerConfiguration and volcano-scheduler.conf documents."""
+        """Bare configurations of kube-scheduler, Volcano and Kueue."""
         self.tables: list[Table] = []
         self.dump: Dump = Dump()
         self.native: tuple[Field, Cluster] | None = None
@@ -143,7 +144,9 @@ class Collection:
                 self.configs += embedded_yaml(text)
             else:
                 self._fragments.append(text)
-        elif isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content):
+        elif (
+            isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content)
+        ) or is_kueue_configuration(root):
             self.scheduler_configs.append(root)
         elif isinstance(content, dict) and "kind" in content:
             kind = root.need("kind", _ANYTHING).name("the kind of object")

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from fractions import Fraction
 
 from reference.cluster import NOTHING, PODS, Application, Assignment, Cluster, Constraints, Node, Placement
 from reference.cluster.placement import FlavorAssignment
@@ -54,7 +55,7 @@ def flavor_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
             if own or pods:
                 yield from ((f"{name}/{pod_set.name}", text) for text in _faults(settings, queue, pod_set, own, pods))
             for each in own:
-                amount = 1 if each.resource == PODS else pod_set.request.get(each.resource, 0)
+                amount = 1 if each.resource == PODS else _quota_request(settings, pod_set).get(each.resource, 0)
                 added[each.flavor, each.resource][queue.name] += amount * each.count
     for key, new in sorted(added.items()):
         yield from _exceeded(queues, *key, held[key], new)
@@ -68,6 +69,22 @@ def _pod_sets(gang: Application, known: tuple[PodSet, ...]) -> Iterator[PodSet]:
     yield from (PodSet(g.name, (g.name,), g.most, g.min_member, g.min_resource, g.constraints) for g in groups.values())
 
 
+def _quota_request(settings: KueueSettings, pod_set: PodSet) -> dict[str, int]:
+    """Return what one pod is charged, after exclusions and transformations."""
+    asked = {name: n for name, n in pod_set.request.items() if not name.startswith(settings.excluded_prefixes)}
+    rules = [each for each in settings.transformations if each.input in asked]
+    charged = {name: n for name, n in asked.items() if not any(r.replaces and r.input == name for r in rules)}
+    for name in {output for rule in rules for output, _, _ in rule.outputs}:
+        amount = sum(
+            Fraction(asked[r.input] * asked.get(r.multiply_by, r.multiplier_unit) * above, r.multiplier_unit * below)
+            for r in rules
+            for output, above, below in r.outputs
+            if output == name
+        )
+        charged[name] = charged.get(name, 0) + max(-(-amount // 1), 0)
+    return charged
+
+
 def _faults(
     settings: KueueSettings,
     queue: QueueSpec,
@@ -76,13 +93,15 @@ def _faults(
     pods: list[tuple[Node, int]],
 ) -> Iterator[str]:
     count, counts = sum(n for _, n in pods), {each.resource: each.count for each in own}
-    needed = {name for name, amount in pod_set.request.items() if amount}
+    needed = {name for name, amount in _quota_request(settings, pod_set).items() if amount}
+    if settings.ignores_undeclared:
+        needed &= {name for group in queue.resource_groups for name in group.resources}
     for group in queue.resource_groups:
         needed |= {PODS} & set(group.resources)
         if len({each.flavor for each in own if each.resource in group.resources}) > 1:
             yield f"{', '.join(map(resource_name, group.resources))} must come from one flavor"
     for name in sorted(needed):
-        if counts.get(name, 0) < count and not name.startswith(settings.excluded_prefixes):
+        if counts.get(name, 0) < count and not (name == PODS and name.startswith(settings.excluded_prefixes)):
             yield f"{count} pods are placed, but {resource_name(name)} is reserved for {counts.get(name, 0)}"
     offered = {(q.flavor, name) for group in queue.resource_groups for q in group.flavors for name in group.resources}
     for each in own:

@@ -157,7 +157,7 @@ def test_only_excluded_resources_need_no_quota() -> None:
 def test_caveats_appear_only_where_a_field_is_used() -> None:
     assert run(*queue("q", {"a": 4}, preemption={"reclaimWithinCohort": "Any"}), waiting("w", 1)).caveats == ()
     result = run(*queue("q", {"a": 4}, admissionChecks=["c"]), waiting("w", 1), waitForPodsReady={"timeout": "1m"})
-    assert {each.subject for each in result.caveats} == {"spec.admissionChecks", "waitForPodsReady"}
+    assert {each.subject for each in result.caveats} == {"spec.admissionChecks"}
 
 
 def test_a_policy_without_flavors_says_that_it_adds_them_up() -> None:

@@ -56,6 +56,14 @@ class FairStrategy(enum.StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
+class AdmissionCheck:
+    """A check that a Workload must pass after it gets quota in one of ``flavors``, or in any if there are none."""
+
+    name: str
+    flavors: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
 class QueueSpec:
     """A ClusterQueue or a Cohort. ``name`` and ``cohort`` are full names in ``Cluster.queues``."""
 
@@ -73,6 +81,7 @@ class QueueSpec:
     stop_when_can_preempt: bool = False
     prefer_preemption: bool = False
     """``flavorFungibility.preference`` is PreemptionOverBorrowing."""
+    admission_checks: tuple[AdmissionCheck, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -137,6 +146,44 @@ class Workload:
     """False if it waits in no ClusterQueue when it has no quota, for example because its LocalQueue is stopped."""
     namespace_matches: bool = True
     uid: str = ""
+    is_ready: bool = False
+    """Whether it has the condition PodsReady."""
+    requeues: int = 0
+    """How often a timeout of ``WaitForPodsReady`` has evicted it."""
+    requeued_at: int = 0
+    """When such a timeout last evicted it, in microseconds since 1970. 0 if none did."""
+    needs_all_pods: bool = True
+    """False for a Job that is not Indexed: its pods finish one by one, and make room for the others."""
+
+
+@dataclass(frozen=True, slots=True)
+class WaitForPodsReady:
+    """Evicts and requeues an admitted Workload whose pods are not all ready in time."""
+
+    timeout_seconds: int
+    block_admission: bool = False
+    """Whether no Workload of any queue is admitted while another one has quota and is not ready."""
+    recovery_timeout_seconds: int = 0
+    """The timeout of a Workload that was ready and has lost a pod. 0 for none."""
+    keeps_position: bool = False
+    """Whether a requeued Workload is ordered by its creation, and not by its eviction."""
+    backoff_limit: int | None = None
+    """The number of requeues after which the next timeout deactivates the Workload."""
+    backoff_base_seconds: int = 60
+    backoff_max_seconds: int = 3600
+
+
+@dataclass(frozen=True, slots=True)
+class Transformation:
+    """Charges other resources for a request of ``input``, in addition or, with ``replaces``, instead."""
+
+    input: str
+    outputs: tuple[tuple[str, int, int], ...] = ()
+    """Each resource with the numerator and denominator of its amount per unit of input, in base units."""
+    replaces: bool = False
+    multiply_by: str = ""
+    multiplier_unit: int = 1
+    """The amount of ``multiply_by`` that counts as a factor of 1."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,3 +199,14 @@ class KueueSettings:
     """Resources with these prefixes need no quota."""
     is_configured: bool = False
     """Whether the input has Kueue's Configuration."""
+    ignores_undeclared: bool = False
+    """Whether resources that a ClusterQueue does not cover need no quota."""
+    transformations: tuple[Transformation, ...] = ()
+    pods_ready: WaitForPodsReady | None = None
+    sorts_cohort_by_priority: bool = True
+    preempts_within_nominal: bool = True
+    """With fair sharing, whether a Workload within its nominal quota preempts borrowers whatever their share."""
+    prefers_non_borrowing: bool = True
+    """With fair sharing, whether heads that do not borrow go first."""
+    prefers_viable_flavors: bool = False
+    """Whether a flavor without victims ranks last even under PreemptionOverBorrowing."""

@@ -1,75 +1,162 @@
-"""Reads Kueue's Configuration from its ConfigMap."""
+"""Reads Kueue's Configuration, from its ConfigMap or from a file of its own."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from typing import Final
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from fractions import Fraction
+from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat, Operator, Requirement
-from reference.cluster.settings.kueue import FairStrategy, KueueSettings
+from reference.cluster.settings.kueue import FairStrategy, KueueSettings, Transformation, WaitForPodsReady
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
-from reference.manifests.core.objects import CORE
-from reference.manifests.core.pods import Pod
-from reference.manifests.core.templates import section
-from reference.manifests.quantity import base_name
-from reference.manifests.workloads.cron import RUN_KINDS
-from reference.parsing.document import Field, embedded_yaml
+from reference.manifests.core.objects import CORE, whole_number
+from reference.manifests.core.templates import section, text_at
+from reference.manifests.kueue.queue_specs import one_of
+from reference.manifests.kueue.queues import GROUP
+from reference.manifests.kueue.release import (
+    Release,
+    feature_gates,
+    gate_caveats,
+    prefers_viable_flavors,
+    running_release,
+)
+from reference.manifests.quantity import QuantityError, base_name, kubernetes_amount, parse_quantity
+from reference.manifests.yunikorn.queue_parts import duration_ms
+from reference.parsing.document import Field, embedded_yaml, value_field
 
-_NOT_MODELLED: Final = {
-    "waitForPodsReady": "a Workload whose pods do not start keeps its quota and blocks no other admission",
-    "resources.transformations": "quota is charged for the resources that the pods request",
-    "resources.deviceClassMappings": "claimed devices need no quota",
-    "featureGates": "the defaults of Kueue 0.17 apply",
-}
-_NOT_SYSTEM: Final = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", "kueue-system"))
+if TYPE_CHECKING:
+    from reference.manifests.collect import Collection
+
+CONFIGURATION_GROUP: Final = "config.kueue.x-k8s.io"
+_NEED_PODS: Final = frozenset({"deployment", "statefulset", "leaderworkerset"})
+"""These integrations work through that of pods, and enable it."""
+_PRECISION: Final = 10**9
 
 
-def read_configuration(index: Index) -> KueueSettings:
-    """Return the settings of the installation, without queues or Workloads."""
-    config = next(_documents(index), None)
-    if config is None:
-        return KueueSettings()
-    for path, consequence in _NOT_MODELLED.items():
-        stated = section(config, *path.split("."))
-        if stated.value and (path != "waitForPodsReady" or _is_enabled(config, path)):
-            index.notices.caveat(stated, Caveat(path, f"Kueue's setting {path} is not modelled: {consequence}"))
+@dataclass(frozen=True, slots=True)
+class Configuration:
+    """What the installation does. ``settings`` has neither queues nor Workloads."""
+
+    settings: KueueSettings
+    gates: Mapping[str, bool]
+    kinds: frozenset[str] | None
+    """The kinds whose integration is enabled, in lower case. None if unknown."""
+    namespaces: tuple[Requirement, ...]
+    manages_unlabelled: bool
+    caveats: tuple[tuple[Field, Caveat], ...]
+
+
+def is_configuration(document: Field) -> bool:
+    """Return whether a document is Kueue's Configuration."""
+    content = document.value if isinstance(document.value, dict) else {}
+    return str(content.get("apiVersion")).startswith(CONFIGURATION_GROUP + "/")
+
+
+def documents(collection: Collection) -> Iterator[Field]:
+    """Yield the Configurations. A file of its own goes first, since it is a change to the one in the cluster."""
+    yield from filter(is_configuration, collection.scheduler_configs)
+    for each in collection.index.of(CORE, "ConfigMap"):
+        for _, text in section(each.field, "data").members():
+            if isinstance(text.value, str) and f"{CONFIGURATION_GROUP}/" in text.value:
+                yield from filter(is_configuration, embedded_yaml(text))
+
+
+def read_configuration(collection: Collection) -> Configuration:
+    """Read the Configuration, with the defaults of the running release. Raises ManifestError."""
+    given, release = next(documents(collection), None), running_release(collection.index)
+    config = given or value_field({})
+    gates, caveats = feature_gates(config.get("featureGates"), release), gate_caveats(config.get("featureGates"))
+    resources = section(config, "resources")
+    if mappings := resources.list_of("deviceClassMappings"):
+        text = "Kueue's setting resources.deviceClassMappings is not modelled: claimed devices need no quota"
+        caveats.append((mappings[0], Caveat("resources.deviceClassMappings", text)))
     strategies = tuple(s.choice(FairStrategy) for s in section(config, "fairSharing").list_of("preemptionStrategies"))
-    prefixes = section(config, "resources").list_of("excludeResourcePrefixes")
-    return KueueSettings(
+    check = one_of(resources, "quotaCheckStrategy", "BlockUndeclared", "IgnoreUndeclared")
+    settings = KueueSettings(
         fair_sharing=(strategies or tuple(FairStrategy)) if _is_enabled(config, "fairSharing") else (),
-        excluded_prefixes=tuple(base_name(each.name()) for each in prefixes),
-        is_configured=True,
+        excluded_prefixes=tuple(base_name(each.name()) for each in resources.list_of("excludeResourcePrefixes")),
+        is_configured=given is not None,
+        ignores_undeclared=check == "IgnoreUndeclared" and gates["QuotaCheckStrategy"],
+        transformations=tuple(map(_transformation, resources.list_of("transformations"))),
+        pods_ready=None if gates["DisableWaitForPodsReady"] else _pods_ready(config, release, collection.index),
+        sorts_cohort_by_priority=gates["PrioritySortingWithinCohort"],
+        preempts_within_nominal=gates["FairSharingPreemptWithinNominal"],
+        prefers_non_borrowing=gates["FairSharingPrioritizeNonBorrowing"],
+        prefers_viable_flavors=prefers_viable_flavors(release),
+    )
+    own_namespace = config.optional("namespace", Field.string, "kueue-system")
+    not_system = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", own_namespace))
+    selector = config.get("managedJobsNamespaceSelector")
+    return Configuration(
+        settings,
+        gates,
+        _kinds(section(config, "integrations")) if given else None,
+        tuple(read_label_selector(selector)) if selector else (not_system,),
+        config.optional("manageJobsWithoutQueueName", Field.boolean, False),
+        tuple(caveats),
     )
 
 
-def manages_unlabelled(index: Index) -> Callable[[Pod], bool]:
-    """Return a test for the pods that Kueue holds without a queue label, under ``manageJobsWithoutQueueName``."""
-    config = next(_documents(index), None)
-    if config is None or not config.optional("manageJobsWithoutQueueName", Field.boolean, False):
-        return lambda pod: False
-    frameworks = section(config, "integrations").list_of("frameworks")
-    kinds = {each.string().rpartition("/")[2].lower() for each in frameworks} or {"job"}
-    stated = config.get("managedJobsNamespaceSelector")
-    selector = read_label_selector(stated) if stated else (_NOT_SYSTEM,)
+def _kinds(integrations: Field) -> frozenset[str]:
+    kinds = {each.string().rpartition("/")[2].lower() for each in integrations.list_of("frameworks")} or {"job"}
+    kinds |= {each.string().partition(".")[0].lower() for each in integrations.list_of("externalFrameworks")}
+    return frozenset(kinds | {"pod"} if kinds & _NEED_PODS else kinds)
 
-    def manages(pod: Pod) -> bool:
-        kind = pod.workload.source.kind if pod.workload else "Pod"
-        known = index.find(CORE, "Namespace", pod.namespace)
-        labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: pod.namespace}
-        return RUN_KINDS.get(kind, kind).lower() in kinds and all(each.matches(labels) for each in selector)
 
-    return manages
+def _is_v1beta1(config: Field) -> bool:
+    return text_at(config, "apiVersion").endswith("/v1beta1")
 
 
 def _is_enabled(config: Field, key: str) -> bool:
     """v1beta1 has a field ``enable``. In later versions, the presence of the section enables it."""
-    stated, is_old = config.get(key), config.optional("apiVersion", Field.string, "").endswith("/v1beta1")
-    return stated is not None and stated.optional("enable", Field.boolean, not is_old)
+    stated = config.get(key)
+    return stated is not None and stated.optional("enable", Field.boolean, not _is_v1beta1(config))
 
 
-def _documents(index: Index) -> Iterator[Field]:
-    for each in index.of(CORE, "ConfigMap"):
-        text = section(each.field, "data").get("controller_manager_config.yaml")
-        if text is not None and "config.kueue.x-k8s.io" in text.string():
-            yield from embedded_yaml(text)
+def _pods_ready(config: Field, release: Release, index: Index) -> WaitForPodsReady | None:
+    """Since 0.19 it is on by default. Only then do Workloads get the condition PodsReady, which reveals it too."""
+    is_old, stated = _is_v1beta1(config), section(config, "waitForPodsReady")
+    workloads = [] if config.value and (release or is_old) else index.of(GROUP, "Workload")
+    is_seen = any(each.condition("PodsReady") and not each.has_condition("Finished") for each in workloads)
+    if not (_is_enabled(config, "waitForPodsReady") or is_seen or (release >= (0, 19) and not is_old)):
+        return None
+    is_held = any(text_at(c, "reason") == "Waiting" for each in workloads if (c := each.condition("QuotaReserved")))
+    timeout = _seconds(stated.get("timeout"), 0) or (300 if is_old else 1800)
+    strategy = section(stated, "requeuingStrategy")
+    limit = strategy.get("backoffLimitCount")
+    return WaitForPodsReady(
+        timeout,
+        stated.optional("blockAdmission", Field.boolean, is_old or (is_held and not config.value)),
+        _seconds(stated.get("recoveryTimeout"), 0 if release and release < (0, 16) else timeout),
+        one_of(strategy, "timestamp", "Eviction", "Creation") == "Creation",
+        None if limit is None else whole_number(limit, 0),
+        whole_number(strategy.get("backoffBaseSeconds"), 60),
+        whole_number(strategy.get("backoffMaxSeconds"), 3600),
+    )
+
+
+def _seconds(stated: Field | None, default: int) -> int:
+    if stated is None:
+        return default
+    text = stated.scalar("a duration such as 5m")
+    milliseconds = duration_ms(text) if len(text) < 40 else 0
+    if not 0 < milliseconds < 2**53 and text not in ("0", "0s", "0m", "0h"):
+        raise stated.error("a duration such as 5m")
+    return -(-milliseconds // 1000)
+
+
+def _transformation(stated: Field) -> Transformation:
+    source, by = stated.need("input", "a resource").name(), stated.optional("multiplyBy", Field.string, "")
+    outputs = []
+    for name, factor in section(stated, "outputs").members():
+        text = factor.scalar("a quantity")
+        try:
+            size = parse_quantity(text.removeprefix("-"), _PRECISION) * kubernetes_amount("1", name)
+        except QuantityError as error:
+            raise factor.error(error.expected, error.problem) from None
+        ratio = Fraction(-size if text.startswith("-") else size, _PRECISION * kubernetes_amount("1", source))
+        outputs.append((base_name(name), ratio.numerator, ratio.denominator))
+    replaces = one_of(stated, "strategy", "Retain", "Replace") == "Replace"
+    return Transformation(base_name(source), tuple(outputs), replaces, base_name(by), kubernetes_amount("1", by))

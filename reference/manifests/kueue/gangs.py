@@ -29,23 +29,22 @@ from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.admission import admitted
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
-from reference.manifests.core.objects import CORE, Object, timestamp, whole_number
+from reference.manifests.core.objects import CORE, Object, is_stored, timestamp, whole_number
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.core.volumes import with_volumes
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue.admission import read_assignment
-from reference.manifests.kueue.configuration import manages_unlabelled
+from reference.manifests.kueue.configuration import Configuration
+from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
+from reference.manifests.kueue.waiting import admission_gate, awaited, with_readiness
 from reference.parsing.document import Field
 
-QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
 PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
 MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
-POD_GROUP: Final = "kueue.x-k8s.io/pod-group-name"
-WORKLOAD: Final = "kueue.x-k8s.io/workload"
 WORKLOAD_CLASS: Final = "WorkloadPriorityClass"
 _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
@@ -68,6 +67,7 @@ class KueueGangs:
     builder: ClusterBuilder
     queues: KueueQueues
     flavors: Flavors
+    config: Configuration
     uncovered: dict[str, set[str]] = field(default_factory=dict)
     _workloads: list[Workload] = field(default_factory=list)
     _tree: dict[str, QuotaNode] = field(init=False)
@@ -79,18 +79,19 @@ class KueueGangs:
         """Return the Workloads that wait for quota or hold it."""
         return tuple(sorted(self._workloads, key=lambda each: each.name))
 
-    def read(self, pods: Sequence[Pod]) -> None:
-        """Add every Workload, and the gangs of ``pods`` that have none yet."""
-        groups = Groups(self.builder.index.of(GROUP, "Workload"))
+    def read(self, units: Mapping[Pod, Unit]) -> None:
+        """Add every Workload, and the gangs of the managed pods that have none yet."""
+        groups, pods = Groups(self.builder.index.of(GROUP, "Workload")), list(units)
+        singly = {id(pod.workload) for pod, unit in units.items() if unit is Unit.POD}
         for pod in pods:
-            if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED:
+            if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED and units[pod] is Unit.JOB:
                 pod.hold = None  # Kueue resumes a job when it admits it
 
         def named(pod: Pod) -> str | None:
             stated = pod.annotations.first(WORKLOAD) or pod.label(_PREBUILT) or pod.annotation(_PREBUILT)
             if stated is not None and f"{pod.namespace}/{stated.string()}" in groups.objects:
                 return stated.string()
-            return _pod_group(pod)
+            return pod_group(pod)
 
         members, rest = groups.sort(self._within_resource_quotas(pods), named)
         for name, own in members.items():
@@ -98,15 +99,21 @@ class KueueGangs:
                 if name in groups.objects:
                     self._stored(groups.objects[name], own)
                 else:
-                    self._implied(name, own)
+                    self._implied(name, own, id(own[0].workload) not in singly)
         for own in by_workload(pod for pod in rest if not groups.owning(pod)).values():
             workload = own[0].workload
             with self.builder.isolated(own[0], workload.full_name if workload else own[0].full_name, own):
-                if workload is not None and not workload.independent:
-                    self._implied(workload.full_name, own)
-                else:
-                    for pod in (one for each in own for one in replicas(each)):
-                        self._implied(pod.full_name, [pod])
+                if workload is not None and not workload.independent and id(workload) not in singly:
+                    self._implied(workload.full_name, own, True)
+                    continue
+                for pod in (one for each in own for one in replicas(each)):
+                    self._implied(pod.full_name, [pod], False)
+                if workload is not None and not workload.independent and _needs_all_pods(own):
+                    text = (
+                        f"{workload.source.kind} {workload.full_name} is not queued as a whole: "
+                        "Kueue admits its pods one by one, although they may need each other"
+                    )
+                    self.builder.notices.caveat(workload.source.field, Caveat("queue label", text))
 
     def _within_resource_quotas(self, pods: Sequence[Pod]) -> Sequence[Pod]:
         """Only admitted jobs create pods, so each job is checked alone, and competition among them is a caveat."""
@@ -127,14 +134,15 @@ class KueueGangs:
         if admission and (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
             queue = reserved
         assignments = _by_name(section(each.status, "admission").list_of("podSetAssignments"))
-        reclaimable = _by_name(each.status.list_of("reclaimablePods"))
+        gates = self.config.gates
+        reclaimable = _by_name(each.status.list_of("reclaimablePods")) if gates["ReclaimablePods"] else {}
         pod_sets: _PodSets = []
         requested: dict[str, tuple[int, int]] = {}
         for pod_set in spec.need("podSets", "a list of pod sets").elements():
             name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
             if any(name == other.name for other, _ in pod_sets):
                 raise pod_set.error("each pod set once", f"the pod set {name!r} a second time")
-            fewest = pod_set.get("minCount")
+            fewest = pod_set.get("minCount") if gates["PartialAdmission"] else None
             least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
             if name in reclaimable:
                 size = max(size - whole_number(reclaimable[name].get("count"), 0), 0)
@@ -164,8 +172,11 @@ class KueueGangs:
             reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
             is_evicted=each.has_condition("Evicted"),
             uid=each.metadata.optional("uid", Field.string, ""),
+            needs_all_pods=_needs_all_pods(pods),
         )
-        workload, hold = self._queued(workload, queue, local, each.namespace)
+        workload, hold = self._queued(with_readiness(workload, each), queue, local, each.namespace)
+        if admission is None and gates["AdmissionGatedBy"] and (gate := admission_gate(each.annotations())):
+            workload, hold = replace(workload, is_queued=False), hold or gate
         if not spec.optional("active", Field.boolean, True):
             workload = replace(workload, is_evicted=True, is_queued=False)
             hold = Reason("the Workload is not active", ReasonCode.SUSPENDED)
@@ -174,7 +185,7 @@ class KueueGangs:
             header,
             parts,
             pods,
-            hold=hold or _awaited(each) or _lost_pods(members, sum(part.size for part in parts)),
+            hold=hold or awaited(each) or _lost_pods(members, sum(part.size for part in parts)),
             holds_quota=held is not None,
             finished=is_finished,
             message=condition.optional("message", Field.string, "") if condition and admission is None else "",
@@ -256,12 +267,12 @@ class KueueGangs:
                 members[pod_sets[fits.index(max(fits))][0].name].append(pod)
         return [(replace(part, pods=tuple(members[part.name])), request) for part, request in pod_sets]
 
-    def _implied(self, name: str, pods: list[Pod]) -> None:
+    def _implied(self, name: str, pods: list[Pod], is_job: bool) -> None:
         builder, first, workload = self.builder, pods[0], pods[0].workload
-        minimum = None
-        if workload is not None and not workload.independent:
+        minimum, gates = None, self.config.gates
+        if workload is not None and not workload.independent and is_job:
             parts = [replace(part, least=part.size) for part in workload_parts(pods, builder.shapes)[0]]
-            if len(parts) == 1 and (fewest := first.annotation(MIN_PARALLELISM)) is not None:
+            if len(parts) == 1 and gates["PartialAdmission"] and (fewest := first.annotation(MIN_PARALLELISM)):
                 size = workload.pod_sets[0].count
                 parts = [replace(parts[0], least=min(_count(fewest, size, "the parallelism"), parts[0].size))]
         else:
@@ -272,24 +283,36 @@ class KueueGangs:
         label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
         priorities = builder.priorities
         priority = priorities.named(named, WORKLOAD_CLASS) if named else priorities.value(*(pod.spec for pod in pods))
+        if named is None and gates["WorkloadPriorityClassDefaulting"]:
+            default = builder.index.find(GROUP, WORKLOAD_CLASS, "default")
+            priority = priorities.named(default.name_field(), WORKLOAD_CLASS) if default else priority
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self.queues.resolve(local, first.namespace)
-        if label is None and isinstance(queue, Reason) and manages_unlabelled(builder.index)(first):
+        if label is None and isinstance(queue, Reason) and self.config.manages_unlabelled:
             text = f"it has no label {QUEUE_NAME}, and manageJobsWithoutQueueName keeps such jobs suspended"
             queue = Reason(text, ReasonCode.MISSING_QUEUE, queue="")
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
         header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
-        implied, hold = self._queued(replace(implied, reserved_at=first.created or 0), queue, local, first.namespace)
-        if named and not is_running:
-            hold = hold or self._missing_class(named.string())
         source = workload.source if workload else first
+        is_ready = is_running and not any(pod.is_waiting for pod in pods)
+        implied = replace(
+            implied, reserved_at=first.created or 0, is_ready=is_ready, needs_all_pods=_needs_all_pods(pods)
+        )
+        implied, hold = self._queued(implied, queue, local, first.namespace)
+        if named and not is_running:
+            hold = hold or self._missing_class(named.string(), workload.source.field if workload else first.source)
+        marks = workload.source.annotations() if workload and is_job else first.annotations
+        if not is_running and gates["AdmissionGatedBy"] and (gate := admission_gate(marks)):
+            implied, hold = replace(implied, is_queued=False), hold or gate
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
 
-    def _missing_class(self, name: str) -> Reason | None:
-        """A class counts as missing only if the input has others."""
-        known = {each.name for each in self.builder.index.of(GROUP, WORKLOAD_CLASS)}
-        if not known or name in known:
+    def _missing_class(self, name: str, job: Field) -> Reason | None:
+        """A class counts as missing if the input has others, or is a snapshot in which the job has no Workload."""
+        index = self.builder.index
+        known = {each.name for each in index.of(GROUP, WORKLOAD_CLASS)}
+        is_complete = is_stored(job) and any(is_stored(each.field) for each in index.of(CORE, "Namespace"))
+        if name in known or not (known or is_complete):
             return None
         text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"
         return Reason(text, ReasonCode.MISSING_OBJECT, name=name)
@@ -306,7 +329,8 @@ class KueueGangs:
         composites: dict[str, CompositeGroup] = {}
         together: dict[str, list[str]] = {}
         near: dict[str, tuple[TopologyConstraint, ...]] = {}
-        for part, request in pod_sets:
+        for part, stated in pod_sets:
+            request = stated if self.config.gates["TopologyAwareScheduling"] else None
             spec, flavor = self._pod_set(part, request), Flavor()
             if node and held is not None:
                 admission.append(self._assignment(node, spec, part, held.get(part.name)))
@@ -388,11 +412,6 @@ class KueueGangs:
         return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
 
 
-def _pod_group(pod: Pod) -> str | None:
-    """Kueue 0.18 moved the name from a label to an annotation."""
-    return pod.labels.raw.get(POD_GROUP) or pod.annotations.raw.get(POD_GROUP)
-
-
 def _is_over_quota(pod: Pod) -> bool:
     return pod.hold is not None and "quota" in pod.hold.details
 
@@ -400,7 +419,7 @@ def _is_over_quota(pod: Pod) -> bool:
 def _lost_pods(pods: Sequence[Pod], size: int) -> Reason | None:
     """No controller replaces a failed or deleted pod of a group of bare pods."""
     present = sum(pod.is_active or pod.state is PodState.SUCCEEDED for pod in pods)
-    is_bare = bool(pods) and all(_pod_group(pod) and not pod.owners and not pod.is_template for pod in pods)
+    is_bare = bool(pods) and all(pod_group(pod) and not pod.owners and not pod.is_template for pod in pods)
     return short_of_pods(present, size) if is_bare and present < size else None
 
 
@@ -408,18 +427,11 @@ def _by_name(entries: list[Field]) -> dict[str, Field]:
     return {each.optional("name", Field.string, "main"): each for each in entries}
 
 
-def _awaited(workload: Object) -> Reason | None:
-    """Return the admission check or the backoff that a Workload waits for."""
-    if workload.status.get("admission") is None:
-        until, condition = section(workload.status, "requeueState").get("requeueAt"), workload.condition("Requeued")
-        if until and condition and not workload.has_condition("Requeued"):
-            time = until.scalar()
-            return Reason(f"it was evicted and is not requeued before {time}", ReasonCode.SUSPENDED, until=time)
-    elif not workload.has_condition("Admitted"):
-        for name, check in _by_name(workload.status.list_of("admissionChecks")).items():
-            if (state := check.optional("state", Field.string, "Pending")) != "Ready":
-                return Reason(f"has quota, but admission check {name} is {state}", ReasonCode.GATED, gate=name)
-    return None
+def _needs_all_pods(pods: Sequence[Pod]) -> bool:
+    """The pods of a Job that is not Indexed cannot address each other, so they are taken to work alone."""
+    job = pods[0].workload.source if pods and pods[0].workload else None
+    is_plain = job is not None and job.group == "batch" and text_at(job.spec, "completionMode") != "Indexed"
+    return not is_plain
 
 
 def _count(text: Field, most: int, what: str) -> int:

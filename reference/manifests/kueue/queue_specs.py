@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources
-from reference.cluster.settings.kueue import FlavorQuota, PreemptionPolicy, QueueSpec, ResourceFlavor, ResourceGroup
+from reference.cluster.settings.kueue import (
+    AdmissionCheck,
+    FlavorQuota,
+    PreemptionPolicy,
+    QueueSpec,
+    ResourceFlavor,
+    ResourceGroup,
+)
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.constraints import read_toleration
 from reference.manifests.core.nodes import read_taint
@@ -37,32 +44,41 @@ def read_queue_spec(spec: Field, name: str, cohort: str) -> QueueSpec:
         name,
         cohort,
         tuple(map(_resource_group, spec.list_of("resourceGroups"))),
-        strict_fifo=_one_of(spec, "queueingStrategy", "BestEffortFIFO", "StrictFIFO") == "StrictFIFO",
+        strict_fifo=one_of(spec, "queueingStrategy", "BestEffortFIFO", "StrictFIFO") == "StrictFIFO",
         within_cluster_queue=_policy(preemption, "withinClusterQueue", "LowerOrNewerEqualPriority"),
         reclaim_within_cohort=_policy(preemption, "reclaimWithinCohort", "Any"),
         borrow_within_cohort=_policy(borrowing, "policy"),
         max_priority_threshold=threshold.integer(-(2**31), 2**31 - 1) if threshold else None,
-        stop_when_can_borrow=_one_of(search, "whenCanBorrow", "MayStopSearch", "Borrow", go_on) != go_on,
-        stop_when_can_preempt=_one_of(search, "whenCanPreempt", go_on, "MayStopSearch", "Preempt") != go_on,
-        prefer_preemption=_one_of(search, "preference", "BorrowingOverPreemption", preempt_first) == preempt_first,
+        stop_when_can_borrow=one_of(search, "whenCanBorrow", "MayStopSearch", "Borrow", go_on) != go_on,
+        stop_when_can_preempt=one_of(search, "whenCanPreempt", go_on, "MayStopSearch", "Preempt") != go_on,
+        prefer_preemption=one_of(search, "preference", "BorrowingOverPreemption", preempt_first) == preempt_first,
+        admission_checks=tuple(_admission_checks(spec)),
     )
 
 
 def stop_policy(queue: Object) -> str:
     """Return the stopPolicy of a ClusterQueue or a LocalQueue, or an empty string if it is not stopped."""
-    policy = _one_of(queue.spec, "stopPolicy", "None", "Hold", "HoldAndDrain")
+    policy = one_of(queue.spec, "stopPolicy", "None", "Hold", "HoldAndDrain")
     return "" if policy == "None" else policy
 
 
-def _one_of(owner: Field, key: str, default: str, *others: str) -> str:
+def one_of(owner: Field, key: str, default: str, *others: str) -> str:
+    """Return the value of a field that has one of these values. Raises ManifestError."""
     value = owner.optional(key, Field.string, "") or default
     if value != default and value not in others:
         raise owner.need(key, "a value").error(f"one of {', '.join((default, *others))}")
     return value
 
 
+def _admission_checks(spec: Field) -> Iterator[AdmissionCheck]:
+    yield from (AdmissionCheck(each.name()) for each in spec.list_of("admissionChecks"))
+    for each in section(spec, "admissionChecksStrategy").list_of("admissionChecks"):
+        flavors = tuple(flavor.name() for flavor in each.list_of("onFlavors"))
+        yield AdmissionCheck(each.need("name", "the name of an AdmissionCheck").name(), flavors)
+
+
 def _policy(owner: Field, key: str, *more: str) -> PreemptionPolicy:
-    return PreemptionPolicy(_one_of(owner, key, "Never", "LowerPriority", *more))
+    return PreemptionPolicy(one_of(owner, key, "Never", "LowerPriority", *more))
 
 
 def _resource_group(group: Field) -> ResourceGroup:

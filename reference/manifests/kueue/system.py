@@ -13,15 +13,15 @@ from reference.cluster import (
 )
 from reference.cluster.flavors import Flavors
 from reference.manifests.assembly.builder import ClusterBuilder
-from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
+from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.assembly.queue_tree import without_use_of
 from reference.manifests.assembly.topologies import read_topologies
-from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
-from reference.manifests.kueue.configuration import manages_unlabelled, read_configuration
-from reference.manifests.kueue.gangs import QUEUE_NAME, WORKLOAD, KueueGangs
+from reference.manifests.kueue.configuration import documents, read_configuration
+from reference.manifests.kueue.gangs import KueueGangs
+from reference.manifests.kueue.management import Management
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
 from reference.schedulers.amounts import resource_name
 
@@ -41,22 +41,7 @@ _KINDS: Final = (
 
 
 def _claims(collection: Collection) -> Callable[[Pod], bool]:
-    groups = Groups(collection.index.of(GROUP, "Workload"))
-    defaulted = {each.namespace for each in collection.index.of(GROUP, "LocalQueue") if each.name == "default"}
-    manages = manages_unlabelled(collection.index)
-
-    def claims(pod: Pod) -> bool:
-        if pod.label(QUEUE_NAME) or groups.owning(pod) or WORKLOAD in pod.annotations:
-            return True
-        # The webhooks put every new job of the namespace into its LocalQueue "default".
-        source = pod.workload.source.field if pod.workload else pod.source
-        if not pod.is_waiting:
-            return False
-        if is_stored(source):
-            return pod.workload is not None and pod.workload.suspended and manages(pod)
-        return pod.namespace in defaulted or manages(pod)
-
-    return claims
+    return Management(collection.index, read_configuration(collection)).is_addressed
 
 
 def _waiting(collection: Collection) -> int:
@@ -66,13 +51,23 @@ def _waiting(collection: Collection) -> int:
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     index, notices = builder.index, builder.notices
+    config = read_configuration(builder.collection)
+    for source, caveat in config.caveats:
+        notices.caveat(source, caveat)
     builder.topologies = read_topologies(index.of(GROUP, "Topology"), notices)
     cohorts, cluster_queues, local_queues, flavors = (index.of(GROUP, kind) for kind in _KINDS[:4])
     queues = read_kueue_queues(cohorts, cluster_queues, local_queues, flavors, notices, builder.topologies)
-    settings = replace(read_configuration(index), flavors=tuple(queues.flavors.values()), queues=queues.specs)
-    managed = set(filter(_claims(builder.collection), pods))
-    gangs = KueueGangs(builder, queues, Flavors(settings))
-    gangs.read([pod for pod in pods if pod in managed])
+    if not config.gates["TopologyAwareScheduling"]:
+        queues.flavors = {name: replace(each, levels=()) for name, each in queues.flavors.items()}
+    settings = replace(config.settings, flavors=tuple(queues.flavors.values()), queues=queues.specs)
+    management = Management(index, config)
+    units = {pod: unit for pod in pods if (unit := management.unit(pod))}
+    managed = set(units)
+    for pod in pods:
+        if pod not in managed:
+            management.note_ignored(pod)
+    gangs = KueueGangs(builder, queues, Flavors(settings), config)
+    gangs.read(units)
     builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))
     nothing = {queues.queues.paths[name]: missing for name, missing in gangs.uncovered.items() if missing}
     for name, missing in sorted(nothing.items()):
@@ -95,5 +90,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 
 
 KUEUE: Final = QueueSystem(
-    System.KUEUE, tuple((GROUP, kind) for kind in _KINDS), _claims, _read, KUBERNETES.adopts, waiting=_waiting
+    System.KUEUE,
+    tuple((GROUP, kind) for kind in _KINDS),
+    _claims,
+    _read,
+    KUBERNETES.adopts,
+    lambda collection: any(documents(collection)),
+    _waiting,
 )

@@ -23,10 +23,16 @@ MAX_EVICTIONS: Final = 12
 
 
 class Admission:
-    """One run. ``preemptors`` has the first preemptor of each victim, or None if it was not preempted in this run."""
+    """One run. ``preemptors`` has the first preemptor of each victim, or None if it was not preempted in this run.
 
-    def __init__(self, state: State, waiting: Iterable[Workload]) -> None:
-        self.state = state
+    The run stops before it would admit more than ``limit`` Workloads, as the scheduler does under ``blockAdmission``.
+    """
+
+    def __init__(self, state: State, waiting: Iterable[Workload], limit: int | None = None) -> None:
+        self.state, self._limit = state, limit
+        self.order: list[WorkloadState] = []
+        """The admissions of this run. A victim can appear again."""
+        self.is_blocked = False
         self.workloads = {each.name: each for each in state.holders()}
         self.lines: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self.preemptors: dict[WorkloadState, WorkloadState | None] = {}
@@ -92,6 +98,8 @@ class Admission:
         seen = set()
         stopped = {queue for root in self.loops for queue in root.walk()}
         while heads := [self._head(queue) for queue, line in self.lines.items() if line and queue not in stopped]:
+            if self.is_blocked:
+                return
             progress = (len(self.log), *((h, self._failures.get(h), *h.next_flavor.items()) for h in heads))
             if progress in seen:
                 return
@@ -131,6 +139,9 @@ class Admission:
                 head.next_flavor, self._failures[head] = {}, None
                 if not (fits and has_domains and victims.keys().isdisjoint(found.victims)):
                     continue
+                if not found.victims and len(self.order) + len(admitted) == self._limit:
+                    self.is_blocked = True
+                    break
                 victims |= dict.fromkeys(found.victims, head)
                 if not found.victims:
                     admitted[head] = found
@@ -141,12 +152,13 @@ class Admission:
         self._commit(admitted, victims)
 
     def _in_order(self, nominations: Mapping[WorkloadState, Nomination]) -> Iterator[WorkloadState]:
-        if not self.state.settings.fair_sharing:
-            yield from sorted(nominations, key=lambda head: (nominations[head].borrowing, head.rank))
+        settings = self.state.settings
+        if not settings.fair_sharing:
+            yield from sorted(nominations, key=lambda head: (nominations[head].borrowing, head.cohort_rank(settings)))
             return
         left = {head: each.usage for head, each in nominations.items()}
         while left:
-            yield (head := next_head(left))
+            yield (head := next_head(left, settings))
             del left[head]
 
     def _still_fits(self, head: WorkloadState, found: Nomination, gone: Iterable[WorkloadState]) -> tuple[bool, bool]:
@@ -167,6 +179,7 @@ class Admission:
     ) -> None:
         for head, found in admitted.items():
             self.state.admit(head, found.admission)
+            self.order.append(head)
             self.lines[head.queue].remove(head)
             if self._sticky.get(head.queue) is head:
                 del self._sticky[head.queue]

@@ -54,6 +54,8 @@ class Nomination:
     next_flavor: dict[tuple[str, ResourceGroup], int] = field(default_factory=dict)
     shortages: list[Shortage] = field(default_factory=list)
     mismatches: list[str] = field(default_factory=list)
+    passed_over: list[str] = field(default_factory=list)
+    """The flavors that have enough free quota, but rank below one that does not."""
     uncovered: str = ""
     no_domain: Reason | None = None
 
@@ -152,7 +154,7 @@ class Nominator:
         """Return the best flavor under ``flavorFungibility``, and the index of the first flavor that was not tried."""
         spec = self.queue.spec
         best, chosen = _Fit(Mode.NO_FIT), {}
-        shortages, mismatches = list[Shortage](), list[str]()
+        shortages, mismatches, fitting = list[Shortage](), list[str](), list[str]()
         index = 0 if self._keep else self.workload.next_flavor.get((pod_sets[0].name, group), 0)
         for quota in group.flavors[index:]:
             index += 1
@@ -166,6 +168,7 @@ class Nominator:
             short = (key for key, fit in fits.items() if fit.mode is not Mode.FIT)
             shortages += [Shortage(key, needed[key], max(self.queue.available(key), 0)) for key in short]
             worst = min(fits.values(), key=self._preference)
+            fitting += [quota.flavor] * (worst.mode is Mode.FIT)
             is_enough = worst.mode >= (Mode.PREEMPT if spec.stop_when_can_preempt else Mode.FIT)
             if is_enough and (spec.stop_when_can_borrow or not worst.borrowing):
                 best, chosen = worst, fits
@@ -177,12 +180,16 @@ class Nominator:
             return {key: fit._replace(mode=Mode.FIT) for key, fit in chosen.items()}, index
         result.shortages += shortages
         result.mismatches += mismatches
+        result.passed_over += fitting
         return chosen, index
 
     def _preference(self, fit: _Fit) -> tuple[int, ...]:
         if fit.mode is Mode.NO_FIT:
             return ()
-        return (-fit.borrowing, fit.mode) if self.queue.spec.prefer_preemption else (fit.mode, -fit.borrowing)
+        if not self.queue.spec.prefer_preemption:
+            return fit.mode, -fit.borrowing
+        is_viable = self.state.settings.prefers_viable_flavors and fit.mode is not Mode.NO_VICTIMS
+        return is_viable, -fit.borrowing, fit.mode
 
     def _fit(self, key: FlavorResource, amount: int) -> _Fit:
         queue, spec = self.queue, self.queue.spec

@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from fractions import Fraction
 
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode
+from reference.cluster.settings.kueue import KueueSettings
 from reference.schedulers.kueue.state import WorkloadState
 
 Share = tuple[bool, Fraction]
@@ -25,19 +26,22 @@ def share(node: QuotaNode) -> Share:
     return (False, ratio / node.weight) if node.weight else (ratio > 0, ratio)
 
 
-def next_head(heads: Mapping[WorkloadState, Mapping[FlavorResource, int]]) -> WorkloadState:
+def next_head(heads: Mapping[WorkloadState, Mapping[FlavorResource, int]], settings: KueueSettings) -> WorkloadState:
     """Return the head to try next. In each cohort the child wins whose share is lowest with its head's usage."""
     by_queue = {head.queue: head for head in heads}
 
     def standing(head: WorkloadState, node: QuotaNode) -> tuple[bool, Share]:
         head.queue.charge(heads[head])
-        result = any(amount and node.borrows(key) for key, amount in heads[head].items()), share(node)
+        borrows = any(amount and node.borrows(key) for key, amount in heads[head].items())
+        result = borrows and settings.prefers_non_borrowing, share(node)
         head.queue.charge(heads[head], -1)
         return result
 
     def winner(node: QuotaNode) -> WorkloadState | None:
         rivals = {head: child for child in node.children if (head := winner(child))}
-        return min(rivals, key=lambda head: (standing(head, rivals[head]), head.rank)) if rivals else by_queue.get(node)
+        if not rivals:
+            return by_queue.get(node)
+        return min(rivals, key=lambda head: (standing(head, rivals[head]), head.cohort_rank(settings)))
 
     first = min(heads, key=lambda head: head.rank)
     return winner(first.queue.path()[-1]) or first

@@ -17,7 +17,7 @@ from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.binding import bind
 from reference.schedulers.kueue.reasons import why_evicted, why_looping, why_no_quota
-from reference.schedulers.kueue.state import State
+from reference.schedulers.kueue.state import State, WorkloadState
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 
@@ -46,21 +46,26 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     refuse_too_many_pods(cluster)
     no_domain: dict[str, str] = {}
     required = {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
+    limit = None
     while True:
-        run = _admit(cluster, no_domain)
+        run = _admit(cluster, no_domain, limit)
         evictions = tuple(_evictions(cluster, run))
         bound = bind(cluster, run, {each.victim for each in evictions})
         placed = bound.placement
         # Kueue reserves no quota for a Workload without a domain.
         failed = [name for name in _without_domains(run) if name in required and name in placed.pending]
+        unready = _blocking(cluster, run, placed)
         if not failed:
-            break
+            # Pods are placed in the order of admission, so the run up to the first unready Workload stays the same.
+            stops = (run.order.index(each) + 1 if each in run.order else 0 for each in unready)
+            if (limit := min(stops, default=None)) is None or limit >= len(run.order):
+                break
         for name in failed:
             text = f"no topology domain has room: {placed.pending[name]}"
             no_domain[name] = Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
     placement = replace(
         placed,
-        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed)), **no_domain}.items())),
+        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed, unready)), **no_domain}.items())),
         evictions=tuple(sorted((*evictions, *placed.evictions))),
         flavors=tuple(sorted(_reservations(run))),
         released=tuple(sorted(run.released)),
@@ -68,7 +73,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     return ScheduleResult("kueue", placement, (*run.log, *bound.log), (*_caveats(cluster, run), *bound.caveats))
 
 
-def _admit(cluster: Cluster, withdrawn: Mapping[str, str]) -> Admission:
+def _admit(cluster: Cluster, withdrawn: Mapping[str, str], limit: int | None) -> Admission:
     state = State(cluster)
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
     managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
@@ -78,9 +83,17 @@ def _admit(cluster: Cluster, withdrawn: Mapping[str, str]) -> Admission:
         held = flavors.workloads.get(name)
         if held and (hold.code is ReasonCode.GATED or "quota" in hold.details or not held.namespace_matches):
             waiting.append(held)
-    run = Admission(state, sorted((each for each in waiting if each.name not in skipped), key=lambda each: each.name))
+    run = Admission(state, sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name), limit)
     run.run()
     return run
+
+
+def _blocking(cluster: Cluster, run: Admission, placed: Placement) -> list[WorkloadState]:
+    """Return the Workloads that stop all admission, because they have quota and some of their pods do not run."""
+    if not (run.state.settings.pods_ready and run.state.settings.pods_ready.block_admission):
+        return []
+    unready = {*placed.pending, *cluster.on_hold()}
+    return [each for each in run.state.holders() if each.name in unready]
 
 
 def _without_domains(run: Admission) -> Iterator[str]:
@@ -108,14 +121,16 @@ def _reservations(run: Admission) -> Iterator[FlavorAssignment]:
             yield from (FlavorAssignment(each.name, own.name, *pair, own.count) for pair in own.flavors if pair[1])
 
 
-def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tuple[str, Reason]]:
+def _reasons(
+    cluster: Cluster, run: Admission, placed: Placement, unready: list[WorkloadState]
+) -> Iterator[tuple[str, Reason]]:
     for each in (run.workloads[app.name] for app in cluster.applications if app.name in run.workloads):
         if each.name in (loop := run.loops.get(each.queue.path()[-1], [])):
             yield each.name, why_looping(loop)
         elif each.name in run.released:
             yield each.name, why_evicted(run, each)
         elif not each.admission:
-            yield each.name, why_no_quota(run, each)
+            yield each.name, why_no_quota(run, each, [other.name for other in unready])
         elif each.name in placed.pending:
             why = placed.pending[each.name]
             yield each.name, reworded(why, f"has quota, but no nodes: {why}")
@@ -123,9 +138,8 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
     if cluster.applications and not run.state.settings.is_configured:
-        text = (
-            "Kueue's Configuration is not in the input: the defaults are assumed (no fair sharing or waitForPodsReady)"
-        )
+        assumed = "no fair sharing" if run.state.settings.pods_ready else "no fair sharing or waitForPodsReady"
+        text = f"Kueue's Configuration is not in the input: the defaults are assumed ({assumed})"
         yield Caveat("kueue-manager-config", text)
     for loop in run.loops.values():
         yield Caveat("preemption loop", f"{sample(loop)} are in a preemption loop: none of them keeps its quota")

@@ -140,6 +140,7 @@ class Preemption:
     def _by_share(self, candidates: list[WorkloadState]) -> Iterator[WorkloadState]:
         own, strategies = self.preemptor.queue, self.state.settings.fair_sharing
         within_nominal = not any(own.borrows(key, self.usage.get(key, 0)) for key in self.contested)
+        within_nominal &= self.state.settings.preempts_within_nominal
         spared = []
         for line in self._lines(candidates):
             while line:

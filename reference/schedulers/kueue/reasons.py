@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from reference.cluster import Reason, ReasonCode
@@ -29,14 +30,17 @@ def why_looping(loop: list[str]) -> Reason:
     return Reason(text, ReasonCode.PREEMPTED, loop=",".join(loop))
 
 
-def why_no_quota(run: Admission, workload: WorkloadState) -> Reason:
-    """Return what keeps the smallest size of a waiting Workload out."""
+def why_no_quota(run: Admission, workload: WorkloadState, unready: Sequence[str] = ()) -> Reason:
+    """Return what keeps the smallest size of a waiting Workload out. The ``unready`` Workloads block admission."""
     spec, line = workload.queue.spec, run.lines[workload.queue]
     queue, least = spec.name, {each.name: each.min_count for each in workload.spec.pod_sets}
     if not (spec.active and workload.spec.is_queued and workload.spec.namespace_matches):
         return Reason(f"{queue} does not accept it", ReasonCode.QUEUE_CLOSED, queue=queue)
     found = Nominator(run.state, replace(workload, next_flavor={})).attempt(least)
     if found.is_viable:
+        if unready:
+            text = f"waitForPodsReady.blockAdmission holds every queue until the pods of {sample([*unready])} are ready"
+            return Reason(text, ReasonCode.QUEUE_ORDER, queue=queue, blocker=unready[0], setting="blockAdmission")
         if loop := run.loops.get(workload.queue.path()[-1]):
             text = f"the quota is taken by a preemption loop of {sample(loop)}"
             return Reason(text, ReasonCode.QUOTA_HELD, queue=queue, holder=loop[0])
@@ -79,6 +83,12 @@ def _shortage(run: Admission, workload: WorkloadState, found: Nomination) -> Rea
         if holders:
             details["holder"] = holders[0].name
             parts += [f"held by {sample([each.name for each in holders], 3)}", _why_no_victims(workload, holders)]
+    if found.passed_over:
+        details["passed_over"] = found.passed_over[0]
+        parts.append(
+            f"flavor {found.passed_over[0]} fits by borrowing, but flavorFungibility.preference "
+            "PreemptionOverBorrowing passes it over (fixed in Kueue 0.18.5 and 0.19.1)"
+        )
     text = f"insufficient quota in {queue.spec.name}: {'; '.join((*parts, *found.mismatches))}"
     return Reason(text, ReasonCode.QUOTA_HELD if held else ReasonCode.QUOTA, queue=queue.spec.name, **details)
 

@@ -47,6 +47,10 @@ class WorkloadState:
         """The order within a queue. Kueue breaks ties by UID."""
         return -self.priority, self.created, self.spec.uid, self.submitted, self.name
 
+    def cohort_rank(self, settings: KueueSettings) -> tuple[int, int, str, int, str]:
+        """Return the order among the heads of a cohort."""
+        return self.rank if settings.sorts_cohort_by_priority else (0, *self.rank[1:])
+
 
 class State:
     """The quota tree with the admitted Workloads of a snapshot."""
@@ -77,6 +81,8 @@ class State:
         if gang is None:
             return WorkloadState(spec, queue, self._priorities.get(spec.name, 0), 0, 0)
         created = gang.created if self._has_timestamps else gang.submitted
+        if spec.requeued_at and self.settings.pods_ready and not self.settings.pods_ready.keeps_position:
+            created = spec.requeued_at
         return WorkloadState(spec, queue, gang.priority, created, gang.submitted)
 
     def holders(self) -> list[WorkloadState]:

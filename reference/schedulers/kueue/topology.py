@@ -9,6 +9,7 @@ from dataclasses import replace
 from reference.cluster import PODS, Cluster, Constraints, Node, Reason, ReasonCode, Resources
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
 from reference.cluster.settings.kueue import Domain, PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
+from reference.errors import sample
 from reference.framework.scores import HOSTNAME
 
 Path = tuple[str, ...]
@@ -28,10 +29,16 @@ class _Leaves:
         self.of_host: dict[str, Path] = {}
         self._nodes: dict[Path, Node] = {}
         self._eligible: dict[Constraints, list[Path]] = {}
+        self.lacking: defaultdict[tuple[str, ...], list[str]] = defaultdict(list)
+        """The nodes of the flavor that are in no domain, by the levels that they have no label for."""
         free = cluster.free_by_node()
         for node in cluster.nodes:
             labels = {HOSTNAME: node.name, **node.labels}
-            if labels.items() >= set(flavor.node_labels) and labels.keys() >= set(flavor.levels):
+            if not labels.items() >= set(flavor.node_labels):
+                continue
+            if missing := tuple(level for level in flavor.levels if level not in labels):
+                self.lacking[missing].append(node.name)
+            else:
                 path = self.of_host[labels[HOSTNAME]] = tuple(labels[level] for level in flavor.levels)
                 # An unavailable node has no capacity, but pods that were assigned to it still wait for it.
                 capacity = self.capacity[path]
@@ -141,7 +148,7 @@ def _place_group(
     group = sorted(group, key=lambda each: -each.count)
     workers = _Search(leaves.flavor, group[0], leaves.room(group[0], used))
     if len(group) == 1:
-        return {group[0]: counts} if (counts := workers.place()) else workers.reason()
+        return {group[0]: counts} if (counts := workers.place()) else workers.reason(leaves)
     for domain in workers.candidates():
         for order in (group, group[::-1]):
             placed: dict[PodSet, dict[Path, int]] = {}
@@ -214,7 +221,7 @@ class _Search:
                 chosen[path], needed = room[path], needed - room[path]
         return chosen
 
-    def reason(self) -> Reason:
+    def reason(self, leaves: _Leaves) -> Reason:
         """Return why the pods do not fit."""
         request, flavor, count = self.request, self.flavor.name, self.pod_set.count
         domains = self.levels[self.depth if request.required else 0]
@@ -222,9 +229,16 @@ class _Search:
         code = ReasonCode.NO_TOPOLOGY_DOMAIN if request.required or request.slice_level else ReasonCode.NO_NODE_FITS
         where = f"no topology domain has room: the best {request.level} of " if request.required else "no room: "
         text = f"{where}flavor {flavor} holds {most} of the {count} pods of {self.pod_set.name}"
-        if not domains:
-            text += f" (no node matches the pods and has the labels {', '.join(self.flavor.levels)})"
-        return Reason(text, code, flavor=flavor, pod_set=self.pod_set.name, needed=count, available=most)
+        details = {"flavor": flavor, "pod_set": self.pod_set.name}
+        if leaves.lacking:
+            missing, nodes = min(leaves.lacking.items(), key=lambda each: (len(each[0]), -len(each[1])))
+            text += f"; Kueue ignores {sample(nodes, 3)} for lack of the topology label {', '.join(missing)}"
+            details["missing_label"] = missing[0]
+        elif not leaves.capacity:
+            text += f" (no node has its nodeLabels {', '.join(map('='.join, self.flavor.node_labels))})"
+        elif not self.levels[0]:
+            text += " (none of its nodes is ready and matches the selectors and tolerations of the pods)"
+        return Reason(text, code, needed=count, available=most, **details)
 
 
 def _pod(pod_set: PodSet) -> Resources:

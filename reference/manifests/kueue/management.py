@@ -1,0 +1,113 @@
+"""Decides which jobs and pods Kueue queues, as its webhooks and its job reconciler do."""
+
+from __future__ import annotations
+
+import enum
+from typing import Final
+
+from reference.cluster import Caveat, Reason, ReasonCode
+from reference.manifests.assembly.queue_system import Groups
+from reference.manifests.core.index import Index
+from reference.manifests.core.neighbours import NAMESPACE_NAME
+from reference.manifests.core.objects import CORE, is_stored
+from reference.manifests.core.pods import Pod
+from reference.manifests.kueue.configuration import Configuration
+from reference.manifests.kueue.queues import GROUP
+from reference.manifests.workloads.cron import RUN_KINDS
+
+QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"
+WORKLOAD: Final = "kueue.x-k8s.io/workload"
+POD_GROUP: Final = "kueue.x-k8s.io/pod-group-name"
+_MANAGED: Final = "kueue.x-k8s.io/managed"
+_SYSTEM_NAMESPACES: Final = ("kube-system", "kueue-system")
+"""The stock webhook configuration skips them."""
+
+
+class Unit(enum.Enum):
+    """What gets a Workload."""
+
+    JOB = enum.auto()
+    POD = enum.auto()
+    """Each pod, or each group of pods that share a group name."""
+
+
+def pod_group(pod: Pod) -> str | None:
+    """Return the name of the pod's group. Kueue 0.18 moved it from a label to an annotation."""
+    return pod.labels.raw.get(POD_GROUP) or pod.annotations.raw.get(POD_GROUP)
+
+
+class Management:
+    """Kueue's choice for each pod."""
+
+    def __init__(self, index: Index, config: Configuration) -> None:
+        self._index, self._config = index, config
+        self._groups = Groups(index.of(GROUP, "Workload"))
+        defaults = index.of(GROUP, "LocalQueue") if config.gates["LocalQueueDefaulting"] else ()
+        self._defaulted = {each.namespace for each in defaults if each.name == "default"}
+
+    def is_addressed(self, pod: Pod) -> bool:
+        """Return whether the pod asks for Kueue, even if Kueue ignores it."""
+        return pod.label(QUEUE_NAME) is not None or self.unit(pod) is not None
+
+    def unit(self, pod: Pod) -> Unit | None:
+        """Return what Kueue queues for this pod, or None if it ignores the pod."""
+        job = pod.workload
+        if _MANAGED in pod.labels or f"{pod.namespace}/{pod_group(pod)}" in self._groups.objects:
+            return Unit.POD
+        if self._groups.owning(pod) or WORKLOAD in pod.annotations:
+            return Unit.JOB if job else Unit.POD
+        if job is not None and self._is_enabled(job.source.kind):
+            is_new = job.suspended or not is_stored(job.source.field)
+            if QUEUE_NAME in job.source.labels():
+                is_checked = self._config.gates["ManagedJobsNamespaceSelectorAlwaysRespected"]
+                return Unit.JOB if not is_checked or self._selects(pod.namespace) else None
+            if pod.is_waiting and is_new and self._needs_no_label(pod, is_stored(job.source.field)):
+                return Unit.JOB
+        # Without its job in the input, a pod's label may be a copy of the job's.
+        if self._is_enabled("Pod") or (job is None and pod.owners):
+            is_new = pod.is_waiting and not is_stored(job.source.field if job else pod.source)
+            if QUEUE_NAME in pod.labels or (is_new and self._needs_no_label(pod, False)):
+                return Unit.POD if self._selects(pod.namespace) else None
+        return None
+
+    def note_ignored(self, pod: Pod) -> None:
+        """Report why Kueue ignores a pod that names a queue, and hold it if nothing resumes its job."""
+        job, notices = pod.workload, self._index.notices
+        label = pod.label(QUEUE_NAME)
+        if label is None or not pod.is_active:
+            return
+        name = f"{job.source.kind} {job.full_name}" if job else f"pod {pod.full_name}"
+        kind = job.source.kind if job and QUEUE_NAME in job.source.labels() else "Pod"
+        if self._is_enabled(kind):
+            cause = f"namespace {pod.namespace} does not match its managedJobsNamespaceSelector"
+        else:
+            cause = f"its integrations.frameworks do not include {RUN_KINDS.get(kind, kind)}"
+        notices.finding(label, f"{name} names a queue, but Kueue ignores it: {cause}", f"ignored: {cause}")
+        if job is None or not pod.is_template or not pod.is_waiting:
+            return
+        is_new = not is_stored(job.source.field) and kind != "Pod" and not job.independent
+        is_intercepted = is_new and self._is_enabled(kind) and pod.namespace not in _SYSTEM_NAMESPACES
+        if is_intercepted and not job.suspended:
+            text = (
+                f"Kueue's webhook is assumed to suspend {name}: if it skips the namespace, the job runs without quota"
+            )
+            notices.caveat(label, Caveat("managedJobsNamespaceSelector", text, job.full_name))
+        if job.suspended or is_intercepted:
+            pod.hold = Reason(f"{name} is suspended, and Kueue does not resume it: {cause}", ReasonCode.SUSPENDED)
+
+    def _is_enabled(self, kind: str) -> bool:
+        return self._config.kinds is None or RUN_KINDS.get(kind, kind).lower() in self._config.kinds
+
+    def _needs_no_label(self, pod: Pod, exists: bool) -> bool:
+        """The webhooks give new objects the label of the LocalQueue ``default``, so one that exists has missed it."""
+        is_defaulted = pod.namespace in self._defaulted and not exists
+        return (is_defaulted or self._config.manages_unlabelled) and self._selects(pod.namespace)
+
+    def _selects(self, namespace: str) -> bool:
+        known, selector = self._index.find(CORE, "Namespace", namespace), self._config.namespaces
+        if known is None and any(each.key != NAMESPACE_NAME for each in selector):
+            text = f"Namespace {namespace} is not given: it is assumed to match Kueue's managedJobsNamespaceSelector"
+            self._index.notices.caveats[Caveat("managedJobsNamespaceSelector", text)] = None
+            return True
+        labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
+        return all(each.matches(labels) for each in selector)

@@ -1,0 +1,72 @@
+"""The release of Kueue that runs, and the feature gates that are on in it."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from reference.cluster import Caveat
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import section
+from reference.parsing.document import Field
+
+Release = tuple[int, ...]
+"""Major, minor and patch number. Empty if unknown."""
+
+MODELLED: Final = (0, 17, 8)
+_NEVER: Final = (9, 0)
+_IMAGE: Final = re.compile(r"(?:.*/)?kueue:v?(\d{1,3})\.(\d{1,3})\.(\d{1,3})\b.*")
+_ON_SINCE: Final[dict[str, Release]] = {
+    "AdmissionGatedBy": (0, 19),
+    "DisableWaitForPodsReady": _NEVER,
+    "FairSharingPreemptWithinNominal": (0, 17),
+    "FairSharingPrioritizeNonBorrowing": (0, 17),
+    "LocalQueueDefaulting": (0, 12),
+    "ManagedJobsNamespaceSelectorAlwaysRespected": (0, 15),
+    "PartialAdmission": (0, 5),
+    "PrioritySortingWithinCohort": (0, 6),
+    "QuotaCheckStrategy": (0, 19),
+    "ReclaimablePods": (0, 0),
+    "TopologyAwareScheduling": (0, 14),
+    "WorkloadPriorityClassDefaulting": (0, 20),
+}
+"""The gates that are modelled, with the first release that enables each by default (pkg/features/kube_features.go)."""
+_OPT_IN: Final = ("AdmissionGatedBy", "QuotaCheckStrategy")
+"""These act only on a setting of their own. Whoever uses that setting in an unknown release has the gate on."""
+_ASSUMED_ON: Final = ("FlavorFungibility", "HierarchicalCohorts", "LendingLimit", "TASProfileMixed")
+_IRRELEVANT: Final = re.compile(
+    r".*Metric.*|MultiKueue.*|Visibility.*|TLSOptions|.*Finalizers.*|ShortWorkloadNames|ObjectRetentionPolicies"
+    r"|UnadmittedWorkloads.*|TASCach.*|WorkloadRequestUseMergePatch|AssignQueueLabelsForPods|SparkApplicationIntegration"
+)
+
+
+def running_release(index: Index) -> Release:
+    """Return the release in the image of Kueue's manager, or in the version label of its ConfigMap."""
+    specs = [each.spec for each in index.of(CORE, "Pod") if "kueue" in each.name]
+    specs += [section(each.spec, "template", "spec") for each in index.of("apps", "Deployment") if "kueue" in each.name]
+    images = [str(container.get("image")) for spec in specs for container in spec.mappings_of("containers")]
+    labels = (each.labels().raw for each in index.of(CORE, "ConfigMap") if "kueue" in each.name)
+    images += [f"{own.get('app.kubernetes.io/name')}:{own.get('app.kubernetes.io/version')}" for own in labels]
+    return next((tuple(map(int, found.groups())) for each in images if (found := _IMAGE.fullmatch(each))), ())
+
+
+def feature_gates(stated: Field | None, release: Release) -> dict[str, bool]:
+    """Return the value of each modelled gate."""
+    gates = {name: (release or MODELLED) >= since for name, since in _ON_SINCE.items()}
+    gates |= dict.fromkeys(() if release else _OPT_IN, True)
+    return gates | {name: value.boolean() for name, value in (stated.members() if stated else ()) if name in gates}
+
+
+def gate_caveats(stated: Field | None) -> list[tuple[Field, Caveat]]:
+    """Return a caveat for each gate that is set, is not modelled and may change admission."""
+    return [
+        (value, Caveat("featureGates", f"Kueue's feature gate {name}={str(value.boolean()).lower()} is not modelled"))
+        for name, value in (stated.members() if stated else ())
+        if name not in _ON_SINCE and not _IRRELEVANT.fullmatch(name) and not (name in _ASSUMED_ON and value.boolean())
+    ]
+
+
+def prefers_viable_flavors(release: Release) -> bool:
+    """Return whether a flavor without victims ranks below every viable one, as it does since 0.18.5 and 0.19.1."""
+    return release >= (0, 19, 1) or (0, 18, 5) <= release < (0, 19)

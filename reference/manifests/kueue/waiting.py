@@ -1,0 +1,54 @@
+"""Reads what a Workload waits for besides quota: gates, admission checks, a backoff, and its pods."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Reason, ReasonCode
+from reference.cluster.settings.kueue import Workload
+from reference.manifests.core.objects import Object, Texts, timestamp, whole_number
+from reference.manifests.core.templates import section, text_at
+from reference.parsing.document import Field
+
+_GATED_BY: Final = "kueue.x-k8s.io/admission-gated-by"
+
+
+def admission_gate(annotations: Texts) -> Reason | None:
+    """Return the gate that keeps a job or a Workload out of its queue."""
+    if not (gate := annotations.raw.get(_GATED_BY)):
+        return None
+    text = f"its admission is gated by {gate}, until the annotation {_GATED_BY} is removed"
+    return Reason(text, ReasonCode.GATED, gate=gate, annotation=_GATED_BY)
+
+
+def awaited(workload: Object) -> Reason | None:
+    """Return the admission check or the backoff that a Workload waits for."""
+    checks = [each for each in workload.status.list_of("admissionChecks") if text_at(each, "state") != "Ready"]
+    if workload.status.get("admission") is None:
+        until, condition = section(workload.status, "requeueState").get("requeueAt"), workload.condition("Requeued")
+        if until and condition and not workload.has_condition("Requeued"):
+            time, cause = until.scalar(), text_at(condition, "message")
+            text = f"it was evicted and is not requeued before {time}" + (f": {cause}" if cause else "")
+            return Reason(text, ReasonCode.SUSPENDED, until=time)
+        checks = [each for each in checks if text_at(each, "state") in ("Retry", "Rejected")]
+        return _check(checks[0], "") if checks else None
+    return _check(checks[0], "has quota, but ") if checks and not workload.has_condition("Admitted") else None
+
+
+def _check(check: Field, start: str) -> Reason:
+    name, message = text_at(check, "name"), text_at(check, "message")
+    text = f"{start}admission check {name} is {text_at(check, 'state') or 'Pending'}"
+    return Reason(f"{text}: {message}" if message else text, ReasonCode.GATED, gate=name, check=name)
+
+
+def with_readiness(workload: Workload, stored: Object) -> Workload:
+    """Add the state that ``waitForPodsReady`` keeps."""
+    evicted = stored.condition("Evicted")
+    has_timed_out = evicted is not None and text_at(evicted, "reason") == "PodsReadyTimeout"
+    return replace(
+        workload,
+        is_ready=stored.has_condition("PodsReady"),
+        requeues=whole_number(section(stored.status, "requeueState").get("count"), 0),
+        requeued_at=(timestamp(evicted.get("lastTransitionTime")) if evicted and has_timed_out else None) or 0,
+    )
