@@ -6,10 +6,13 @@ import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, diagnose
+from gangproof.analysis.verification.deadlocked import deadlocked
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy, run_scheduler
+from gangproof.systems.ray.demand import diagnose_ray
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
@@ -19,23 +22,10 @@ from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.ray import SchedulingRequest, schedule
 from reference.schedulers.ray.read import load_request
 from solver_placement.classes.sizes import check_sizes
-from solver_placement.explain import (
-    SUPPORTED_FEATURES,
-    Constraint,
-    Diagnosis,
-    Explanation,
-    Kind,
-    Outlook,
-    Status,
-    diagnose,
-    settled,
-    waiting_gang,
-)
+from solver_placement.explain import SUPPORTED_FEATURES, Constraint, Explanation, Kind, Status, settled, waiting_gang
 from solver_placement.explain import (
     explain_pending as explain_fit,
 )
-from solver_placement.explain.ray_demand import diagnose_ray
-from solver_placement.verification.deadlocked import deadlocked
 
 
 @dataclass(frozen=True, slots=True)

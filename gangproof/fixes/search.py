@@ -10,6 +10,7 @@ from functools import cached_property, partial
 from pathlib import Path
 from typing import Final
 
+from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.fixes.edits import NotEditable, outermost
 from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, patched_texts, unified_diff
 from gangproof.fixes.remedies import remedies, unplaceable
@@ -19,7 +20,6 @@ from gangproof.systems import run_scheduler
 from reference.cluster import Cluster, Placement, ReasonCode
 from reference.errors import InputError
 from reference.manifests import System
-from solver_placement.verification import Question, Result, Verdict, verify
 
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.api.pending import PendingReport
 from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import paragraph
 from reference.cluster import ReasonCode
 from reference.errors import sample
-from solver_placement.explain import Diagnosis, Explanation, Kind, Outlook, Status
+from solver_placement.explain import Explanation, Kind, Status
 
 _URGENCY: Final = (Outlook.STUCK, Outlook.NEVER, Outlook.EXTERNAL, Outlook.UNKNOWN, Outlook.WAIT)
 _OUTLOOKS: Final = {

@@ -6,11 +6,11 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification import Question
 from gangproof.fixes import Problem
 from gangproof.review.build import Review
 from reference.cluster import ReasonCode
-from solver_placement.explain.diagnosis import Diagnosis, Outlook
-from solver_placement.verification import Question
 
 _EXAMPLES: Final = 2
 _TITLES: Final = {

@@ -8,6 +8,9 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from gangproof._aliases import ignores_released_argument
+from gangproof.analysis.diagnosis import Diagnosis, diagnose
+from gangproof.analysis.verification import Result, Verdict, verify
+from gangproof.analysis.verification.deadlocked import deadlocked, reconciled
 from gangproof.fixes import Fixes, find_fixes
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
@@ -20,8 +23,6 @@ from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.features import RULES, features
 from reference.manifests import System
 from solver_placement import explain
-from solver_placement.verification import Result, Verdict, verify
-from solver_placement.verification.deadlocked import deadlocked, reconciled
 
 QUICK_FIX_SECONDS = 20.0
 MAX_EXPLAINED = 5
@@ -46,7 +47,7 @@ class Waiting:
     optimal: str
     corrections: tuple[str, ...]
     """Each would make it fit beside the gangs that the scheduler admits."""
-    diagnosis: explain.Diagnosis | None = None
+    diagnosis: Diagnosis | None = None
 
 
 @dataclass(frozen=True, slots=True, repr=False)
@@ -164,7 +165,7 @@ def _waiting(
     placed: Placed,
     budget: Budget,
     options: Mapping[str, object] | None,
-    stuck: Mapping[str, explain.Diagnosis],
+    stuck: Mapping[str, Diagnosis],
 ) -> Iterator[Waiting]:
     holds, left = cluster.on_hold(), {app.name for app in placed.cluster.applications}
     greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.solution.placement.pending}
@@ -172,7 +173,7 @@ def _waiting(
     gangs.sort(key=lambda app: (app.name not in greedy, app.submitted, app.name))
     diagnoses = {}
     if placed.run and not placed.refusals:
-        found = explain.diagnose(cluster, placed.policy, placed.run, options=options, time_limit=budget.check_seconds)
+        found = diagnose(cluster, placed.policy, placed.run, options=options, time_limit=budget.check_seconds)
         diagnoses = {each.gang: stuck.get(each.gang, each) for each in found}
     explained = []
     if (

@@ -8,11 +8,11 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final, NamedTuple
 
+from gangproof.analysis.verification import Event, Result, Violation
 from model.trace import Step, Trace, Value
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
 from reference.errors import sample
-from solver_placement.verification import Event, Result, Violation
 
 MAX_CHARTED: Final = 8
 """A trace follows this many gangs. With more nodes than this, it adds up their pods."""

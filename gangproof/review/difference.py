@@ -8,6 +8,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, fields
 from typing import Any
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification import Question, Verdict, Violation, verify
+from gangproof.analysis.verification.inventory import Inventory
 from gangproof.render.amounts import show_limit
 from gangproof.render.witness import members
 from gangproof.review.build import Review
@@ -16,9 +19,6 @@ from model.notebook import Displayed
 from model.verdict import Outcome
 from reference.cluster import Cluster, Queue, Resources
 from reference.cluster.settings import Settings
-from solver_placement.explain import Diagnosis, Outlook
-from solver_placement.verification import Question, Verdict, Violation, verify
-from solver_placement.verification.inventory import Inventory
 
 ABSENT = "absent"
 _PERMANENT = (Outlook.NEVER, Outlook.STUCK)

@@ -9,6 +9,7 @@ from typing import Any
 
 from reference.cluster import Cluster, Placement, Queue, QueueTree, Reason, ReasonCode, Resources
 from reference.cluster.flavor_quota import needs_flavors
+from reference.schedulers.volcano.capabilities import capabilities
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase, Solution
@@ -17,8 +18,6 @@ from solver_placement.classes.question import Question
 from solver_placement.objectives.names import PHASES
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
-from solver_placement.verification.inventory import Inventory
-from solver_placement.verification.volcano_rules import VolcanoRules
 
 
 def fair_objectives(cluster: Cluster) -> tuple[str, ...]:
@@ -41,7 +40,7 @@ def _is_refusal(why: str) -> bool:
 def _with_guarantees(cluster: Cluster) -> Cluster:
     if cluster.system != "volcano" or not any(queue.guaranteed for queue in cluster.queues):
         return cluster
-    limits = VolcanoRules(Inventory(cluster)).capabilities()
+    limits = capabilities(cluster)
     promised = {name for queue in cluster.queues for name in queue.guaranteed}
 
     def lowered(queue: Queue) -> Queue:

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 
+from gangproof.analysis.verification import Question, verify
 from model.explore import explore
 from model.verdict import Outcome
 from reference.cluster import Cluster
@@ -13,7 +14,6 @@ from reference.manifests import LoadResult, load
 from reference.schedulers import schedule
 from reference.validate import validate
 from solver_placement import Status, solve
-from solver_placement.verification import Question, verify
 from specs.yunikorn.seed import Gate, Queues, yunikorn_seed
 
 FOLDER = Path(__file__).resolve().parents[2] / "examples" / "spark-gangs"

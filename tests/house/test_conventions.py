@@ -21,7 +21,10 @@ INTEGERS_ONLY = (
     "reference/parsing/",
     "reference/manifests/",
     "reference/simulation/",
+    "reference/dynamics/",
     "solver_placement/",
+    "gangproof/analysis/",
+    "gangproof/systems/",
 )
 
 # The project stands alone: no paths of one machine, no files that it doesn't ship, no registry it happened to use.
@@ -66,7 +69,7 @@ def floats(root: Path) -> Iterator[str]:
 
     Such a comment alone at the left margin speaks for its whole file: a module that handles seconds, say.
     """
-    for path, text in modules(root, "reference", "solver_placement"):
+    for path, text in modules(root, "reference", "solver_placement", "gangproof"):
         if not path.as_posix().startswith(INTEGERS_ONLY):
             continue
         if re.search(r"^# float: \S", text, re.MULTILINE):

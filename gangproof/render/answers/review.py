@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
+from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.api.review import Reviewed
 from gangproof.fixes.report import ProblemJson, fixes_json
 from gangproof.render.answers.lint import FINDING
@@ -15,7 +16,6 @@ from gangproof.review.checks import Check
 from gangproof.review.difference import Change, Changes
 from gangproof.review.placing import Placed
 from model.verdict import Verdict
-from solver_placement.explain import Diagnosis
 
 
 def _no_mapping(check: Check) -> list[dict[str, str]]:

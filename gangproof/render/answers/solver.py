@@ -20,9 +20,10 @@ from reference.manifests.native.write import to_native
 from solver_placement.comparison.compare import PolicyResult
 
 if TYPE_CHECKING:
+    from gangproof.analysis.diagnosis import Diagnosis
     from gangproof.api.compare import ComparisonReport
     from gangproof.api.place import Placed
-    from solver_placement.explain import Diagnosis, Explanation
+    from solver_placement.explain import Explanation
 
 _SOLUTION = View(
     "Solution",

@@ -15,9 +15,9 @@ from review_objects import (
     yunikorn_pod,
 )
 
+from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.verification import Question, Verdict, verify
 from reference.manifests import load
-from solver_placement.explain import Outlook, diagnose
-from solver_placement.verification import Question, Verdict, verify
 
 HOLDS, UNKNOWN = (Verdict.HOLDS, Outlook.WAIT), (Verdict.UNKNOWN, Outlook.UNKNOWN)
 VIOLATED = Verdict.VIOLATED, Outlook.NEVER

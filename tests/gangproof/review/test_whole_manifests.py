@@ -25,13 +25,13 @@ from review_objects import (
 )
 
 from gangproof import explain_pending
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification import verify
+from gangproof.analysis.verification.deadlocked import reconciled
 from gangproof.fixes import find_fixes
 from gangproof.review import changes, review, with_fixes
 from reference.cluster import Reason
 from reference.manifests import load
-from solver_placement.explain import Diagnosis, Outlook
-from solver_placement.verification import verify
-from solver_placement.verification.deadlocked import reconciled
 
 VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]
 AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")

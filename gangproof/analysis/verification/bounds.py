@@ -1,0 +1,276 @@
+"""Counting arguments which prove that a gang finds room, wherever the scheduler puts the other pods.
+
+A node has a number of slots for a pod. Another pod takes away at most ceil(its request / this request) of them, in the
+resource where that is largest. If all competing pods together cannot take every slot, the pod fits.
+
+That overrates small competitors, so a second bound counts dominant shares: to close a node, competing pods must fill
+one of its resources until the pod no longer fits.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from functools import cache, cached_property, partial
+from typing import Final
+
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.quotas import Quota, Quotas
+from reference.cluster import (
+    ALONE,
+    NOTHING,
+    PODS,
+    Constraints,
+    InterPodConstraints,
+    Resources,
+    RunningPod,
+    TaskGroup,
+    total,
+)
+from reference.framework.neighbourhood import Neighbourhood, selects
+
+UNLIMITED: Final = 2**40
+
+
+def slots_in(free: Mapping[str, int], request: Resources) -> int:
+    """Return how many pods of this size fit on a node."""
+    counts = (free.get(name, 0) // n for name, n in request.items() if n > 0 and (name != PODS or PODS in free))
+    return max(min(counts, default=UNLIMITED), 0)
+
+
+@dataclass(eq=False)
+class Shape:
+    """Pods that the filters cannot tell apart. ``neighbours`` is None if no rule between pods concerns them."""
+
+    request: Resources
+    constraints: Constraints
+    neighbours: InterPodConstraints | None
+
+
+@dataclass(eq=False)
+class Claim:
+    """The pods that a gang asks for, and the bound pods that it keeps meanwhile."""
+
+    name: str
+    asks: list[tuple[Shape, int]]
+    bound: Sequence[RunningPod]
+    quotas: tuple[Quota, ...]
+
+    @cached_property
+    def size(self) -> Resources:
+        """The sum of all its pods."""
+        return total([*(shape.request * count for shape, count in self.asks), *(pod.resources for pod in self.bound)])
+
+
+class Room:
+    """The nodes and quotas of a snapshot. Unless ``busy``, only the services still run."""
+
+    def __init__(self, inventory: Inventory, *, busy: bool = False) -> None:
+        cluster = inventory.cluster
+        self.inventory, self._busy, self.quotas = inventory, busy, Quotas(cluster)
+        self._fixed = cluster.running if busy else tuple(p for n in inventory.staying for p in inventory.pods[n])
+        self._used = self.quotas.usage(self._fixed)
+        self.overrun = self.quotas.overrun()
+        free = replace(cluster, running=self._fixed).free_by_node()
+        self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
+        competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
+        competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
+        self._competing_terms = {term for each in competing for term in each.anti_affinity}
+        self._shapes: dict[tuple[Resources, Constraints, InterPodConstraints | None], Shape] = {}
+        self._eligible: dict[Constraints, frozenset[str]] = {}
+        self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
+        self._meeting: dict[tuple[Shape, Shape], bool] = {}
+        self._costs: dict[tuple[Shape, Shape], int] = {}
+
+    @cached_property
+    def _around(self) -> Neighbourhood:
+        cluster, around = self.inventory.cluster, Neighbourhood()
+        around.nodes.update((node.name, node) for node in cluster.nodes)
+        has_rules = any(group.neighbours.minds_others for app in cluster.applications for group in app.task_groups)
+        for pod in (*self._fixed, *cluster.foreign):
+            if (has_rules or pod.neighbours.anti_affinity) and pod.node in around.nodes:
+                around.change(pod.node, pod.neighbours, 1)
+        return around
+
+    @cached_property
+    def _coming(self) -> list[Claim]:
+        """The services that may start before any gang, and then keep all their pods."""
+        return [] if self._busy else [self.claim(name) for name in self.inventory.coming]
+
+    def left_of(self, quota: Quota) -> dict[str, int]:
+        """Return the part of a maximum that the fixed pods leave."""
+        used = self._used.get(quota, NOTHING)
+        return {name: limit - used.amount(name) for name, limit in quota.maximum.items()}
+
+    def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.most) -> Claim:
+        """Return the claim of a gang that asks for ``count`` pods of each task group."""
+        app = self.inventory.left[name]
+        asks = [(self._shape(group), count(group)) for group in app.task_groups if count(group)]
+        bound = self.inventory.pods.get(name, ()) if name in self.inventory.waiting and not self._busy else ()
+        return Claim(name, asks, bound, self.quotas.of(app.queue, app.user))
+
+    def _shape(self, group: TaskGroup) -> Shape:
+        own = group.neighbours
+        has_rules = (
+            own.minds_others
+            or any(selects(term.selector, own) for term in self._competing_terms)
+            or any(self._around.anti_affinity.selecting(own))
+        )
+        key = (group.pod_resource, group.constraints, own if has_rules else None)
+        return self._shapes.setdefault(key, Shape(*key))
+
+    def eligible(self, constraints: Constraints) -> frozenset[str]:
+        """Return the schedulable nodes that selectors, affinity and taints allow."""
+        if constraints not in self._eligible:
+            nodes = self.inventory.cluster.nodes
+            self._eligible[constraints] = frozenset(n.name for n in nodes if n.schedulable and n.admits(constraints))
+        return self._eligible[constraints]
+
+    def short_of_nodes(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that may find no node. With ``stuck``, all have started and each rival lacks a pod."""
+        found: set[str] = set()
+        users: dict[Shape, list[Claim]] = {}
+        for claim in claims:
+            if any(near.required for near in self.inventory.left[claim.name].all_topology):
+                found.add(claim.name)
+            for shape, _ in claim.asks:
+                users.setdefault(shape, []).append(claim)
+        for shape, own in users.items():
+            slots, coming = self._slots_of(shape)[1], self._coming
+            short = set(self._short(slots, partial(self._slots_taken, shape), own, rivals, coming, stuck))
+            if short and shape.neighbours is None and slots:
+                short.intersection_update(self._short(*self._shares(shape), own, rivals, coming, stuck))
+            found |= short
+        return found
+
+    def short_of_quota(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that a quota may stop. The arguments are those of ``short_of_nodes``."""
+        found: set[str] = set()
+        sharing, coming = _by_quota(rivals), _by_quota(self._coming)
+        fixed = {(pod.queue, pod.user, pod.application) for pod in self._fixed if pod.application}
+        started = Counter(quota for leaf, user, _ in fixed for quota in self.quotas.of(leaf, user))
+        for quota, own in _by_quota(claims).items():
+            others, services = sharing.get(quota, []), coming.get(quota, [])
+            count = len(others) + len(services) + started[quota]
+            if not stuck and not self._busy and quota.applications is not None and count >= quota.applications:
+                found.update(claim.name for claim in own if not claim.bound)
+            for name, left in self.left_of(quota).items():
+                asking = [claim for claim in own if claim.size.amount(name)]
+                found.update(self._short(left, partial(_amount_taken, name), asking, others, services, stuck))
+        return found
+
+    def blockable(self, claims: Sequence[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
+        """Return the claims that nodes or quotas may stop."""
+        return self.short_of_nodes(claims, rivals, stuck=stuck) | self.short_of_quota(claims, rivals, stuck=stuck)
+
+    def _short(
+        self,
+        supply: int,
+        taken: Callable[[Claim], tuple[int, int]],
+        claims: Iterable[Claim],
+        rivals: Iterable[Claim],
+        services: Iterable[Claim],
+        stuck: bool,
+    ) -> Iterator[str]:
+        """``taken`` gives the demand of a whole claim and of its smallest pod."""
+        groups: dict[Quota | None, list[tuple[int, str]]] = {}
+        counted = {each.name: taken(each)[0] for each in services}
+        for rival in (each for each in rivals if each.name not in counted):
+            whole, smallest = taken(rival)
+            groups.setdefault(self._gate(rival) if stuck else None, []).append((whole - smallest * stuck, rival.name))
+        displaced: dict[Quota | None, int] = {}
+        for gate, demands in groups.items():
+            # Only maxapplications gangs hold anything, and the claim itself is one of them.
+            if gate and gate.applications and len(demands) >= gate.applications:
+                demands[:] = sorted(demands)[-gate.applications :]
+                displaced[gate] = demands[0][0]
+            counted.update((name, demand) for demand, name in demands)
+        demand = sum(counted.values())
+        for claim in claims:
+            if demand - counted.get(claim.name, displaced.get(self._gate(claim), 0)) + taken(claim)[0] > supply:
+                yield claim.name
+
+    def _shares(self, shape: Shape) -> tuple[int, Callable[[Claim], tuple[int, int]]]:
+        """Return the supply and the demand function of the bound by dominant shares. Any positive prices are sound."""
+        nodes, request = [self.free[node] for node in self._slots_of(shape)[0]], shape.request
+        sums = {name: sum(free.get(name, 0) for free in nodes) for name, amount in request.items() if amount > 0}
+        prices = {name: 2**80 // amount + 1 for name, amount in sums.items() if amount}
+
+        @cache
+        def share(size: Resources) -> int:
+            return max((size.amount(name) * price for name, price in prices.items()), default=0)
+
+        def taken(claim: Claim) -> tuple[int, int]:
+            costs = [(share(other.request) * self._meet(shape, other), count) for other, count in claim.asks]
+            whole = sum(cost * count for cost, count in costs) + sum(share(pod.resources) for pod in claim.bound)
+            return whole, min(costs, default=(0, 0))[0]
+
+        closing = (
+            min(((free[n] - request[n] + 1) * p for n, p in prices.items() if n in free), default=0) for free in nodes
+        )
+        return sum(closing) + share(request) - 1, taken
+
+    def _meet(self, shape: Shape, other: Shape) -> bool:
+        if (shape, other) not in self._meeting:
+            self._meeting[shape, other] = not self.eligible(other.constraints).isdisjoint(
+                self.eligible(shape.constraints)
+            )
+        return self._meeting[shape, other]
+
+    def _gate(self, claim: Claim) -> Quota | None:
+        """Return the tightest limit on applications, and of equal ones the highest in the tree."""
+        limits = [each for each in claim.quotas if each.applications and each not in self.overrun]
+        return min(limits, key=lambda each: (each.applications, len(each.queue))) if limits else None
+
+    def _slots_of(self, shape: Shape) -> tuple[dict[str, int], int, int]:
+        """Return the slots by node, their sum and their maximum."""
+        if shape not in self._slots:
+            counts = ((node, slots_in(self.free[node], shape.request)) for node in self.eligible(shape.constraints))
+            slots = {node: count for node, count in counts if count}
+            if shape.neighbours is not None:
+                slots = dict.fromkeys(self._without_conflict(shape, slots), 1)
+            self._slots[shape] = slots, sum(slots.values()), max(slots.values(), default=0)
+        return self._slots[shape]
+
+    def _without_conflict(self, shape: Shape, nodes: Iterable[str]) -> list[str]:
+        """Return the nodes that stay usable until a competing pod lands on them. Wider rules leave none."""
+        own, around = shape.neighbours or ALONE, self._around
+        terms = [*own.anti_affinity, *(term for term in self._competing_terms if selects(term.selector, own))]
+        for key in {term.topology_key for term in terms}:
+            values = [node.labels[key] for node in around.nodes.values() if key in node.labels]
+            if len(set(values)) < len(values):
+                return []
+        if own.affinity or own.spread:
+            return []
+        rules = around.filter(own, shape.constraints)
+        return [node for node in nodes if rules is None or rules.why_not(around.nodes[node]) is None]
+
+    def _slots_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
+        slots, _, most = self._slots_of(shape)
+        whole = sum(min(_ratio(pod.resources, shape.request), slots.get(pod.node, 0)) for pod in claim.bound)
+        smallest = UNLIMITED if claim.asks else 0
+        for other, count in claim.asks:
+            if (cost := self._costs.get((shape, other))) is None:
+                cost = (
+                    1 if other is shape else min(_ratio(other.request, shape.request), most) * self._meet(shape, other)
+                )
+                self._costs[shape, other] = cost
+            whole, smallest = whole + cost * count, min(smallest, cost)
+        return whole, smallest
+
+
+def _ratio(other: Resources, request: Resources) -> int:
+    return max(1, *(-(-other.amount(name) // amount) for name, amount in request.items() if amount > 0))
+
+
+def _amount_taken(resource: str, claim: Claim) -> tuple[int, int]:
+    return claim.size.amount(resource), min((shape.request.amount(resource) for shape, _ in claim.asks), default=0)
+
+
+def _by_quota(claims: Iterable[Claim]) -> dict[Quota, list[Claim]]:
+    found: dict[Quota, list[Claim]] = {}
+    for claim in claims:
+        for quota in claim.quotas:
+            found.setdefault(quota, []).append(claim)
+    return found

@@ -1,0 +1,99 @@
+"""What the proofs may assume about a scheduler. Every answer errs on the side of "it can happen"."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from functools import cached_property
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.inventory import Inventory
+from reference.cluster import NOTHING, Application, Resources, total
+
+
+class Rules:
+    """The rules of a scheduler that enforces every quota and has no admission step."""
+
+    is_atomic = True
+    """Whether it binds a gang's minimum all at once."""
+    picks_victims_at_random = False
+
+    def __init__(self, inventory: Inventory) -> None:
+        self.inventory = inventory
+
+    def evicts(self) -> bool:
+        """Return whether the configuration lets an eviction take a gang below its minimum."""
+        raise NotImplementedError
+
+    def threatens(self, preemptor: Application, victim: str) -> bool:
+        """Return whether ``preemptor``, if it has to wait, may take the gang ``victim`` below its minimum."""
+        raise NotImplementedError
+
+    def enforces(self, queue: str, resource: str) -> bool:
+        """Return whether the scheduler keeps the queue within its maximum."""
+        return True
+
+    def is_regular(self, app: Application) -> bool:
+        """Return whether the scheduler places the gang whenever nodes and quota have room for each of its pods."""
+        return not app.composites
+
+    def may_reserve(self, name: str) -> bool:
+        """Return whether a gang that stays pending may keep free room from others."""
+        return False
+
+    def short_of_quota(self, room: Room, claims: Sequence[Claim], rivals: Sequence[Claim]) -> set[str]:
+        """Return the claims that a quota may stop if only they wait and only ``rivals`` have pods."""
+        return room.short_of_quota(claims, rivals)
+
+    def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
+        """Return the gangs that may not pass admission while the ``blocked`` ones wait."""
+        return set()
+
+    @cached_property
+    def contended(self) -> set[str]:
+        """The gangs that may have to wait for resources in some run."""
+        room, left = Room(self.inventory, busy=True), self.inventory.left
+        claims = [room.claim(name) for name in left]
+        irregular = {name for name, app in left.items() if not self.is_regular(app)}
+        return irregular | room.short_of_nodes(claims, claims) | self._contended_quota(room, claims)
+
+    def _contended_quota(self, room: Room, claims: Sequence[Claim]) -> set[str]:
+        return room.short_of_quota(claims, claims)
+
+    @cached_property
+    def demand(self) -> dict[str, Resources]:
+        """By queue, the sum of all bound and waiting pods in it or below it."""
+        cluster = self.inventory.cluster
+        sizes: dict[str, list[Resources]] = {}
+        for pod in cluster.running:
+            sizes.setdefault(pod.queue, []).append(pod.resources)
+        for app in cluster.applications:
+            sizes.setdefault(app.queue, []).append(full_size(app))
+        found = {queue.name: NOTHING for queue in cluster.queues}
+        for leaf, own in sizes.items():
+            for queue in cluster.queues.path(leaf):
+                found[queue.name] += total(own)
+        return found
+
+    def threats(self) -> Iterator[tuple[str, str]]:
+        """Yield each preemptor and victim for which an eviction below the minimum is not ruled out."""
+        now = self.inventory
+        present = {name: gang for name, gang in now.gangs.items() if name in now.left or name in now.pods}
+        victims = [name for name, gang in present.items() if gang.definition.is_gang and self._can_break(name)]
+        for app in now.left.values() if victims and self.evicts() else ():
+            if app.name in self.contended:
+                yield from ((app.name, victim) for victim in victims if self.threatens(app, victim))
+
+    def _can_break(self, name: str) -> bool:
+        gang = self.inventory.gangs[name]
+        return gang.minimum > 1 or len(gang.definition.task_groups) > 1
+
+    def priorities(self, name: str) -> list[int]:
+        """Return the priorities of a gang and of its pods."""
+        app = self.inventory.gangs[name].definition
+        own = (group.priority for group in app.task_groups if group.priority is not None)
+        return [app.priority, *own, *(pod.priority for pod in self.inventory.pods.get(name, ()))]
+
+
+def full_size(app: Application) -> Resources:
+    """Return the sum of all pods of a gang, including those above its minimum."""
+    return total(group.pod_resource * group.most for group in app.task_groups)

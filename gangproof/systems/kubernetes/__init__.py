@@ -1,0 +1,5 @@
+"""kube-scheduler with the PodGroups of Kubernetes."""
+
+from gangproof.systems.profile import Profile
+
+PROFILE = Profile("kubernetes", "kubernetes", rules="gangproof.systems.kubernetes.rules:KubernetesRules")

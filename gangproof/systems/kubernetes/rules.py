@@ -1,0 +1,48 @@
+"""What the proofs may assume about kube-scheduler."""
+
+from __future__ import annotations
+
+from functools import cached_property
+
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.rules import Rules
+from reference.cluster import Application, PodAffinityTerm
+from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.framework.neighbourhood import selects
+
+
+class KubernetesRules(Rules):
+    """kube-scheduler evicts single pods of a lower priority, unless their group has ``disruptionMode: all``."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        super().__init__(inventory)
+        settings = inventory.cluster.settings.kubernetes or KubernetesSettings()
+        self._profile = settings.profile
+        self._together = {each.gang: set(each.task_groups) for each in settings.disruption_groups}
+
+    def evicts(self) -> bool:
+        return self._profile.pods_preempt or self._profile.groups_preempt
+
+    def may_reserve(self, name: str) -> bool:
+        """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""
+        app = self.inventory.left[name]
+        return self.evicts() and any(
+            priority < app.priority and selects(term.selector, group.neighbours)
+            for priority, term in self._lasting_terms
+            for group in app.task_groups
+        )
+
+    @cached_property
+    def _lasting_terms(self) -> set[tuple[int, PodAffinityTerm]]:
+        now = self.inventory
+        pods = [*now.cluster.foreign, *(pod for name in (*now.holders, *now.staying) for pod in now.pods[name])]
+        owners = [(pod.priority, pod.neighbours) for pod in pods]
+        apps = (now.left[name] for name in (*now.holders, *now.coming))
+        owners += [(app.priority, group.neighbours) for app in apps for group in app.task_groups]
+        return {(priority, term) for priority, own in owners for term in own.anti_affinity}
+
+    def threatens(self, preemptor: Application, victim: str) -> bool:
+        app = self.inventory.gangs[victim].definition
+        if not preemptor.can_preempt or preemptor.priority <= app.priority:
+            return False
+        return self._together.get(victim) != {group.name for group in app.task_groups}

@@ -1,0 +1,5 @@
+"""Kueue."""
+
+from gangproof.systems.profile import Profile
+
+PROFILE = Profile("kueue", "kueue")

@@ -1,0 +1,19 @@
+"""What gangproof knows about one scheduling system."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True, slots=True)
+class Profile:
+    """One system. Code is named as ``module:attribute``, so that it is imported only when a cluster needs it."""
+
+    name: str
+    """The value of ``Cluster.system`` and of ``--system``."""
+    policy: str
+    """The reference scheduler that predicts it."""
+    is_stand_in: bool = False
+    """Whether ``policy`` models another system, and is only the closest one."""
+    rules: str = ""
+    """A subclass of ``Rules``: what proofs may assume about it. Without one, its verdicts are NOT CHECKED."""

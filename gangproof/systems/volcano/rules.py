@@ -1,0 +1,272 @@
+"""What the proofs may assume about Volcano, given the cluster's actions and plugins."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.rules import Rules, full_size
+from reference.cluster import NOTHING, PODS, Application, Resources, total
+from reference.schedulers.volcano.api import ROOT
+from reference.schedulers.volcano.capabilities import capabilities, limits_by_leaf
+from reference.schedulers.volcano.options import Options, Point
+from reference.schedulers.volcano.plugins.capacity import Capacity
+from reference.schedulers.volcano.plugins.gang import Gang
+from reference.schedulers.volcano.plugins.overcommit import Overcommit
+from reference.schedulers.volcano.plugins.plugin import Plugin
+from reference.schedulers.volcano.plugins.priority import Priority
+from reference.schedulers.volcano.plugins.proportion import Proportion, real_capability
+from reference.schedulers.volcano.snapshot import Snapshot
+
+
+class VolcanoRules(Rules):
+    """Reads the limits from a session of the reference scheduler on the empty cluster."""
+
+    picks_victims_at_random = True
+
+    def __init__(self, inventory: Inventory) -> None:
+        super().__init__(inventory)
+        self._settings = inventory.cluster.settings.volcano
+        session = self._session = Snapshot(replace(inventory.only(), foreign=()), Options()).scheduler.open_session()
+        self._actions, plugins = session.configuration.actions, session.plugins.values()
+        self.is_atomic = any(isinstance(each, Gang) for each in session.at(Point.JOB_READY))
+        self._capacity = next((each for each in plugins if isinstance(each, Capacity)), None)
+        self._has_proportion = any(isinstance(each, Proportion) for each in plugins)
+        self._has_overcommit = any(isinstance(each, Overcommit) for each in plugins)
+        self._stored = {each.name: each for each in self._settings.pod_groups} if self._settings else {}
+        guarantees = dict(total(queue.guarantee for queue in session.queues.values()))
+        self._flat = {n: real_capability(dict(session.total), guarantees, queue) for n, queue in session.queues.items()}
+        self._limits = limits_by_leaf(session)
+        self._held = [
+            name
+            for name in inventory.cluster.on_hold().keys() - inventory.uncreated
+            if self._queue(name) in session.queues
+        ]
+
+    def _queue(self, gang: str) -> str:
+        return self._named(self.inventory.gangs[gang].definition.queue)
+
+    def _named(self, queue: str) -> str:
+        return ROOT if queue == self.inventory.cluster.queues.root.name else queue
+
+    # Quotas and shares
+
+    def enforces(self, queue: str, resource: str) -> bool:
+        checking, path = self._session.at(Point.ALLOCATABLE), self.inventory.cluster.queues.path(queue)
+        if resource == PODS:  # backfill checks no quota
+            return False
+        if self._capacity and self._capacity in checking:
+            return self._capacity.hierarchy or path[-1].is_leaf
+        return path[-1].is_leaf and any(isinstance(each, Proportion) for each in checking)
+
+    def is_regular(self, app: Application) -> bool:
+        stored, queues = self._stored.get(app.name), self._session.queues
+        roles = {group.name: group.role or group.name for group in app.task_groups} | dict(
+            stored.roles if stored else ()
+        )
+        named = [roles[group.name] for group in app.task_groups if roles[group.name]]
+        return (
+            "allocate" in self._actions
+            and not self.may_reserve(app.name)
+            and len(set(named)) == len(named)  # the predicate error cache confuses unequal pods of one role
+            and not any(group.min_resource.is_zero() for group in app.task_groups)
+            and queues[self._queue(app.name)].is_open
+            and not app.all_topology
+        )
+
+    def may_reserve(self, name: str) -> bool:
+        """Before allocate, an evicting action can pipeline a job in every session, beside pods that never leave."""
+        first = next((each for each in self._actions if each in ("allocate", "preempt", "reclaim")), "allocate")
+        return first != "allocate" and bool(self.inventory.holders or self.inventory.services)
+
+    def capabilities(self) -> dict[str, Mapping[str, int]]:
+        """Return the limit that the plugins enforce on each queue."""
+        return capabilities(self.inventory.cluster)
+
+    def _by_queue(self, sizes: Iterable[tuple[str, Resources]]) -> dict[str, Resources]:
+        """Add up the sizes of these gangs, on top of all that the services hold or ask for."""
+        found = dict.fromkeys(self._session.queues, NOTHING)
+        for leaf, size in (*self._services.items(), *((self._queue(gang), size) for gang, size in sizes)):
+            for queue in self._capacity.paths[leaf] if self._capacity else (leaf,):
+                found[queue] += size
+        return found
+
+    @cached_property
+    def _services(self) -> dict[str, Resources]:
+        now = self.inventory
+        sizes = [(pod.queue, pod.resources) for name in now.services for pod in now.pods.get(name, ())]
+        sizes += [(now.left[name].queue, full_size(now.left[name])) for name in now.coming]
+        found: dict[str, Resources] = {}
+        for queue, size in sizes:
+            if (leaf := self._named(queue)) in self._session.queues:
+                found[leaf] = found.get(leaf, NOTHING) + size
+        return found
+
+    def _is_within(self, leaf: str, size: Resources, others: Mapping[str, Resources]) -> bool:
+        return all(
+            amount + others.get(queue, NOTHING).amount(name) <= limit[name]
+            for queue, limit in self._limits[leaf]
+            for name, amount in size.items()
+            if name in limit
+        )
+
+    def _deserves(self, leaf: str, size: Resources, requests: Mapping[str, Resources]) -> bool:
+        """Return whether proportion gives the queue ``size`` while the others request at most ``requests``.
+
+        If it gave less, the whole cluster would be shared out, with each other queue below the bound summed here.
+        """
+        queues = self._session.queues
+        weight, weights = max(queues[leaf].weight, 1), sum(max(each.weight, 1) for each in queues.values())
+        for name, amount in size.items() if self._has_proportion else ():
+            supply = self._session.total.get(name, 0)
+            if name == PODS or amount <= queues[leaf].guarantee.amount(name) or amount * weights <= supply * weight:
+                continue
+            for other, queue in queues.items():
+                if other != leaf:
+                    floor = queue.guarantee.amount(name)
+                    level = floor - (-amount * max(queue.weight, 1) // weight)
+                    supply -= max(floor, min(level, requests[other].amount(name), self._flat[other].get(name, 0)))
+            if amount > supply:
+                return False
+        return True
+
+    def _requests(self, gangs: Iterable[str]) -> dict[str, Resources]:
+        return self._by_queue((name, full_size(self.inventory.gangs[name].definition)) for name in gangs)
+
+    def short_of_quota(self, room: Room, claims: Sequence[Claim], rivals: Sequence[Claim]) -> set[str]:
+        requests = self._requests([*(claim.name for claim in claims), *self._held])
+        sizes = {rival.name: rival.size for rival in rivals}
+        used, found = self._by_queue(sizes.items()), set[str]()
+        for claim in claims:
+            leaf, more = self._queue(claim.name), claim.size - sizes.get(claim.name, NOTHING)
+            if claim.name in self.inventory.coming:
+                more *= 0  # it is counted already
+            if not (self._is_within(leaf, more, used) and self._deserves(leaf, more + used[leaf], requests)):
+                found.add(claim.name)
+        return found
+
+    def _contended_quota(self, room: Room, claims: Sequence[Claim]) -> set[str]:
+        if [each for each in self._actions if each != "enqueue"][:1] != ["allocate"] or "enqueue" in self._actions[1:]:
+            return set(self.inventory.left)  # a job may reach preempt or reclaim before allocate has tried it
+        used, declared = {self._named(queue): size for queue, size in self.demand.items()}, self._requests(self._all)
+        requests = {
+            queue: Resources({name: max(size.amount(name), used[queue].amount(name)) for name in (*size, *used[queue])})
+            for queue, size in declared.items()
+            if queue in used
+        }
+        roomy = {
+            leaf
+            for leaf in map(self._named, {app.queue for app in self.inventory.left.values()})
+            if self._is_within(leaf, used[leaf] * 0, used) and self._deserves(leaf, used[leaf], declared | requests)
+        }
+        return {claim.name for claim in claims if self._queue(claim.name) not in roomy}
+
+    @cached_property
+    def _all(self) -> list[str]:
+        names = {*self.inventory.left, *self._held, *self.inventory.pods.keys() & self.inventory.gangs.keys()}
+        return [name for name in names if self._queue(name) in self._session.queues]
+
+    # Enqueue
+
+    def _reservation(self, name: str) -> Resources:
+        app = self.inventory.gangs[name].definition
+        return (app.min_resources or NOTHING) if self._settings else app.placeholder_ask
+
+    def _excess(self, name: str) -> Resources:
+        requested = full_size(self.inventory.gangs[name].definition)
+        return Resources({key: max(n - requested.amount(key), 0) for key, n in self._reservation(name).items()})
+
+    def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
+        if "enqueue" not in self._actions:
+            return set()
+        now = self.inventory
+        reserving = {
+            name: self._reservation(name)
+            for name in (*blocked, *self._held)
+            if now.gangs[name].holds_quota
+            or name in now.pods
+            or not self._gates_enqueue
+            or self._is_within(self._queue(name), self._reservation(name), {})
+        }
+        # A service may have declared more than its pods request.
+        excess = {name: self._excess(name) for name in now.services & now.gangs.keys() & set(self._all)}
+        reserved = self._by_queue([*reserving.items(), *excess.items()])
+        bound = [full_size(now.gangs[name].definition) for name in blocked if name in now.pods or not self.is_atomic]
+        bound += [full_size(now.left[name]) for name in now.coming]
+        bound += [pod.resources for name in now.services.intersection(now.holders) for pod in now.pods[name]]
+        idle = total(Resources(node.idle) for node in self._session.nodes.values())
+        idle -= total([*reserving.values(), *excess.values(), *bound])
+
+        count = len(reserving) + len(now.services)
+
+        def may_be_refused(name: str) -> bool:
+            size, path = self._reservation(name), now.cluster.queues.path(now.gangs[name].definition.queue)
+            if any(q.max_applications is not None and q.max_applications <= count for q in path):
+                return True
+            asked = Resources({resource: n for resource, n in size.items() if n and resource != PODS})
+            if any(resource not in self._session.total for resource in asked):
+                return True
+            fits = not self._has_overcommit or asked.fits_in(idle)
+            return not (fits and self._is_within(self._queue(name), size, reserved))
+
+        names = [name for name in names if self._queue(name) in self._session.queues]
+        return {name for name in names if not (self._settings and now.gangs[name].holds_quota) and may_be_refused(name)}
+
+    @cached_property
+    def _gates_enqueue(self) -> bool:
+        """Whether a job above its queue's capability is never enqueued. The first tier that votes decides."""
+        voters = next(iter(self._voters(Point.JOB_ENQUEUED)), [])
+        limiting = [each for each in self._session.plugins.values() if isinstance(each, Proportion | Capacity)]
+        return all(each in voters for each in limiting) and not any(
+            PODS in q.maximum for q in self.inventory.cluster.queues
+        )
+
+    # Evictions
+
+    def _voters(self, point: Point) -> list[list[Plugin]]:
+        voters = self._session.at(point)
+        return [own for tier in self._session.tiers if (own := [plugin for plugin, _ in tier if plugin in voters])]
+
+    @cached_property
+    def _unsafe_tiers(self) -> dict[str, list[list[Plugin]]]:
+        """By action, the tiers that may choose a pod which its gang cannot spare.
+
+        The gang plugin ignores roles, and a later plugin overrides it after an empty intersection. It silences its tier
+        for certain only if no job has a pod to spare.
+        """
+        now = self.inventory
+        gangs = [now.gangs[name] for name in self._all]
+        elastic = [gang for gang in gangs if sum(group.most for group in gang.definition.task_groups) > gang.minimum]
+        is_rigid = not elastic and all(name in now.gangs or pods[0].is_terminating for name, pods in now.pods.items())
+        has_roles = any(len(gang.definition.task_groups) > 1 for gang in elastic)
+
+        def is_safe(tier: list[Plugin]) -> bool:
+            deciding = tier if is_rigid or len(tier) <= 2 else tier[-1:]
+            return not has_roles and any(isinstance(plugin, Gang) for plugin in deciding)
+
+        return {
+            action: [tier for tier in self._voters(point) if action in self._actions and not is_safe(tier)]
+            for action, point in (("preempt", Point.PREEMPTABLE), ("reclaim", Point.RECLAIMABLE))
+        }
+
+    def evicts(self) -> bool:
+        return "preempt" in self._actions or "reclaim" in self._actions
+
+    @cached_property
+    def _lowest_priority(self) -> dict[str, int]:
+        now = self.inventory
+        pairs = [(min(self.priorities(name)), now.gangs[name].definition.queue) for name in self._all]
+        pairs += {(pod.priority, pod.queue) for pod in now.cluster.running}
+        return {queue: priority for priority, queue in sorted(pairs, reverse=True)}
+
+    def threatens(self, preemptor: Application, victim: str) -> bool:
+        queue = self._session.queues.get(self._queue(victim))
+        if queue is None or not preemptor.can_preempt:
+            return False
+        if queue.name != self._queue(preemptor.name):
+            return queue.reclaimable and bool(self._unsafe_tiers["reclaim"])
+        outranks = max(self.priorities(preemptor.name)) > self._lowest_priority[preemptor.queue]
+        return any(outranks or not any(isinstance(p, Priority) for p in tier) for tier in self._unsafe_tiers["preempt"])

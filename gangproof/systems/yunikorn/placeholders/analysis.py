@@ -1,0 +1,315 @@
+"""Decide the questions that depend on stuck states: by counting, greedy runs, CP-SAT, and then every interleaving."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import listed
+from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
+from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
+from gangproof.systems.yunikorn.placeholders import search
+from gangproof.systems.yunikorn.placeholders.allocations import Allocations
+from gangproof.systems.yunikorn.placeholders.replay import Replay
+from gangproof.systems.yunikorn.rules import YuniKornRules
+from reference.cluster import Caveat, GangStyle, ReasonCode, SortPolicy
+from reference.cluster.settings.yunikorn import YuniKornSettings
+
+MAX_PERMUTED: Final = 4
+"""Up to this many gangs, every order of arrival is run with node reservations."""
+_HOLDS: Final = {
+    Question.DEADLOCK: "no interleaving of placeholders leaves gangs blocking each other",
+    Question.BELOW_MINIMUM: "each Soft gang completes if the running work finishes before its timeout",
+    Question.NEVER_STARTS: "each waiting gang fits once the running work has finished",
+}
+
+
+class Placeholders:
+    """The analysis of one snapshot. Its questions share the intermediate results."""
+
+    def __init__(self, rules: YuniKornRules) -> None:
+        self._rules, self._now, self._room = rules, rules.inventory, Room(rules.inventory)
+        self._resumed = {n for n in self._now.holders if not all(pod.is_placeholder for pod in self._now.pods[n])}
+        self._claims = {name: self._claim(name) for name in self._now.waiting}
+        self._tight = self._room.blockable(list(self._claims.values()))
+        """The gangs that counting cannot prove to fit on their own."""
+        self._rejected: set[str] = set()
+        self._unreplayed = False
+        self._replay: Replay | None = None
+        self._hopeless = list(self._try_alone())
+
+    def _claim(self, name: str) -> Claim:
+        reserves = self._now.left[name].is_gang and name not in self._resumed
+        return self._room.claim(name, lambda group: group.min_member if reserves else group.most)
+
+    def answer(self, question: Question, budget: Budget) -> Result:
+        """Decide one question. Raises Exhausted."""
+        if question is Question.NEVER_STARTS and self._hopeless:
+            return Result.violated(question, *self._hopeless)
+        found = self._search(question, budget)
+        if not found and question is Question.NEVER_STARTS and len(self._now.holders) > 1:
+            found = [_until_timeout(each) for each in self.answer(Question.DEADLOCK, budget).violations]
+        if not found and question is not Question.NEVER_STARTS and self._may_reserve:
+            names = tuple(self._now.left)
+            orders = itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]
+            found = next(filter(None, (self._behind_reservations(question, order, budget) for order in orders)), [])
+        if found:
+            return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
+        self._require_exact_placeholders()
+        has_soft = question is not Question.BELOW_MINIMUM or self._soft(self._divisible)
+        summary = _HOLDS[question] if has_soft else "no Soft gang can hold a part"
+        return Result(question, Verdict.HOLDS, summary, caveats=tuple(self._caveats(question)))
+
+    def _require_exact_placeholders(self) -> None:
+        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
+        if undersized := sorted({each.gang for each in settings.undersized if each.gang in self._rules.contended}):
+            raise Exhausted(f"the pods of {listed(undersized)} are larger than their placeholders")
+
+    # Counting
+
+    def _drained(self) -> Replay:
+        """Return a core in which only the services run. It is reused, unless they may have grown or shrunk."""
+        staying = set(self._now.staying)
+        if self._replay is None or (staying and self._rules.evicts()) or not staying.isdisjoint(self._now.coming):
+            self._replay = Replay(self._now, [*self._now.running, *self._now.holders])
+        else:
+            self._replay.restart()
+        return self._replay
+
+    def _try_alone(self) -> Iterator[Violation]:
+        """Yield the gangs that the core rejects, or does not start beside nothing but the services."""
+        fair = {queue.name for queue in self._now.cluster.queues if queue.sort_policy is SortPolicy.FAIR}
+        for name, app in self._now.waiting.items():
+            if name not in self._now.pods and (name in self._tight or (app.is_gang and app.queue in fair)):
+                replay = self._drained()
+                for wave in ([each for each in self._now.coming if each != name], [name]):
+                    replay.arrive(wave)
+                    replay.run.decide()
+                if self._now.services - {name} and self._rules.evicts():
+                    replay.wait()
+                if name in replay.run.ended:
+                    self._rejected.add(name)
+                    yield self._now.violation(f"YuniKorn rejects {name}", {name: replay.why(name)}, in_snapshot=True)
+                elif not replay.has_started(name):
+                    text = f"{name} does not start even after all other work has finished"
+                    yield self._now.violation(text, {name: replay.why(name)}, replay.steps)
+
+    @cached_property
+    def _divisible(self) -> list[Claim]:
+        """The gangs that can hold a part."""
+        gangs = (c for name, c in self._claims.items() if self._now.left[name].is_gang and name not in self._rejected)
+        return [claim for claim in gangs if claim.bound or sum(count for _, count in claim.asks) > 1]
+
+    @cached_property
+    def _suspects(self) -> list[Claim]:
+        """The gangs that may hold a part in a stuck state. As in the banker's algorithm, the others finish in turn."""
+        claims = self._divisible
+        while len(blockable := self._room.blockable(claims, claims, stuck=True)) < len(claims):
+            claims = [claim for claim in claims if claim.name in blockable]
+        return claims
+
+    def _soft(self, claims: Iterable[Claim]) -> list[str]:
+        names = (claim.name for claim in claims if claim.name not in self._resumed)
+        return [name for name in names if self._now.left[name].style is GangStyle.SOFT]
+
+    def _goals(self, question: Question) -> list[tuple[list[Claim], list[str], int]]:
+        """A violation needs, for one of these, a stuck state of the claims with this many holders among the names."""
+        suspects = self._suspects
+        if question is Question.DEADLOCK:
+            goals = [(suspects, [claim.name for claim in suspects], 2)]
+        elif question is Question.BELOW_MINIMUM:
+            goals = [(suspects, self._soft(suspects), 1)]
+        else:
+            resumed = [claim for claim in suspects if claim.name in self._resumed]
+            # A service that starts may leave no room at all, so then a gang need not hold anything to be stuck.
+            exposed = self._claims.values() if self._now.coming else suspects
+            goals = [([claim], [claim.name], 1) for claim in exposed if claim.name in self._tight]
+            goals.append((resumed, [claim.name for claim in resumed], 2))
+        return [goal for goal in goals if len(goal[1]) >= goal[2]]
+
+    # Search
+
+    @cached_property
+    def _state(self) -> Allocations:
+        return Allocations(self._room, self._rejected)
+
+    def _search(self, question: Question, budget: Budget) -> list[Violation]:
+        goals, self._unreplayed = self._goals(question), False
+        if not goals:
+            return []
+        if found := self._greedy(question, [claims for claims, _, _ in goals], budget):
+            return found
+        from gangproof.systems.yunikorn.placeholders.relaxation import stuck_state
+
+        is_proved = True
+        for claims, among, holders in goals:
+            budget.spend()
+            held = stuck_state(self._room, claims, among, holders, budget.seconds_left)
+            is_proved = is_proved and held is None
+            counts = {(n, i): c for n, own in (held or {}).items() for i, c in zip(self._asking(n), own, strict=True)}
+            if counts and (violation := self._first(question, search.towards(counts), budget)):
+                return [violation]
+        return [] if is_proved else self._explore(question, budget)
+
+    def _asking(self, name: str) -> list[int]:
+        groups = self._now.left[name].task_groups
+        return [index for index, group in enumerate(groups) if group.min_member or name in self._resumed]
+
+    def _greedy(self, question: Question, goals: Iterable[list[Claim]], budget: Budget) -> list[Violation]:
+        """Look for a violation in the snapshot, and for one at each quota and set of nodes that gangs compete for."""
+        found: list[Violation] = []
+        covered: set[str] = set()
+        try:
+            if self._now.holders and (violation := self._first(question, [[]], budget)):
+                return [violation]
+            coming = (name for name in self._now.coming if name not in self._rejected)
+            services = [pod for name in coming for pod in search.pods_of(self._state, name)]
+            for gangs in dict.fromkeys(each for claims in goals for each in self._competitors(claims)):
+                orders = (services + each for each in search.greedy(self._state, gangs))
+                if covered.isdisjoint(gangs) and (violation := self._first(question, orders, budget)):
+                    found.append(violation)
+                    covered.update(violation.reasons)
+        except Exhausted:
+            if not found:
+                raise
+        return found
+
+    def _competitors(self, claims: Sequence[Claim]) -> Iterator[tuple[str, ...]]:
+        """Yield the gangs that oversubscribe one resource, largest first, and at last all gangs."""
+        pools = [
+            (dict(quota.maximum), [claim for claim in claims if quota in claim.quotas])
+            for quota in dict.fromkeys(quota for claim in claims for quota in claim.quotas)
+        ]
+        users: dict[frozenset[str], dict[Claim, None]] = {}
+        for claim in claims:
+            for shape, _ in claim.asks:
+                users.setdefault(self._room.eligible(shape.constraints), {})[claim] = None
+        for nodes, own in users.items():
+            names = sorted({name for claim in own for name in claim.size})
+            pools.append(({name: sum(self._room.free[n].get(name, 0) for n in nodes) for name in names}, list(own)))
+        for limits, members in pools:
+            for resource, limit in limits.items():
+                sizes = {claim.name: size for claim in members if (size := claim.size.amount(resource))}
+                if sum(sizes.values()) > limit > 0:
+                    yield tuple(sorted(sizes, key=sizes.__getitem__, reverse=True))
+        yield tuple(claim.name for claim in claims)
+
+    def _first(self, question: Question, orders: Iterable[search.Requests], budget: Budget) -> Violation | None:
+        state = self._state
+        for requests in orders:
+            search.play(state, requests, budget)
+            if state.affected(question):
+                # The same holdings, requested gang by gang, are easier to read.
+                shorter = sorted((move.gang, move.group) for move in state.moves if move.gang in state.pods)
+                for each in (shorter, requests):
+                    search.play(state, each, budget)
+                    if violation := self._confirmed(question):
+                        return violation
+        return None
+
+    def _explore(self, question: Question, budget: Budget) -> list[Violation]:
+        now = self._now
+        if len({*now.left, *now.running}) > MAX_EXPLORED_GANGS:
+            raise Exhausted(TOO_LARGE)
+        for _ in search.explore(self._state, budget):
+            if violation := self._confirmed(question):
+                return [violation]
+        if self._unreplayed:
+            self._require_exact_placeholders()
+            raise Exhausted("gangs may get stuck, but no such run replays on the reference scheduler")
+        if self.may_preempt(budget):
+            raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")
+        return []
+
+    def may_preempt(self, budget: Budget) -> bool:
+        """Return False if no interleaving reaches a state in which a pod can evict another. Raises Exhausted."""
+        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
+        if not self._rules.evicts():
+            return False
+        if settings.undersized or any(name in self._now.left for name, _ in settings.required_nodes):
+            return True
+        return any(self._state.may_preempt(self._rules) for _ in search.explore(self._state, budget))
+
+    def _confirmed(self, question: Question) -> Violation | None:
+        """Return the violation in the current state, if it has one and the reference scheduler reaches it."""
+        gangs, moves = self._state.affected(question), self._state.moves
+        if not gangs:
+            return None
+        finished = [move.gang for move in itertools.takewhile(lambda move: move.event is Event.FINISH, moves)]
+        is_drained = len(finished) + len(self._now.staying) == len(self._now.pods)
+        replay = self._drained() if is_drained else Replay(self._now, finished)
+        is_stuck = replay.follow(moves[len(finished) :]) and replay.stays_stuck(gangs)
+        violation = self._violation(question, replay, gangs, len(moves) == len(finished)) if is_stuck else None
+        self._unreplayed |= violation is None
+        return violation
+
+    def _violation(self, question: Question, replay: Replay, gangs: Sequence[str], already: bool) -> Violation | None:
+        if question is Question.BELOW_MINIMUM:
+            name = min(gangs, key=lambda name: self._now.left[name].placeholder_timeout_seconds)
+            reason = replay.resume(name)
+            text = f"{name} can time out and run without its minimum (Soft)"
+            return self._now.violation(text, {name: reason}, replay.steps) if reason else None
+        if question is Question.DEADLOCK:
+            text = f"{listed(gangs)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+        else:
+            text = f"{listed(gangs)} can wait forever, even after all other work has finished"
+        return self._now.violation(text, {name: replay.why(name) for name in gangs}, replay.steps, in_snapshot=already)
+
+    # Node reservations
+
+    @cached_property
+    def _may_reserve(self) -> bool:
+        """Whether a pod that finds no node may reserve one that a different pod of a gang could use."""
+        if not self._divisible:
+            return False
+        room = Room(self._now, busy=True)
+        claims = [room.claim(name) for name in self._now.left if name not in self._rejected]
+        shapes = {shape for claim in claims for shape, _ in claim.asks}
+        return len(shapes) > 1 and bool(room.short_of_nodes(claims, claims))
+
+    def _behind_reservations(self, question: Question, order: Sequence[str], budget: Budget) -> list[Violation]:
+        """Submit the gangs in order, and run with reservations until no more work can finish."""
+        replay = Replay(self._now, ())
+        replay.arrive(order)
+        replay.wait()
+        while running := replay.running():
+            budget.spend()
+            replay.finish(running)
+            replay.wait()
+        for name, gang in replay.run.gangs.items():
+            if gang.bound and (reason := replay.run.why(name)).code is ReasonCode.NODE_RESERVED:
+                other = str(reason.details["holder"])
+                if question is Question.DEADLOCK and other != name and other in replay.run.gangs:
+                    text = f"{name} can hold a part while {other} reserves the node that it needs"
+                    return [self._now.violation(text, {each: replay.why(each) for each in (name, other)}, replay.steps)]
+                if question is Question.BELOW_MINIMUM and self._soft([self._claims[name]]):
+                    return list(filter(None, [self._violation(question, replay, [name], False)]))
+        return []
+
+    def _caveats(self, question: Question) -> Iterator[Caveat]:
+        if question is Question.NEVER_STARTS:
+            timed = [c.name for c in self._divisible if self._now.left[c.name].style is GangStyle.HARD]
+        else:
+            timed = self._soft(self._divisible) if question is Question.BELOW_MINIMUM else []
+            if (timed or question is Question.DEADLOCK or any(self._rules.threats())) and self._may_reserve:
+                yield Caveat("node reservations", "node reservations were tried in sample runs only")
+        if waiting := [name for name in timed if name in self._rules.contended]:
+            effect = "fail" if question is Question.NEVER_STARTS else "start below the minimum"
+            text = f"{listed(waiting)} may {effect} if other gangs hold the room beyond the placeholder timeout"
+            yield Caveat("placeholderTimeoutInSeconds", text)
+
+    def _timer_caveats(self, question: Question) -> Iterator[Caveat]:
+        timeouts = {self._now.left[claim.name].placeholder_timeout_seconds for claim in self._suspects}
+        if question is Question.BELOW_MINIMUM and len(timeouts) > 1:
+            yield Caveat("placeholderTimeoutInSeconds", "the timeouts differ, and any may expire first in this model")
+
+
+def _until_timeout(deadlock: Violation) -> Violation:
+    """Only a timeout ends a deadlock, and the gang that times out fails or loses its reservation."""
+    verb = "cannot" if deadlock.in_snapshot else "may not"
+    return replace(deadlock, summary=f"{listed(deadlock.reasons)} {verb} start until one of them times out")

@@ -1,0 +1,81 @@
+"""What the proofs may assume about YuniKorn."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import NamedTuple
+
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.quotas import Quotas
+from gangproof.analysis.verification.rules import Rules
+from reference.cluster import NOTHING, Application, Resources
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, YuniKornSettings
+
+
+class Victim(NamedTuple):
+    """A bound pod, as far as YuniKorn's preemption looks at it."""
+
+    queue: str
+    priority: int
+    size: Resources
+
+
+class YuniKornRules(Rules):
+    """A pod within its queue's guarantee evicts pods of other queues that are above theirs."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        super().__init__(inventory)
+        self._settings = inventory.cluster.settings.yunikorn or YuniKornSettings()
+        self._properties, self._pinned = dict(self._settings.queues), dict(self._settings.required_nodes)
+        self._paths = {queue.name: inventory.cluster.queues.path(queue.name) for queue in inventory.cluster.queues}
+        self._quotas = Quotas(inventory.cluster)
+        self._overrun = self._quotas.overrun()
+        self._shifts = any(each.priority_offset or each.priority_fence for each in self._properties.values())
+
+    def evicts(self) -> bool:
+        has_guarantee = any(not queue.guaranteed.is_zero() for queue in self.inventory.cluster.queues)
+        return (self._settings.preemption and has_guarantee) or any(n in self._pinned for n in self.inventory.left)
+
+    def threatens(self, preemptor: Application, victim: str) -> bool:
+        app = self.inventory.gangs[victim].definition
+        shared = set(self._quotas.of(app.queue, app.user)) & set(self._quotas.of(preemptor.queue, preemptor.user))
+        if any(quota.applications == 1 for quota in shared - self._overrun):
+            return False  # an application that may not start does not preempt
+        sizes = {group.pod_resource for group in app.task_groups} | {
+            p.resources for p in self.inventory.pods.get(victim, ())
+        }
+        return any(
+            self.may_evict(preemptor, group.pod_resource, Victim(app.queue, min(self.priorities(victim)), size))
+            for group in preemptor.task_groups
+            for size in sizes
+        )
+
+    def may_evict(
+        self, preemptor: Application, ask: Resources, victim: Victim, usage: Mapping[str, Resources] | None = None
+    ) -> bool:
+        """Return whether a pod of ``preemptor`` may evict ``victim``, at this ``usage`` of the queues or at any."""
+        leaf, priority, size = victim
+        if preemptor.name in self._pinned:
+            return True
+        own, other = self._paths[preemptor.queue], self._paths.get(leaf, ())
+        if not (self._settings.preemption and preemptor.can_preempt and other) or leaf == preemptor.queue:
+            return False
+        if all(queue.guaranteed.is_zero() for queue in own) or self._policy(leaf) is PreemptionPolicy.DISABLED:
+            return False
+        if any(self._policy(q.name) is PreemptionPolicy.FENCE and not leaf.startswith(q.name + ".") for q in own):
+            return False
+        if not self._shifts and priority > max(self.priorities(preemptor.name)):
+            return False
+        guarantee = own[-1].guaranteed
+        used = usage[preemptor.queue] if usage else NOTHING
+        unused = Resources({name: amount - used.amount(name) for name, amount in guarantee.items()})
+        is_covered = ask.fits_in_limit(unused) and size.fits_in_limit(unused)
+        if not (is_covered or guarantee.is_zero() or self._settings.undersized):
+            return False
+        # Upstream ignores the guarantee of a queue whose name is a prefix of the preemptor's.
+        if other[-1].guaranteed.is_zero() or preemptor.queue.startswith(leaf):
+            return True
+        return not all((usage or self.demand)[queue.name].fits_in_limit(queue.guaranteed) for queue in other)
+
+    def _policy(self, queue: str) -> PreemptionPolicy:
+        return self._properties.get(queue, DEFAULT_PROPERTIES).preemption_policy

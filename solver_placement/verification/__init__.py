@@ -1,6 +1,0 @@
-"""Verify a cluster at its real size. docs/cluster-verification.md defines the questions and the runs."""
-
-from solver_placement.verification.results import Event, Question, Result, Step, Verdict, Verification, Violation
-from solver_placement.verification.verifier import verify
-
-__all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation", "verify"]

@@ -1,0 +1,154 @@
+"""Clusters whose verdicts follow from arithmetic, including some that are too large for an exhaustive search."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from small_clusters import bound_pod
+
+from gangproof.analysis.verification import Question, Verdict, verify
+from reference.cluster import (
+    Application,
+    Cluster,
+    Constraints,
+    GangState,
+    GangStatus,
+    GangStyle,
+    Node,
+    Queue,
+    QueueTree,
+    Reason,
+    ReasonCode,
+    Resources,
+    RunningPod,
+    TaskGroup,
+)
+from reference.cluster.settings import Settings
+from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
+from reference.manifests import load
+
+EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+
+
+def cpu(cores: int) -> Resources:
+    return Resources(vcore=cores * 1000)
+
+
+def gang(pods: int, cores: int = 1, queue: str = "a", pool: str = "", **more: object) -> Application:
+    group = TaskGroup("w", pods, cpu(cores), Constraints((("pool", pool),) if pool else ()))
+    return Application("", f"root.p.{queue}", (group,), min_resources=cpu(pods * cores), **more)
+
+
+def cluster(system: str, nodes: list[int], *gangs: Application, **parent: object) -> Cluster:
+    leaves = tuple(Queue(f"root.p.{name}") for name in "abc")
+    return Cluster(
+        tuple(Node(f"n{i}", cpu(cores), {"pool": f"n{i}"}) for i, cores in enumerate(nodes)),
+        QueueTree(Queue("root", children=(Queue("root.p", children=leaves, **parent),))),
+        tuple(replace(each, name=f"g{i}", submitted=i) for i, each in enumerate(gangs)),
+        settings=Settings(volcano=VolcanoSettings() if system == "volcano" else None),
+        system=system,
+    )
+
+
+def verdicts(found: Cluster) -> str:
+    """Return the initials of the verdicts on deadlock, minimum, quota and start."""
+    return "".join(each.verdict.name[0] for each in verify(found).results)
+
+
+@pytest.mark.parametrize(
+    ("found", "expected"),
+    [
+        (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(8)), "VVHH"),
+        (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(9)), "HHHH"),
+        (cluster("yunikorn", [99], gang(1, 6), gang(1, 6, "b"), maximum=cpu(8)), "HHHH"),
+        (cluster("yunikorn", [4, 16], gang(3, pool="n0"), gang(3, pool="n0")), "VVHH"),
+        (cluster("yunikorn", [4], *[gang(3, style=GangStyle.HARD)] * 2), "VHHH"),
+        (cluster("yunikorn", [3, 3], gang(3, 2)), "HVHV"),
+        (cluster("yunikorn", [7] * 30, *[gang(8)] * 30), "VVHH"),
+        (cluster("yunikorn", [7] * 30 + [1], *[gang(8)] * 30), "HHHH"),
+        (cluster("yunikorn", [7] * 3, *[gang(8)] * 30, max_applications=3), "VVHH"),
+        (cluster("yunikorn", [7] * 3, *[gang(8)] * 30, max_applications=2), "HHHH"),
+        (cluster("yunikorn", [4], gang(1), guaranteed=cpu(5)), "HHVH"),
+        (cluster("volcano", [8] * 3, *[gang(8, queue=name) for name in "abc" * 10]), "HHHH"),
+        (cluster("volcano", [8] * 3, *[gang(9, queue=name) for name in "abc" * 10]), "HHHV"),
+        (cluster("volcano", [9], gang(3), gang(3, queue="b"), maximum=cpu(4)), "HHVH"),
+        (cluster("kubernetes", [8] * 3, *[gang(20)] * 30), "HHHH"),
+        (cluster("kubernetes", [4], gang(4), gang(1, priority=9)), "HVHH"),
+        (cluster("kubernetes", [5], gang(4), gang(1, priority=9)), "HHHH"),
+        (cluster("kubernetes", [4], gang(4), gang(1, priority=9, can_preempt=False)), "HHHH"),
+        *((cluster(system, [1], gang(2)), "NNNN") for system in ("kueue", "kai", "coscheduling", "ray")),
+    ],
+)
+def test_verdicts(found: Cluster, expected: str) -> None:
+    assert verdicts(found) == expected
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+def test_a_busy_cluster_is_healthy(system: str) -> None:
+    both = cluster(system, [4], gang(3), gang(3))
+    first, second = both.applications
+    pods = tuple(bound_pod(first, first.task_groups[0], i, "n0") for i in range(3))
+    status = GangStatus(first, GangState.RUNNING, 3)
+    assert verdicts(replace(both, applications=(second,), running=pods, statuses=(status,))) == "HHHH"
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+@pytest.mark.parametrize(("is_terminating", "expected"), [(False, "HHHV"), (True, "HHHH")])
+def test_a_service_pod_stays_unless_it_terminates(system: str, is_terminating: bool, expected: str) -> None:
+    pod = RunningPod("web", "n0", "", cpu(2), is_terminating=is_terminating)
+    found = replace(cluster(system, [], gang(1, 3)), nodes=(Node("n0", cpu(4), occupied=cpu(2)),), foreign=(pod,))
+    assert verdicts(found) == expected
+
+
+def test_shares_starve_jobs_only_if_their_pods_exist_together() -> None:
+    found = cluster("volcano", [6], *(gang(4, queue=name) for name in "abc"))
+    assert verify(found)[Question.NEVER_STARTS].gangs == ("g0", "g1", "g2")
+    # A Volcano Job gets its pods once it is enqueued, and overcommit enqueues one of these at a time.
+    jobs = VolcanoSettings(pod_groups=tuple(PodGroupStatus(f"g{i}", awaits_enqueue=True) for i in range(3)))
+    assert verdicts(replace(found, settings=Settings(volcano=jobs))) == "HHHH"
+
+
+def test_a_job_that_fits_no_node_holds_the_quota_of_another() -> None:
+    (violation,) = verify(cluster("volcano", [3, 3], gang(3), gang(1, 5)))[Question.NEVER_STARTS].violations
+    assert violation.reasons["g1"].code is ReasonCode.NO_NODE_FITS
+    assert violation.reasons["g0"].details["holder"] == "g1"
+
+
+@pytest.mark.parametrize(("cores", "enqueued", "stuck"), [(4, False, ()), (9, False, ("empty",)), (4, True, ("g0",))])
+def test_a_pod_group_without_pods(cores: int, enqueued: bool, stuck: tuple[str, ...]) -> None:
+    empty = replace(gang(cores), name="empty", task_groups=())
+    hold = Reason("no pods", ReasonCode.SHORT_OF_PODS)
+    status = GangStatus(empty, GangState.SHORT_OF_PODS, cores, hold=hold, holds_quota=enqueued)
+    result = verify(replace(cluster("volcano", [4], gang(3)), statuses=(status,)))[Question.NEVER_STARTS]
+    assert result.gangs == stuck
+    assert "on hold" in {each.subject for each in result.caveats}
+
+
+def test_a_snapshot_that_is_deadlocked_already() -> None:
+    (violation,) = verify(load(EXAMPLES / "stuck-gangs").cluster)[Question.DEADLOCK].violations
+    assert (violation.in_snapshot, len(violation.reasons)) == (True, 2)
+
+
+def test_one_application_at_a_time_rules_out_deadlock_and_preemption() -> None:
+    found = load(EXAMPLES / "spark-gangs").cluster
+    root = replace(found.queues.root, max_applications=1)
+    assert (verdicts(found), verdicts(replace(found, queues=QueueTree(root)))) == ("VVHH", "HHHH")
+
+
+def test_a_waiting_group_that_is_disrupted_whole_keeps_its_minimum(tmp_path: Path) -> None:
+    for file in (EXAMPLES / "podgroup-topology").glob("*.yaml"):
+        text = file.read_text().replace("\n  schedulingPolicy:", "\n  disruptionMode: {all: {}}\n  schedulingPolicy:")
+        (tmp_path / file.name).write_text(text)
+    assert [verdicts(load(path).cluster) for path in (EXAMPLES / "podgroup-topology", tmp_path)] == ["HVHH", "HHHH"]
+
+
+def test_only_results_that_hold_for_any_workload_are_by_design() -> None:
+    found = [verify(cluster(system, [9], gang(2), gang(2)))[Question.DEADLOCK] for system in ("volcano", "yunikorn")]
+    assert [(each.verdict, each.by_design) for each in found] == [(Verdict.HOLDS, True), (Verdict.HOLDS, False)]
+
+
+def test_an_exhausted_budget_is_unknown() -> None:
+    found = verify(cluster("yunikorn", [4], gang(3), gang(3)), questions=[Question.DEADLOCK], time_limit=0)
+    assert [each.verdict for each in found.results] == [Verdict.UNKNOWN]
