@@ -34,11 +34,12 @@ from gangproof.render.text import paragraph, table
     metavar="SECONDS",
     help="Limit each kubectl call.",
 )
+@click.option("--anonymize", is_flag=True, help="Replace names and labels. The answers stay the same.")
 def command(output: Path, **options: Any) -> int:
     """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
 
-    Environment values, arguments and unrelated annotations are removed. Secrets are never requested. A resource that
-    you may not list is reported, and becomes a caveat of every answer about the snapshot.
+    Only the fields that bear on scheduling are kept, and Secrets are never requested. A resource that you may not list
+    is reported, and becomes a caveat of every answer about the snapshot.
 
     Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
     """
@@ -52,6 +53,7 @@ def command(output: Path, **options: Any) -> int:
         return 0
     counts = {resource: len(listed) for resource, listed in snapshot.objects.items() if listed}
     click.echo(table(["resource", "objects"], list(counts.items())))
-    click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels are not anonymized.")
+    names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
+    click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels {names}.")
     click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
     return 0

@@ -20,6 +20,7 @@ from gangproof.systems import run_scheduler
 from reference.cluster import Cluster, Placement, ReasonCode
 from reference.errors import InputError
 from reference.manifests import System
+from reference.parsing.pruning import REMOVED
 
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
@@ -222,7 +223,9 @@ class _Search:
         verdicts = ((q, before.result(q, seconds).verdict, after.result(q, seconds).verdict) for q in Question)
         # Volcano's webhook checks each patch against the queue's relatives. The search changes the maxima of children
         # first and the guarantees of parents first; the reverse order is valid at every step.
-        patches = list(object_patches(documents, [] if any(each.recreates for each in changes) else edits))[::-1]
+        # A patch made from a snapshot's copy of a configuration would erase the values that the snapshot left out.
+        erases = any(REMOVED in str(each.value) for each in edits)
+        patches = list(object_patches(documents, [] if erases or any(c.recreates for c in changes) else edits))[::-1]
         return Fix(
             tuple(each.text for each in changes),
             tuple(sorted(new - old)),
@@ -232,7 +235,7 @@ class _Search:
             ),
             unified_diff(texts, self.base),
             tuple(patches),
-            tuple(each.text for each in changes if each.additions or each.recreates),
+            tuple(each.text for each in changes if each.additions or each.recreates or erases),
         )
 
     def _seconds(self) -> float:

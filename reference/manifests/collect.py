@@ -26,6 +26,7 @@ from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config
 from reference.parsing.document import Field, embedded_yaml
+from reference.parsing.pruning import REMOVED
 
 _ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4
@@ -340,7 +341,7 @@ def _conflicts(left: object, right: object) -> bool:
         return any(_conflicts(left[key], right[key]) for key in left.keys() & right.keys())
     if isinstance(left, list) and isinstance(right, list):
         return bool(left and right) and (len(left) != len(right) or any(map(_conflicts, left, right)))
-    return left != right
+    return left != right and REMOVED not in (left, right)
 
 
 def _kindless(root: Field) -> list[Field]:

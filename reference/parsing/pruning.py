@@ -9,6 +9,8 @@ from typing import Any, Final
 
 from reference.parsing.commands import stand_in
 
+REMOVED: Final = "<removed>"
+"""In a snapshot, the value of a field that was set and that no reader uses."""
 _LAST_APPLIED: Final = "kubectl.kubernetes.io/last-applied-configuration"
 CONTAINER_RUNTIME_FIELDS: Final = (
     "env", "envFrom", "args", "command", "volumeMounts", "livenessProbe", "readinessProbe", "startupProbe", "lifecycle",

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any, Final
 
 import msgspec
 
+from gangproof.api.snapshot.anonymize import anonymize
+from gangproof.api.snapshot.config_maps import InvalidConfiguration
 from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
 from gangproof.api.snapshot.redact import redact
 from reference.errors import InputError
@@ -40,6 +42,10 @@ class Snapshot:
     missing: tuple[Missing, ...] = ()
     taken_at: datetime | None = None
     """When the pods were listed."""
+
+    def anonymized(self) -> Snapshot:
+        """Return the snapshot with other names, and the same answers."""
+        return replace(self, objects=anonymize(self.objects))
 
     def lines(self) -> Iterator[str]:
         """Yield the snapshot as a Kubernetes List in JSON, with one object on each line."""
@@ -78,8 +84,18 @@ def take_snapshot(
                     raise InputError(f"cannot list {resource}, which every review needs: {error}", "") from None
                 missing.append(Missing(resource, error.reason, str(error)))
                 listed = _config_maps_by_namespace(kubectl, objects["pods"], progress) if kind == "ConfigMap" else []
-            objects[resource] = [redacted for obj in listed if (redacted := redact(obj)) is not None]
+            objects[resource] = list(_redacted(listed, missing))
     return Snapshot(objects, tuple(missing), taken_at)
+
+
+def _redacted(listed: list[dict[str, Any]], missing: list[Missing]) -> Iterator[dict[str, Any]]:
+    for obj in listed:
+        try:
+            if (kept := redact(obj)) is not None:
+                yield kept
+        except InvalidConfiguration:
+            name = "{namespace}/{name}".format_map(obj["metadata"])
+            missing.append(Missing("a scheduler's ConfigMap", "Invalid", f"{name} is not valid YAML"))
 
 
 def _config_maps_by_namespace(kubectl: Kubectl, pods: list[dict[str, Any]], progress: Progress) -> list[dict[str, Any]]:

@@ -13,7 +13,7 @@ from reference.parsing.document import Field, embedded_yaml
 
 _ACTIONS: Final = ("enqueue", "allocate", "backfill", "preempt", "reclaim")
 _UNMODELLED_ACTIONS: Final = ("shuffle", "gangpreempt", "gangreclaim")
-_PLUGINS: Final = frozenset(
+PLUGINS: Final = frozenset(
     {
         "binpack", "capacity", "conformance", "drf", "gang", "network-topology-aware", "nodeorder", "overcommit",
         "pdb", "predicates", "priority", "proportion",
@@ -97,7 +97,7 @@ def _plugin(field: Field, notices: Notices) -> PluginSettings:
     hierarchy = flags.pop("enableHierarchy", False)
     given = field.get("arguments")
     arguments: list[tuple[str, str]] = []
-    for key, value in given.members() if given and name in _PLUGINS else ():
+    for key, value in given.members() if given and name in PLUGINS else ():
         text = _argument(key, value.value)
         if text is None:
             notices.add(value, f"Volcano ignores argument {key} of plugin {name}: unknown name or wrong type")
@@ -126,7 +126,7 @@ def _caveats(settings: VolcanoSettings) -> Iterator[Caveat]:
             text = f"the action {action!r} is unknown and skipped; an unmodified Volcano refuses this configuration"
             yield Caveat(f"action {action}", text)
     for name in dict.fromkeys(each.name for tier in settings.tiers for each in tier):
-        if name not in _PLUGINS:
+        if name not in PLUGINS:
             yield Caveat(f"plugin {name}", f"the Volcano plugin {name} is not modelled")
     predicates = settings.plugin("predicates")
     if predicates is None or "enablePredicate" in predicates.disabled:

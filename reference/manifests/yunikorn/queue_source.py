@@ -22,6 +22,7 @@ from reference.parsing.files import decode
 
 KEY: Final = "queues.yaml"
 CONFIG_MAP: Final = "yunikorn-configs"
+CONFIG_MAPS: Final = ("yunikorn-defaults", CONFIG_MAP)
 _MAX_BYTES: Final = 2**24
 
 
@@ -61,21 +62,26 @@ def find_queues(configs: list[Field], config_maps: list[Field], notices: Notices
 def shim_options(index: Index) -> dict[str, str]:
     """Return the settings in YuniKorn's ConfigMaps."""
     options: dict[str, str] = {}
-    for name in ("yunikorn-defaults", CONFIG_MAP):
+    for name in CONFIG_MAPS:
         for each in index.of(CORE, "ConfigMap"):
             if each.name == name and (data := each.field.get("data")):
                 options |= {key: str(value) for key, value in data.mapping().items()}
     return options
 
 
-def _unpacked(config_map: Field) -> Field:
-    host = carried_config(config_map)
-    assert host is not None
+def unpacked_text(host: Field) -> str:
+    """Return the queues.yaml in the result of ``carried_config``. Raise ManifestError."""
     text = host.string()
     if host.path[-2] == "binaryData" or str(host.path[-1]).endswith(".gz"):
         data = _base64(host, text)
-        text = decode(_gunzip(host, data) if str(host.path[-1]).endswith(".gz") else data, host.document.file)
-    documents = embedded_yaml(host, text)
+        return decode(_gunzip(host, data) if str(host.path[-1]).endswith(".gz") else data, host.document.file)
+    return text
+
+
+def _unpacked(config_map: Field) -> Field:
+    host = carried_config(config_map)
+    assert host is not None
+    documents = embedded_yaml(host, unpacked_text(host))
     if len(documents) != 1:
         raise host.invalid(f"queues.yaml must be one YAML document, but has {len(documents)} YAML documents")
     return documents[0]

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import base64
+import gzip
 import json
 import os
+import re
 import time
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import pytest
-from live_objects import live_objects, make, template
+from live_objects import CONFIGURATION, live_objects, make, template
 
 from gangproof.api.snapshot import take_snapshot
 from gangproof.api.snapshot.redact import redact
@@ -119,7 +122,7 @@ def test_kubectl_that_hangs_or_is_missing(server: Path, monkeypatch: pytest.Monk
 
 def test_annotations_that_cause_a_caveat_are_kept() -> None:
     pod = make("v1", "Pod", "p", metadata={"annotations": dict.fromkeys(ANNOTATIONS, "1")})
-    assert redact(pod) == pod
+    assert redact(pod)["metadata"]["annotations"].keys() == ANNOTATIONS.keys()
 
 
 SPARK = {
@@ -157,20 +160,54 @@ def test_redaction_keeps_the_pods_of_a_workload(workload: dict[str, Any], tmp_pa
     assert load(redacted, require_nodes=False).cluster == expected
 
 
-def test_wrapped_secrets_job_messages_and_keys_are_removed() -> None:
-    def config_map(text: str) -> dict[str, object]:
-        return {"kind": "ConfigMap", "metadata": {"name": "c"}, "data": {"c.yaml": text}}
+def config_map(key: str, text: str) -> dict[str, Any]:
+    return make("v1", "ConfigMap", "c", "ml", data={key: text})
 
-    scheduler = "apiVersion: kubescheduler.config.k8s.io/v1\nextenders:\n- tlsConfig:\n    keyData: LEAK\n  weight: 1\n"
-    objects = [
-        {"kind": "AppWrapper", "spec": {"components": [{"template": {"kind": "Secret", "stringData": {"a": "LEAK"}}}]}},
-        {"kind": "Workload", "status": {"conditions": [{"type": "Finished", "message": "LEAK"}]}},
-        config_map("actions: [start, deallocate]\nsecret: LEAK"),
-        config_map(scheduler),
-    ]
-    assert "LEAK" not in str([redact(each) for each in objects])
-    assert "weight: 1" in str(redact(config_map(scheduler)))
-    assert redact(config_map("actions: allocate\ntiers:\n- plugins:\n  - name: gang\n")) is not None
+
+def test_only_a_configuration_makes_a_config_map_relevant() -> None:
+    helm_values = (
+        "password: LEAK\nconfig: |\n  apiVersion: config.kueue.x-k8s.io/v1beta2\n  kind: KubeSchedulerConfiguration"
+    )
+    assert redact(config_map("values.yaml", helm_values)) is None
+    assert redact(config_map("c.yaml", "actions: [start, deallocate]\nsecret: LEAK")) is None
+    assert redact(config_map("volcano-scheduler.conf", CONFIGURATION))["data"] == {
+        "volcano-scheduler.conf": CONFIGURATION
+    }
+
+
+def test_a_compressed_configuration_is_reduced_too() -> None:
+    text = b"# LEAK\npartitions: [{name: default, queues: [{name: root, properties: {token: LEAK}}]}]"
+    packed = config_map("queues.yaml.gz", base64.b64encode(gzip.compress(text)).decode())
+    kept = gzip.decompress(base64.b64decode(redact(packed)["data"]["queues.yaml.gz"]))
+    assert b"root" in kept
+    assert b"LEAK" not in kept
+
+
+def test_an_invalid_configuration_is_left_out_with_a_caveat(server: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    listed = {"kind": "List", "items": [config_map("volcano-scheduler.conf", "password: CANARY: [")]}
+    (server / "configmaps.out").write_text(json.dumps(listed))
+    assert run(["snapshot", "-o", str(server / "s.json")]) == 0
+    assert "CANARY" not in (server / "s.json").read_text() + str(capsys.readouterr())
+    assert "snapshot" in {each.subject for each in load(server / "s.json").cluster.caveats}
+
+
+def test_only_the_image_of_a_scheduler_is_kept_and_without_its_registry() -> None:
+    images = ["private.example.test/mirror/vc-scheduler:v1.13.0@sha256:ab", "apache/yunikorn:scheduler-1.7.0", "app:1"]
+    pod = redact(make("v1", "Pod", "p", spec={"containers": [{"image": each} for each in images]}))
+    assert pod["spec"]["containers"] == [{"image": "vc-scheduler:v1.13.0"}, {"image": "yunikorn:scheduler-1.7.0"}, {}]
+
+
+def test_a_sign_in_prompt_is_shown_while_kubectl_waits(server: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (server / "kubectl").write_text("#!/bin/sh\necho 'Enter the code ABCD' >&2\nexec sleep 60\n")
+    with pytest.raises(InputError, match="its message above"):
+        take_snapshot(timeout=1)
+    assert "Enter the code ABCD" in capsys.readouterr().err
+
+
+def test_anonymize_from_the_command_line(server: Path) -> None:
+    assert run(["snapshot", "-o", str(server / "s.json"), "--anonymize"]) == 0
+    assert not re.search("half|big|team|prod", (server / "s.json").read_text())
+    assert len(load(server / "s.json").cluster.gangs()) == 2
 
 
 @pytest.mark.parametrize(
