@@ -17,21 +17,24 @@ from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import CORE, Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, read_pod
 from reference.manifests.core.templates import at, merged, text_at
+from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.notices import Notices
 from reference.manifests.openb import Table
+from reference.manifests.skipped_kinds import SkippedKinds
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
+from reference.manifests.workloads.app_wrapper import wrapped_groups
 from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config
-from reference.parsing.document import Field, embedded_yaml
+from reference.parsing.document import Field, ManifestError, VariableError, embedded_yaml
 from reference.parsing.pruning import REMOVED
 
 _ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4
-_POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
-_DEFINITIONS: Final = ("CustomResourceDefinition", "WorkflowTemplate", "ClusterWorkflowTemplate")
+_CONFIGURATIONS: Final = {"partitions": {"queues", "placementrules", "nodesortpolicy"}, "tiers": {"plugins"}}
+"""The list in a configuration of YuniKorn or Volcano, and keys that its entries have."""
 _COMMON_KINDS: Final = (
     *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
     ("scheduling.k8s.io", "PriorityClass"),
@@ -79,7 +82,7 @@ class Collection:
         """The time of the latest snapshot in the input."""
         self.count = 0
         self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
-        self._skipped_kinds: dict[str, Field] = {}
+        self._skipped_kinds = SkippedKinds(self.index)
         self._fragments: list[Field] = []
         self._events: Field | None = None
         self._groups: dict[str, list[str]] = {}
@@ -116,6 +119,18 @@ class Collection:
 
     def add_document(self, root: Field, is_named: bool) -> None:
         """Add one document. One that is not a manifest is an error only if the user named its file."""
+        try:
+            self._add_document(root, is_named)
+        except ManifestError as error:
+            is_foreign = isinstance(root.value, dict) and "kind" in root.value and "metadata" not in root.value
+            is_foreign = is_foreign and not {"apiVersion", "items"} & root.mapping().keys()
+            if is_named or not (is_foreign or isinstance(error, VariableError)):
+                raise
+            if (culprit := self.index.object_at(error)) is not None:
+                self.index.remove(culprit)
+            self.notices.skipped(root, "a document", error)
+
+    def _add_document(self, root: Field, is_named: bool) -> None:
         content = root.value
         if not root.path:
             self.documents.append(root)
@@ -132,10 +147,13 @@ class Collection:
                 self.add_node(node, fields[node.name])
         elif self._add_dump(root):
             pass
+        elif (export := export_of(root)) is not None:
+            for obj, kind, group in exported_objects(export):
+                self._add_object(obj, kind, group, is_named)
         elif objects := _kindless(root):
             for each in objects:
                 self._add_kindless(each, is_named)
-        elif not is_named and _is_helm_values(content):
+        elif not is_named and _is_foreign(content):
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
         elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
             self.configs.append(root)
@@ -170,10 +188,10 @@ class Collection:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
 
     def finish(self) -> None:
-        """Report the skipped kinds, and use a lone queues.yaml fragment if there is no other configuration."""
-        if kinds := list(self._skipped_kinds):
-            text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
-            self.notices.add(self._skipped_kinds[kinds[0]], text)
+        """Report the skipped kinds, unwrap PodGroups, and use a lone queues.yaml fragment if there is no other."""
+        self._skipped_kinds.report()
+        for group in wrapped_groups(self.index):
+            self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
             self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO))
         for each in self._fragments:
@@ -225,7 +243,7 @@ class Collection:
                 )
             group = "batch" if "batch" in groups else groups[0]
         if group not in groups:
-            self._skip(field, f"{kind}.{group}" if groups else kind)
+            self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind)
             return
         if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
             self.notices.caveat(
@@ -297,16 +315,6 @@ class Collection:
             self.nodes[new.name], self.node_fields[new.name] = read_node(new.field, self.notices), new.field
             note_node(self.nodes[new.name], self.index)
 
-    def _skip(self, field: Field, kind: str) -> None:
-        text = f"skipping unsupported kind {kind}"
-        if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
-            self.notices.caveat(field, Caveat("skipped files", f"{field.document.file} has a {kind}, not objects"))
-        # The pods of a live object are in the input, and are read regardless of their owner.
-        elif not is_stored(field) and _creates_pods(field.mapping().get("spec")) and kind not in _DEFINITIONS:
-            self.notices.caveat(field, Caveat(kind, f"{text}: the pods that it would create are not counted"))
-        else:
-            self._skipped_kinds.setdefault(kind, field)
-
     def _repeated(self, obj: Object, first: Object, is_named: bool) -> None:
         """A folder may hold several variants of one object, but a named file must not."""
         if is_named and obj.kind != "Namespace":
@@ -352,23 +360,23 @@ def _kindless(root: Field) -> list[Field]:
     return objects if all(is_stored(each) and each.get("kind") is None for each in objects) else []
 
 
-def _is_helm_values(content: object) -> bool:
-    """Return whether a document has one of our marks, such as ``kind: Deployment``, only as a setting."""
-    if not isinstance(content, dict) or not content.keys().isdisjoint(("apiVersion", "metadata", "items", "spec")):
+def _is_foreign(content: object) -> bool:
+    """Return whether a document has one of our marks, such as ``kind: Deployment`` in Helm values, only by chance."""
+    if not isinstance(content, dict):
         return False
-    has_kind = content.get("kind", SCHEDULER_CONFIGURATION) != SCHEDULER_CONFIGURATION
-    return has_kind or isinstance(content.get("partitions"), (int, str))
+    if not isinstance(content.get("kind") or "", str):
+        return "apiVersion" not in content
+    for mark, keys in _CONFIGURATIONS.items():
+        if mark in content and "kind" not in content and "actions" not in content:
+            entries = content[mark] if isinstance(content[mark], list) else [content[mark]]
+            return bool(entries) and not any(isinstance(each, dict) and keys & each.keys() for each in entries)
+    is_object = not content.keys().isdisjoint(("apiVersion", "metadata", "items", "spec"))
+    return not is_object and content.get("kind", SCHEDULER_CONFIGURATION) != SCHEDULER_CONFIGURATION
 
 
 def _are_objects(value: object) -> bool:
     items = value if isinstance(value, list) else []
     return bool(items) and all(isinstance(each, dict) and "kind" in each and "metadata" in each for each in items)
-
-
-def _creates_pods(value: object) -> bool:
-    if isinstance(value, dict):
-        return not _POD_KEYS.isdisjoint(value) or any(map(_creates_pods, value.values()))
-    return isinstance(value, list) and any(map(_creates_pods, value))
 
 
 def _objects(

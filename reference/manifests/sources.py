@@ -10,6 +10,7 @@ from typing import Final
 from reference.cluster import Caveat
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
 from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, recognise
+from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError
 from reference.parsing.files import EmptyFileError, decode, read_bytes
 from reference.parsing.gitops import Folders, Unrendered, is_template
@@ -18,7 +19,14 @@ from reference.parsing.reading import format_of_bytes, read_documents
 
 _KIND: Final = re.compile(rb"""\bkind["']?\s*:\s*["']?(\w+?)(?:List)?\b""")
 _ELEMENT_KIND: Final = re.compile(rb"^  kind: (\w+)", re.MULTILINE)
-_INPUT_KEY: Final = re.compile(rb"""\b(items|partitions?|tiers|gangproof|nodeID|applicationID|queuename)["']?\s*:""")
+_INPUT_KEY: Final = re.compile(
+    rb"""^(items:\s*-|partitions:|tiers:)|"(partition|gangproof|nodeID|applicationID|queuename)"\s*:"""
+    rb"""|"(partitions|tiers)"\s*:\s*\[|"items"\s*:\s*\[\s*\{\s*"(apiVersion|kind|metadata)\x22""",
+    re.MULTILINE,
+)
+_MANIFEST_START: Final = re.compile(rb"""\A\s*[\[{]|^(- )?["']?(apiVersion|kind|metadata)["']?\s*:""", re.MULTILINE)
+_FOREIGN: Final = re.compile(rb"^(AWSTemplateFormatVersion|Resources|site_name|services|stages|jobs):", re.MULTILINE)
+"""The files of CloudFormation, MkDocs, Compose and CI systems, which often have custom tags."""
 _NOT_OBJECTS: Final = {
     re.compile(rb"\s*(NAME(SPACE)?  +[A-Z]|Name:  +\S+\r?\n(Namespace|Roles|Labels):  )"): (
         "this is a table or a description from kubectl; use `kubectl get -o yaml`"
@@ -50,13 +58,15 @@ class _Reader:
     def read(self, path: Path, is_named: bool) -> bool:
         self._progress.stage(f"Reading {path}")
         try:
+            if not is_named and path.is_symlink() and not path.exists():
+                return self._skip_unreadable(path, f"{path} is a broken link")
             return self._read(path, read_bytes(path), is_named)
         except EmptyFileError:
             if is_named:
                 raise
             text = f"skipping the empty file {path.name}"  # a failed `kubectl get > FILE` leaves one
             self._notices.add_general(text, str(path))
-            if not path.stat().st_size:
+            if not (path.content if isinstance(path, Member) else path.stat().st_size):
                 self._notices.caveats[Caveat("skipped files", text)] = None
             return False
 
@@ -77,7 +87,8 @@ class _Reader:
                 self._notices.general_caveat(Caveat("skipped files", f"skipping {path.name}: {message}"), file)
                 return False
         if format_of_bytes(path, data) == "csv":
-            return self._read_table(file, decode(data, file), is_named)
+            is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may have any encoding
+            return self._read_table(file, decode(data, file) if is_ours else "", is_named)
         try:
             roots = read_documents(path, data, self._progress)
         except ManifestError as error:
@@ -89,13 +100,19 @@ class _Reader:
             # Skipping a truncated list of pods would give a wrong answer.
             if is_named or isinstance(error, EmptyFileError) or self._bears_on_scheduling(data):
                 raise
-            self._notices.add_general(f"skipping a file that does not parse: {error}")
-            self._notices.caveats[Caveat("skipped files", f"skipping {path.name}, which does not parse")] = None
-            return False
+            return self._skip_unreadable(
+                path, str(error), may_matter=self._names_a_kind(data) or not _FOREIGN.search(data)
+            )
         self._progress.stage(f"Indexing {path}")
         for root in roots:
             self._collection.add_document(root, is_named)
         return True
+
+    def _skip_unreadable(self, path: Path, why: str, may_matter: bool = True) -> bool:
+        self._notices.add_general(f"skipping a file that does not parse: {why}")
+        if may_matter:
+            self._notices.caveats[Caveat("skipped files", f"skipping {path.name}, which does not parse")] = None
+        return False
 
     def _read_table(self, file: str, text: str, is_named: bool) -> bool:
         table = recognise(file, text, is_named)
@@ -112,11 +129,17 @@ class _Reader:
 
     def _skip(self, file: str, data: bytes, why: Unrendered) -> bool:
         self._skipped.setdefault(why, []).append(file)
-        if why.changes_objects(data) or (why is not Unrendered.HELM_CHART and self._bears_on_scheduling(data)):
+        if why.changes_objects(data) or (why is not Unrendered.HELM_CHART and self._may_matter(data)):
             self._relevant.add(why)
         return False
 
     def _bears_on_scheduling(self, data: bytes) -> bool:
         if data.startswith(b"- apiVersion:") and b"\n---" not in data:  # an array, as in a support bundle
             return any(kind.decode() in self._kinds for kind in _ELEMENT_KIND.findall(data))
-        return bool(_INPUT_KEY.search(data)) or any(kind.decode() in self._kinds for kind in _KIND.findall(data))
+        return bool(_INPUT_KEY.search(data) or (_MANIFEST_START.search(data) and self._names_a_kind(data)))
+
+    def _may_matter(self, data: bytes) -> bool:
+        return bool(_INPUT_KEY.search(data)) or self._names_a_kind(data)
+
+    def _names_a_kind(self, data: bytes) -> bool:
+        return any(kind.decode() in self._kinds for kind in _KIND.findall(data))

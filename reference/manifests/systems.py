@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode
@@ -13,6 +14,7 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
+from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.templates import text_at
@@ -49,7 +51,8 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
     If an object of a live cluster causes an error, it becomes a finding and the cluster is read again without it.
     So does a manifest with a variable that was found in a directory.
     """
-    for _ in range(_MAX_SKIPPED):
+    skipped = 0
+    while skipped < _MAX_SKIPPED:
         saved = collection.notices.save()
         try:
             return _read_cluster(collection, system)
@@ -63,6 +66,7 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
                 or culprit.kind in ("ConfigMap", "Node")
             ):
                 raise
+            skipped += not is_template
             collection.notices.restore(saved)
             collection.index.remove(culprit)
             text = collection.notices.skipped(culprit.field, f"{culprit.kind} {culprit.display_name}", error)
@@ -79,7 +83,8 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     chosen = detected or YUNIKORN
     _apply_volumes(collection, pods, restricts_nodes=chosen is not KUEUE)
     _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
-    builder = ClusterBuilder(collection, pods)
+    builder, devices = ClusterBuilder(collection, pods), Devices(collection.index, pods)
+    builder.nodes = {name: devices.added_to(node) for name, node in builder.nodes.items()}
     builder.system = detected.system.value if detected else ""
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
     # The fairness objective reads these under any scheduler.
@@ -101,7 +106,10 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     note_executor_quota(builder)
     if builder.has_waiting_gangs():
         _note_autoscaler(builder)
-    return builder.cluster(read_budgets(builder))
+    cluster = builder.cluster(read_budgets(builder))
+    for caveat in devices.caveats(cluster):
+        collection.notices.general_caveat(caveat)
+    return replace(cluster, caveats=tuple(sorted(collection.notices.caveats)))
 
 
 def _on_known_nodes(collection: Collection) -> list[Pod]:

@@ -24,7 +24,10 @@ E = TypeVar("E", bound=Enum)
 
 _ONLY_DICT: Final[frozenset[type]] = frozenset({dict})
 _SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
-_VARIABLE: Final = re.compile(r"\$\{?[A-Za-z_]")
+_VARIABLE: Final = re.compile(
+    r"\$[{(]?[A-Za-z_]|<[A-Za-z_%#][^<>]*>|\{[{%A-Za-z_]|[%@]\(?[A-Za-z_]|__[A-Z]"
+    r"|^(\?+|\.\.\.|X+|N|TODO|TBD|[A-Z]+ME|(NUM|GPU|REPLICA)[A-Z]*|[A-Z][A-Z0-9]*[_-][A-Z0-9_-]+)([KMGT]i)?$"
+)
 _BLOCK: Final = re.compile(r"\n.|\b(?:env|value)\W?:|[A-Z_]{3}=")
 
 
@@ -33,7 +36,7 @@ class ManifestError(InputError):
 
 
 class VariableError(ManifestError):
-    """A value such as ``${REPLICAS}``, which envsubst or Flux would replace."""
+    """A value such as ``${REPLICAS}`` or ``<GPU_COUNT>``, which a tool or a person would replace."""
 
 
 class Document(ABC):
@@ -143,8 +146,7 @@ class Field:
         at = self.document.nearest(self.path, of_key)
         line, column = (at.line, at.column) if at else (None, None)
         shown = found if found is not None else "a value (not shown)" if self._may_be_secret() else describe(self.value)
-        is_variable = isinstance(self.value, str) and _VARIABLE.match(self.value)
-        return (VariableError if is_variable else ManifestError)(
+        return (VariableError if _is_variable(self.value) else ManifestError)(
             shown, expected, self.document.file, line, column, self.where
         )
 
@@ -272,6 +274,12 @@ class Field:
         if spelling is not None and repr(plain_value(spelling)) == repr(self.value):  # differs if the value is patched
             return spelling
         return str(self.value).lower() if isinstance(self.value, bool) else str(self.value)
+
+
+def _is_variable(value: object) -> bool:
+    if isinstance(value, dict):  # YAML reads {count} as a mapping
+        return list(value.values()) == [None]
+    return isinstance(value, str) and len(value) < 200 and _VARIABLE.search(value) is not None
 
 
 def only_keys(field: Field, *known: str) -> None:

@@ -1,4 +1,4 @@
-"""Finds and reads input files: directories, standard input, pipes, gzip and Unicode encodings."""
+"""Finds and reads input files: directories, archives, standard input, pipes, compression and Unicode encodings."""
 
 from __future__ import annotations
 
@@ -9,28 +9,25 @@ import io
 import os
 import re
 import sys
-import zlib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import IO, Final
 
+from reference.parsing.archives import Member, is_archive, members, starts_archive
+from reference.parsing.compression import ERRORS, MAX_BYTES, decompress, is_compressed
 from reference.parsing.document import ManifestError
 from reference.parsing.pipes import kept_pipes
 
 SUFFIXES: Final = (".yaml", ".yml", ".json", ".csv", ".yaml.gz", ".yml.gz", ".json.gz", ".csv.gz")
 STDIN: Final = Path("-")
-MAX_BYTES: Final = 8 * 2**30
-"""kubectl prints about 2.5 GiB of JSON for 5,000 nodes and 150,000 pods, and twice that with managedFields."""
 LOG_START: Final = b"==== START logs for "
 
-_MAX_COMPRESSION: Final = 300  # dumps compress up to a hundredfold, a gzip bomb a thousandfold
 _SMALL_BYTES: Final = 2**24
-_FREE_BYTES: Final = 2**26
 _ENCODINGS: Final = (
     ((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE), "UTF-32"),
     ((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE), "UTF-16"),
 )
-_BINARY_STARTS: Final = (b"\x1f\x8b", *(mark for marks, _ in _ENCODINGS for mark in marks))
+_BINARY_STARTS: Final = tuple(mark for marks, _ in _ENCODINGS for mark in marks)
 _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
 _KUBECTL_NOISE: Final = re.compile(rb"(?:(?:Warning: |[IW]\d{4} [\d:.]+ |E\d{4} [\d:. ]+memcache\.go).*\n)+")
 _APPENDED_LIST: Final = re.compile(rb'\n  (?:resourceVersion|selfLink): ""(?=\r?\napiVersion: )')
@@ -45,23 +42,26 @@ class EmptyFileError(ManifestError):
 def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
     """Return each file once, with whether the user named it. Raise ManifestError.
 
-    Directories are searched recursively, in sorted order. Hidden entries are skipped.
+    Directories and named archives are searched recursively, in sorted order. Hidden entries are skipped.
     """
     found: dict[Path, tuple[Path, bool]] = {}
     for path in map(Path, paths):
         try:
             if path == STDIN:
                 found[path] = (path, True)
-            elif path.is_dir():
-                inside = sorted(_walk(path))
+            elif path.is_dir() or (path.is_file() and is_archive(path)):
+                inside: Sequence[Path] = sorted(_walk(path)) if path.is_dir() else members(path, _is_input)
                 if not inside:
-                    raise ManifestError(f"the directory has no manifests (*{', *'.join(SUFFIXES[:4])})", "", str(path))
+                    what = "directory" if path.is_dir() else "archive"
+                    raise ManifestError(f"the {what} has no manifests (*{', *'.join(SUFFIXES[:4])})", "", str(path))
                 for each in inside:
                     found.setdefault(each.resolve(), (each, False))
             elif path.exists():
                 found[path.resolve()] = (path, True)
             else:
                 raise ManifestError("no such file or directory", "", str(path))
+        except ManifestError:
+            raise
         except (OSError, ValueError) as error:
             raise _unreadable(path, error) from None
     if not found:
@@ -77,8 +77,12 @@ def _walk(directory: Path) -> list[Path]:
 
     for parent, folders, files in os.walk(directory, onerror=refuse):
         folders[:] = [folder for folder in folders if not folder.startswith(".")]
-        found += [Path(parent, f) for f in files if not f.startswith(".") and f.lower().endswith(SUFFIXES)]
+        found += [Path(parent, f) for f in files if not f.startswith(".") and _is_input(f)]
     return found
+
+
+def _is_input(name: str) -> bool:
+    return name.lower().endswith(SUFFIXES)
 
 
 def format_of(path: Path, text: str) -> str:
@@ -100,10 +104,11 @@ def read_bytes(path: Path) -> bytes:
     """Return the content of a file, decompressed, as UTF-8 without a byte order mark. Raise ManifestError."""
     try:
         data = _stored_bytes(path)
-        if data.startswith(b"\x1f\x8b") or path.name.lower().endswith(".gz"):
-            limit = min(MAX_BYTES, _FREE_BYTES + _MAX_COMPRESSION * len(data))
-            data = _drain(gzip.GzipFile(fileobj=io.BytesIO(data)), limit, path)
-    except (OSError, EOFError, zlib.error) as error:
+        if is_compressed(data):
+            data = _text_only(decompress(data, str(path)), path)
+        elif data and path.name.lower().endswith(".gz"):
+            raise gzip.BadGzipFile("Not a gzipped file")
+    except ERRORS as error:
         raise _unreadable(path, error) from None
     data = _without_shell_marks(_as_utf8(data, str(path)))
     if not data or data.isspace():
@@ -121,6 +126,8 @@ def small_files(paths: Sequence[Path | str]) -> Iterator[bytes]:
 
 
 def _stored_bytes(path: Path) -> bytes:
+    if isinstance(path, Member):
+        return path.content
     if path != STDIN and path.is_file():
         if path.stat().st_size > MAX_BYTES:
             raise _too_large(path, MAX_BYTES)
@@ -129,19 +136,25 @@ def _stored_bytes(path: Path) -> bytes:
     if path not in kept:
         stdin = getattr(sys.stdin, "buffer", io.BytesIO())  # None if it is closed
         with contextlib.nullcontext(stdin) if path == STDIN else path.open("rb") as stream:
-            kept[path] = _drain(stream, MAX_BYTES, path)
+            kept[path] = _drain(stream, path)
     return kept[path]
 
 
-def _drain(stream: IO[bytes] | gzip.GzipFile, limit: int, path: Path) -> bytes:
+def _drain(stream: IO[bytes], path: Path) -> bytes:
     content = io.BytesIO()
     while block := stream.read(2**20):
-        if not content.tell() and b"\0" in block[:4096] and not block.startswith(_BINARY_STARTS):
-            raise ManifestError("the file is binary; it must be UTF-8, or UTF-16 with a byte order mark", "", str(path))
-        content.write(block)
-        if content.tell() > limit:
-            raise _too_large(path, limit)
+        content.write(block if content.tell() or is_compressed(block) else _text_only(block, path))
+        if content.tell() > MAX_BYTES:
+            raise _too_large(path, MAX_BYTES)
     return content.getvalue()
+
+
+def _text_only(data: bytes, path: Path) -> bytes:
+    if starts_archive(data):
+        raise ManifestError("an archive is read only from a file that you name", "", str(path))
+    if b"\0" in data[:4096] and not data.startswith(_BINARY_STARTS):
+        raise ManifestError("the file is binary; it must be UTF-8, or UTF-16 with a byte order mark", "", str(path))
+    return data
 
 
 def _as_utf8(data: bytes, file: str) -> bytes:

@@ -14,7 +14,7 @@ from reference.parsing.files import read_text
 _KUSTOMIZATIONS: Final = ("kustomization.yaml", "kustomization.yml", "Kustomization")
 _PATCH_LISTS: Final = ("patches", "patchesStrategicMerge", "patchesJson6902", "replacements", "transformers")
 _TRANSFORMS: Final = re.compile(rb"^(patches\w*|replicas|namespace|labels|common\w+|helmCharts):", re.MULTILINE)
-_TEMPLATE_ACTION: Final = re.compile(rb"""^[^"'#\n]*\{[{%]""", re.MULTILINE)
+_TEMPLATE_ACTION: Final = re.compile(rb"""^[^"'#\n]*(\{[{%]|[$%]\{|<%|: +[%@]\w|^\s*(\$[(\w]|<[\w -]+>|__[A-Z]))""")
 
 
 class Unrendered(enum.Enum):
@@ -22,7 +22,7 @@ class Unrendered(enum.Enum):
 
     HELM_TEMPLATE = "Helm template", "Helm templates", "helm template"
     HELM_CHART = "Helm chart or values file", "Helm chart or values files", ""
-    TEMPLATE = "Go or Jinja template", "Go or Jinja templates", ""
+    TEMPLATE = "template", "templates", ""
     KUSTOMIZATION = "kustomization", "kustomizations", "kubectl kustomize"
     PATCH = "kustomize patch", "kustomize patches", "kubectl kustomize"
 
@@ -41,10 +41,15 @@ class Folders:
     """Knows the charts and kustomizations around the files that were found in directories."""
 
     def __init__(self, files: Iterable[Path]) -> None:
-        folders = {folder for file in files for folder in file.resolve().parents}
-        self._charts = {folder for folder in folders if Path(folder, "Chart.yaml").is_file()}
-        listings = (Path(folder, name) for folder in folders for name in _KUSTOMIZATIONS)
-        self._patches = {patch for each in listings if each.is_file() for patch in _patches(each)}
+        by_path = {file.resolve(): file for file in files}  # the files of an archive are not on the disk
+        folders = {folder for file in by_path for folder in file.parents}
+
+        def existing(*names: str) -> list[Path]:
+            paths = (Path(folder, name) for folder in folders for name in names)
+            return [by_path.get(each, each) for each in paths if each in by_path or each.is_file()]
+
+        self._charts = {each.resolve().parent for each in existing("Chart.yaml")}
+        self._patches = {patch for each in existing(*_KUSTOMIZATIONS) for patch in _patches(each)}
 
     def classify(self, path: Path, data: bytes) -> Unrendered | None:
         """Return why the file is skipped, or None if it may be a manifest."""

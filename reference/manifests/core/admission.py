@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Caveat, Node, Reason, ReasonCode, TaintEffect
+from reference.cluster import Caveat, Node, Operator, Reason, ReasonCode, TaintEffect
 from reference.manifests.core.amounts import amount_of, kubernetes_resources
+from reference.manifests.core.constraints import read_constraints, read_toleration
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts
 from reference.manifests.core.requests import effective_limits, effective_request
@@ -42,7 +43,7 @@ def note_node(node: Node, index: Index) -> None:
         index.provider = next(name for prefix, name in _PROVIDERS.items() if label.startswith(prefix))
     for taint in node.taints:
         if "/" in taint.key and "kubernetes.io/" not in taint.key and taint.effect is TaintEffect.NO_SCHEDULE:
-            index.extended_taints.add(taint.key)
+            index.extended_taints.add(taint)
 
 
 def admitted(template: Field, namespace: str, index: Index) -> Field:
@@ -59,6 +60,8 @@ def admitted(template: Field, namespace: str, index: Index) -> Field:
         spec = patched(spec, nodeSelector=selector | texts(spec, "nodeSelector").raw)
     keys = [key for key in _untolerated(spec, index) if index.provider and not _is_checked_first(key, index)]
     spec = extended(spec, ["tolerations"], [{"key": key, "operator": "Exists", "effect": "NoSchedule"} for key in keys])
+    if index.provider == "GKE":
+        spec = extended(spec, ["tolerations"], list(_gke_tolerations(spec, index)))
     return template if spec is original else patched(template, spec=spec.value)
 
 
@@ -125,10 +128,20 @@ def _untolerated(spec: Field, index: Index) -> list[str]:
     """Return the extended resources that a pod requests and that are the key of a taint that it does not tolerate."""
     if not index.extended_taints:
         return []
-    tolerated = {text_at(each, "key") for each in spec.list_of("tolerations")}
-    return [
-        name for name in effective_request(spec) if name in index.extended_taints and tolerated.isdisjoint((name, ""))
-    ]
+    tolerations = [read_toleration(each) for each in spec.list_of("tolerations")]
+    keys = {taint.key for taint in index.extended_taints if not any(each.tolerates(taint) for each in tolerations)}
+    return [name for name in effective_request(spec) if name in keys]
+
+
+def _gke_tolerations(spec: Field, index: Index) -> Iterator[dict[str, str]]:
+    """GKE taints Arm nodes and those of a compute class, and adds the toleration to a pod that selects them."""
+    rules = read_constraints(spec, index.notices)
+    listed = (each for term in rules.affinity_terms for each in term if each.operator is Operator.IN)
+    required = [(each.key, value) for each in listed for value in each.values]
+    for key, value in dict.fromkeys((*rules.node_selector, *required)):
+        is_tainted = key == "cloud.google.com/compute-class" or (key, value) == ("kubernetes.io/arch", "arm64")
+        if is_tainted and not _is_checked_first(key, index):
+            yield {"key": key, "value": value, "effect": "NoSchedule"}
 
 
 def _is_checked_first(key: str, index: Index) -> bool:

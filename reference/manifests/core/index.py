@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from reference.cluster import Taint
 from reference.errors import InputError
 from reference.manifests.core.objects import Object
 from reference.manifests.notices import Notices
@@ -14,8 +15,8 @@ class Index:
 
     def __init__(self, notices: Notices) -> None:
         self.notices = notices
-        self.extended_taints: set[str] = set()
-        """Taint keys that may name extended resources."""
+        self.extended_taints: set[Taint] = set()
+        """The NoSchedule taints whose keys may name extended resources."""
         self.provider = ""
         """GKE, EKS or AKS, if the labels of a node show it."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}

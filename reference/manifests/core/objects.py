@@ -14,8 +14,9 @@ from reference.parsing.document import Field
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
 _CLUSTER_SCOPED: Final = frozenset({
-    "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "HyperNode", "Namespace", "Node", "PersistentVolume",
-    "PriorityClass", "Queue", "ResourceFlavor", "RuntimeClass", "StorageClass", "Topology", "WorkloadPriorityClass",
+    "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "DeviceClass", "HyperNode", "Namespace", "Node",
+    "PersistentVolume", "PriorityClass", "Queue", "ResourceFlavor", "ResourceSlice", "RuntimeClass", "StorageClass",
+    "Topology", "WorkloadPriorityClass",
 })  # fmt: skip
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 

@@ -2,7 +2,7 @@
 
 import functools
 
-from reference.manifests.core import volumes
+from reference.manifests.core import devices, volumes
 from reference.manifests.workloads import (
     app_wrapper,
     apps,
@@ -42,6 +42,8 @@ ADAPTERS["workload.codeflare.dev", "AppWrapper"] = functools.partial(app_wrapper
 SUPPORTING_KINDS = (
     ("node.k8s.io", "RuntimeClass"),
     ("", "LimitRange"),
+    devices.DEVICE_CLASS,
+    devices.RESOURCE_SLICE,
     volumes.CLAIM,
     volumes.VOLUME,
     volumes.STORAGE_CLASS,

@@ -11,6 +11,7 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
     merged,
+    section,
     text_at,
     with_labels,
 )
@@ -44,6 +45,29 @@ def app_wrapper(obj: Object, index: Index, adapters: Mapping[tuple[str, str], Ad
         caveats=tuple(caveat for each in inner for caveat in each.caveats),
         embedded=tuple(source for each in inner for source in (each.source, *each.embedded)),
     )
+
+
+def wrapped_groups(index: Index) -> Iterator[Object]:
+    """Yield the PodGroups among the components of AppWrappers that have not ended."""
+    for obj in index.of("workload.codeflare.dev", "AppWrapper"):
+        match obj.field.value:
+            case {"status": {"phase": "Succeeded" | "Failed" | "Terminating"}}:
+                continue
+            case {"spec": {"components": list()}}:
+                yield from _groups(obj)
+
+
+def _groups(obj: Object) -> Iterator[Object]:
+    for component in obj.spec.list_of("components"):
+        match component.value:
+            case {"template": {"apiVersion": str(version), "kind": str(kind), "metadata": {"name": str()}}}:
+                group = version.rpartition("/")[0].replace("scheduling.sigs.", "scheduling.x-")
+                if group.startswith("scheduling.") and kind in ("PodGroup", "CompositePodGroup", "Workload"):
+                    stamp = obj.metadata.mapping().get("creationTimestamp")
+                    metadata = {"namespace": obj.namespace, "creationTimestamp": stamp}
+                    yield Object(
+                        merged(section(component, "template"), {"metadata": metadata}), kind, group, obj.number
+                    )
 
 
 def _component(

@@ -28,7 +28,7 @@ from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape, 
 from reference.manifests.assembly.queue_system import without_created
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.amounts import largest
-from reference.manifests.core.constraints import NODE_NAME
+from reference.manifests.core.constraints import NODE_NAME, read_constraints
 from reference.manifests.core.objects import CORE, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.requests import effective_request
@@ -138,10 +138,11 @@ class ApplicationReader:
         return origin
 
     def _placeholder(self, origin: Pod, group: TaskGroup) -> Field:
-        """Return the spec of a new placeholder pod, with the defaults of its namespace's LimitRanges."""
+        """Return the spec of a new placeholder pod, as the API server stores it."""
         amounts = dict(kubernetes_quantity(name, amount) for name, amount in group.min_resource.items())
         container = {"name": "pause", "resources": {"requests": amounts, "limits": amounts}}
-        pod = replace(origin.annotations[TASK_GROUPS], value={"spec": {"containers": [container]}})
+        spec = {"containers": [container], "nodeSelector": dict(group.constraints.node_selector)}
+        pod = replace(origin.annotations[TASK_GROUPS], value={"spec": spec})
         return admitted(pod, origin.namespace, self._builder.index).need("spec", "a spec")
 
     def _as_admitted(self, origin: Pod, group: TaskGroup, pods: list[Pod]) -> TaskGroup:
@@ -151,8 +152,11 @@ class ApplicationReader:
             shape, stated = self._builder.shapes.of(existing), Shape(group.min_resource, group.constraints)
             request = largest(group.min_resource, shape.request)
             return replace(group, min_resource=request, constraints=stated.at(shape.constraints).constraints)
+        spec = self._placeholder(origin, group)
+        added = Shape(group.min_resource, group.constraints).at(read_constraints(spec, self._notices))
+        group = replace(group, constraints=added.constraints)
         if self._builder.index.in_namespace(CORE, "LimitRange", origin.namespace):
-            return replace(group, min_resource=effective_request(self._placeholder(origin, group)))
+            return replace(group, min_resource=effective_request(spec))
         return group
 
     def _groups(self, pod: Pod) -> tuple[TaskGroup, ...]:

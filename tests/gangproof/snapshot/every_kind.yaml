@@ -16,6 +16,12 @@
 - {apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: urgent, uid: u5}, value: 9}
 - {apiVersion: node.k8s.io/v1, kind: RuntimeClass, metadata: {name: sandbox, uid: u6}, overhead: {podFixed: {cpu: 10m}},
    scheduling: {nodeSelector: {acme.example/pool: blue}, tolerations: [{key: acme.example/fpga, operator: Exists}]}}
+- {apiVersion: resource.k8s.io/v1, kind: DeviceClass, metadata: {name: accelerator, uid: u35},
+   spec: {extendedResourceName: acme.example/asic, selectors: [{cel: {expression:
+     "device.driver == 'asic.acme.example' && device.attributes['asic.acme.example'].type == 'whole'"}}]}}
+- {apiVersion: resource.k8s.io/v1, kind: ResourceSlice, metadata: {name: devices, uid: u36},
+   spec: {driver: asic.acme.example, nodeName: ip-10-20-30-40.acme.internal, pool: {name: local, generation: 1},
+          devices: [{name: first, attributes: {type: {string: whole}}}]}}
 - {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: fast, uid: u7}, volumeBindingMode: Immediate}
 - {apiVersion: v1, kind: PersistentVolume, metadata: {name: disk, uid: u8}, spec: {nodeAffinity: {required:
    {nodeSelectorTerms: [{matchExpressions: [{key: acme.example/serial, operator: Gt, values: ["7700000"]}]}]}}}}

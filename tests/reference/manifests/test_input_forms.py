@@ -18,7 +18,7 @@ from objects import gang, node
 from gangproof.cli import run
 from reference.cluster import Resources
 from reference.manifests import ManifestError, load
-from reference.parsing import files, progress
+from reference.parsing import compression, progress
 from reference.parsing.pipes import pipes_read_once
 from reference.simulation.traces.read import read_trace
 
@@ -87,7 +87,7 @@ def test_streams_are_bounded(write: Write, monkeypatch: pytest.MonkeyPatch) -> N
     give(monkeypatch, bytes(100))
     with pytest.raises(ManifestError, match="is binary"):
         load("-")
-    monkeypatch.setattr(files, "_FREE_BYTES", 0)
+    monkeypatch.setattr(compression, "FREE_BYTES", 0)
     with pytest.raises(ManifestError, match="is larger than"):
         load(write("bomb.yaml.gz", gzip.compress(b"#" * 2**22)))
 

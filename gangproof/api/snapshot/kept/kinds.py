@@ -29,12 +29,15 @@ from gangproof.api.snapshot.rules import (
     Custom,
     Names,
     Rule,
+    Scalar,
     Struct,
     each_of,
     fields,
     only,
 )
+from reference.manifests.core.devices import SELECTOR as DEVICE_SELECTOR
 from reference.manifests.core.objects import CORE
+from reference.parsing.pruning import REMOVED
 
 _HEADER: Final = only("apiVersion kind", metadata=UNLABELLED_METADATA)
 _LABELLED: Final = _HEADER.plus(metadata=METADATA)
@@ -42,6 +45,20 @@ _OTHER: Final = _LABELLED.plus(spec=fields())
 _PRIORITY_CLASS: Final = _HEADER.plus("value globalDefault preemptionPolicy")
 _RELEASE_LABELS: Final = only(**{"app.kubernetes.io/name": NAME, "app.kubernetes.io/version": TAG})
 _COMPONENT: Final = fields(podSets=fields("replicas path"), template=_OTHER)
+
+
+_DEVICE: Final = only(
+    attributes=only(type=only(string=NAME)),
+    **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
+)
+
+
+def _device_selector(expression: str, names: Names) -> str:
+    if (found := DEVICE_SELECTOR.fullmatch(expression)) is None:
+        return REMOVED
+    driver = names.name(found["driver"])
+    of_type = f" && device.attributes['{driver}'].type == '{names.name(found['type'])}'" if found["type"] else ""
+    return f"device.driver == '{driver}'{of_type}"
 
 
 def rule_of(obj: dict[str, Any]) -> Struct:
@@ -99,7 +116,12 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     ("node.k8s.io", "RuntimeClass"): _HEADER.plus(
         overhead=fields(podFixed=AMOUNTS), scheduling=fields(nodeSelector=LABELS, tolerations=TOLERATION)
     ),
-    ("resource.k8s.io", "DeviceClass"): _HEADER.plus(spec=only(extendedResourceName=RESOURCE)),
+    ("resource.k8s.io", "DeviceClass"): _HEADER.plus(
+        spec=only(extendedResourceName=RESOURCE, selectors=only(cel=only(expression=Scalar(_device_selector))))
+    ),
+    ("resource.k8s.io", "ResourceSlice"): _HEADER.plus(
+        spec=only(driver=NAME, nodeName=NAME, pool=only("generation", name=NAME), devices=_DEVICE.plus(basic=_DEVICE))
+    ),
     ("policy", "PodDisruptionBudget"): _HEADER.plus(
         spec=fields("minAvailable maxUnavailable unhealthyPodEvictionPolicy", selector=SELECTOR),
         status=only("disruptionsAllowed currentHealthy desiredHealthy expectedPods"),

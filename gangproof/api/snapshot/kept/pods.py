@@ -177,6 +177,7 @@ POD_SPEC: Final = replace(
         resources=RESOURCES,
         overhead=AMOUNTS,
         volumes=VOLUME,
+        resourceClaims=PRESENCE,
         schedulingGates=fields(name=KEY),
         schedulingGroup=fields(podGroupName=NAME),
         workloadRef=fields(**each_of("name podGroup podGroupReplicaKey", NAME)),

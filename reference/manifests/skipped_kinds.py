@@ -1,0 +1,62 @@
+"""Decides what to say about objects of kinds that are not read."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from reference.cluster import Caveat
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, is_stored
+from reference.manifests.core.templates import at
+from reference.parsing.document import Field
+
+_POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
+_DEFINITIONS: Final = ("WorkflowTemplate", "ClusterWorkflowTemplate")
+_IRRELEVANT: Final = frozenset({
+    "APIService", "Certificate", "CertificateSigningRequest", "ClusterIssuer", "ClusterRole", "ClusterRoleBinding",
+    "ComponentStatus", "ControllerRevision", "CustomResourceDefinition", "EndpointSlice", "Endpoints", "Event",
+    "FlowSchema", "Gateway", "GatewayClass", "HTTPRoute", "Ingress", "IngressClass", "Issuer", "Lease", "NetworkPolicy",
+    "NodeMetrics", "PodMetrics", "PodMonitor", "PodTemplate", "PriorityLevelConfiguration", "PrometheusRule", "Role",
+    "RoleBinding", "Secret", "Service", "ServiceAccount", "ServiceMonitor",
+})  # fmt: skip
+
+
+class SkippedKinds:
+    """Collects skipped objects. One that would create pods is a caveat, and one that cannot matter is not mentioned."""
+
+    def __init__(self, index: Index) -> None:
+        self._index, self._notices = index, index.notices
+        self._kinds: dict[str, Field] = {}
+        self._controllers: list[tuple[Field, str]] = []
+
+    def add(self, field: Field, kind: str) -> None:
+        """Skip an object."""
+        if kind in _IRRELEVANT:
+            return
+        if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
+            self._notices.caveat(field, Caveat("skipped files", f"{field.document.file} has a {kind}, not objects"))
+        elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
+            self._kinds.setdefault(kind, field)
+        elif is_stored(field):  # its pods are read regardless of their owner
+            self._controllers.append((field, kind))
+        else:
+            text = f"skipping unsupported kind {kind}: the pods that it would create are not counted"
+            self._notices.caveat(field, Caveat(kind, text))
+
+    def report(self) -> None:
+        """Warn once about all kinds that may matter."""
+        pods = self._index.of(CORE, "Pod") if self._controllers else ()
+        owners = {each.get("uid") for pod in pods for each in pod.metadata.mappings_of("ownerReferences")}
+        for field, kind in self._controllers:
+            uid, wanted = at(field, "metadata", "uid"), at(field, "status", "desiredNumberScheduled")
+            if not (uid and uid.value in owners) and not (wanted and wanted.value == 0):
+                self._kinds.setdefault(kind, field)
+        if kinds := list(self._kinds):
+            text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
+            self._notices.add(self._kinds[kinds[0]], text)
+
+
+def _creates_pods(value: object) -> bool:
+    if isinstance(value, dict):
+        return not _POD_KEYS.isdisjoint(value) or any(map(_creates_pods, value.values()))
+    return isinstance(value, list) and any(map(_creates_pods, value))
