@@ -25,6 +25,7 @@
 #   bench-load       Time `schedule` on large dumps against json.load
 #   bench-review     Time `review` on large dumps against json.load
 #   bench-schedule   Time the policies (needs peer-ray and GANGPROOF_DATA=DIR)
+#   bench-fuzz       Count the planted bugs that `fuzz` finds; run it on each policy
 #   bench-place      Time the solver against HiGHS (needs GANGPROOF_DATA=DIR)
 #   peer-ray         Install Ray for the differential tests
 #   peer-kubernetes  Build kube-apiserver and kube-scheduler (Go, 20 CPU minutes)
@@ -204,6 +205,11 @@ bench-load: $(READY)
 
 bench-review: $(READY)
 	$(BIN)/python bench/review.py
+
+.PHONY: bench-fuzz
+bench-fuzz: $(READY)
+	$(BIN)/python bench/fuzz.py
+	$(BIN)/python bench/fuzz.py --accept
 
 bench-prove: $(READY)
 	$(BIN)/python bench/prove.py

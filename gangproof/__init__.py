@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from gangproof.api.example import example, examples
     from gangproof.api.explain import explain
     from gangproof.api.export import export
+    from gangproof.api.fuzz import fuzz
     from gangproof.api.inputs import load
     from gangproof.api.lint import lint
     from gangproof.api.mutants import list_mutants, mutants
@@ -72,6 +73,7 @@ __all__ = [
     "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "state_graph",
     "sweep", "to_json", "verify_certificate",
     "Assignment", "Eviction", "EvictionRule", "Feature", "InvalidPlacement", "Placement", "Policy", "PolicyError",
+    "fuzz",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -81,6 +83,7 @@ _MODULES: Final = {
     "gangproof.api.example": ("example", "examples"),
     "gangproof.api.explain": ("explain",),
     "gangproof.api.export": ("export",),
+    "gangproof.api.fuzz": ("fuzz",),
     "gangproof.api.inputs": ("load",),
     "gangproof.api.lint": ("lint",),
     "gangproof.api.mutants": ("list_mutants", "mutants"),

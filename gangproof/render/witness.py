@@ -20,7 +20,7 @@ def free(cluster: Cluster, node: Node, system: str | None = None) -> str:
     asked = {key for app in cluster.applications for g in app.task_groups for key in _keys(g.constraints)}
     parts = [show_resources(cluster.free(node), cluster.system if system is None else system)]
     parts += [f"{key}={value}" for key, value in sorted(node.labels.items()) if key in asked]
-    parts += [f"taint {_taint(t)}" for t in node.taints if t.effect is not TaintEffect.PREFER_NO_SCHEDULE]
+    parts += [f"taint {taint_text(t)}" for t in node.taints if t.effect is not TaintEffect.PREFER_NO_SCHEDULE]
     if not node.schedulable:
         parts.append("unschedulable")
     return "; ".join(parts)
@@ -36,14 +36,15 @@ def reasons(witness: Witness) -> list[str]:
 
 
 def _group(group: TaskGroup, system: str) -> str:
-    return "; ".join([show_resources(group.min_resource, system), *_constraints(group.constraints)])
+    return "; ".join([show_resources(group.min_resource, system), *constraints_text(group.constraints)])
 
 
-def _constraints(constraints: Constraints) -> Iterator[str]:
+def constraints_text(constraints: Constraints) -> Iterator[str]:
+    """Yield the selector, the node affinity and the tolerations."""
     if constraints.node_selector:
         yield "only " + ", ".join(f"{key}={value}" for key, value in constraints.node_selector)
     if constraints.affinity_terms:
-        yield "only " + " or ".join(" and ".join(map(_requirement, term)) for term in constraints.affinity_terms)
+        yield "only " + " or ".join(" and ".join(map(requirement_text, term)) for term in constraints.affinity_terms)
     if constraints.tolerations:
         yield "tolerates " + ", ".join(map(_toleration, constraints.tolerations))
 
@@ -53,7 +54,8 @@ def _keys(constraints: Constraints) -> Iterator[str]:
     yield from (requirement.key for term in constraints.affinity_terms for requirement in term)
 
 
-def _requirement(requirement: Requirement) -> str:
+def requirement_text(requirement: Requirement) -> str:
+    """Return ``zone In (a, b)``."""
     if requirement.operator in (Operator.EXISTS, Operator.DOES_NOT_EXIST):
         return f"{requirement.key} {requirement.operator.value}"
     return f"{requirement.key} {requirement.operator.value} ({', '.join(requirement.values)})"
@@ -65,8 +67,6 @@ def _toleration(toleration: Toleration) -> str:
     return key + value + ("" if toleration.effect is None else f":{toleration.effect.value}")
 
 
-def _taint(taint: Taint) -> str:
+def taint_text(taint: Taint) -> str:
+    """Return ``key=value:effect``."""
     return f"{taint.key}={taint.value}:{taint.effect.value}" if taint.value else f"{taint.key}:{taint.effect.value}"
-
-
-__all__ = ["free", "members", "reasons"]

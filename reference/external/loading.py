@@ -64,7 +64,9 @@ def parse_features(given: object) -> frozenset[Feature]:
     names = {name.replace("-", "_") for name in names}
     for name in sorted(names - {*known, "all"}):
         raise unknown_name("feature", name, [*known, "all"])
-    return frozenset(Feature) if "all" in names else frozenset(known[name] for name in names)
+    # A policy with flavors must also return reservations, which counts cannot express.
+    implied = frozenset(Feature) - {Feature.FLAVORS} if "all" in names else frozenset()
+    return implied | {known[name] for name in names - {"all"}}
 
 
 def _import(file: str) -> ModuleType:

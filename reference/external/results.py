@@ -22,6 +22,7 @@ from reference.cluster import (
     Reason,
     TaskGroup,
 )
+from reference.cluster.placement import FlavorAssignment
 from reference.framework.quotas import Quotas
 from reference.schedulers.result import ScheduleResult
 from reference.validate.gangs import whole_gang
@@ -137,6 +138,8 @@ class _Output(msgspec.Struct):
     evictions: list[Eviction] | None = None
     moves: list[Move] | None = None
     partial: list[Assignment] | None = None
+    flavors: list[FlavorAssignment] | None = None
+    released: list[str] | None = None
 
 
 def from_json(cluster: Cluster, output: bytes) -> Placement:
@@ -162,4 +165,6 @@ def from_json(cluster: Cluster, output: bytes) -> Placement:
         evictions=tuple(read.evictions or ()),
         moves=tuple(read.moves or ()),
         partial=tuple(read.partial or ()),
+        flavors=tuple(read.flavors or ()),
+        released=tuple(read.released or ()),
     )

@@ -18,6 +18,7 @@ WRITERS: Final = {
     "gangproof.api.compare.ComparisonReport": ("compare", "solver:COMPARE"),
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
+    "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),
     "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
     "gangproof.api.pending.PendingReport": ("explain-pending", "solver:PENDING"),
     "gangproof.api.place.Placed": ("place", "solver:PLACE"),

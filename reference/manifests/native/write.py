@@ -2,13 +2,27 @@
 
 from __future__ import annotations
 
+from dataclasses import MISSING, fields, is_dataclass
 from typing import Any
 
-from reference.cluster import Cluster
+from reference.cluster import Cluster, QueueTree
 from reference.manifests.native.codec import codec_of
 from reference.manifests.native.read import FORMAT, MARK
 
 
-def to_native(cluster: Cluster) -> dict[str, Any]:
+def to_native(cluster: Cluster, *, omit_defaults: bool = False) -> dict[str, Any]:
     """Return the native JSON of ``cluster``, as dicts and lists for ``json.dumps``."""
-    return {MARK: FORMAT, **codec_of(Cluster).write(cluster)}
+    written = codec_of(Cluster).write(cluster)
+    return {MARK: FORMAT, **(_without_defaults(cluster, written) if omit_defaults else written)}
+
+
+def _without_defaults(value: Any, written: Any) -> Any:
+    if isinstance(value, QueueTree):
+        return _without_defaults(value.root, written)
+    if isinstance(value, tuple) and isinstance(written, list):
+        return [_without_defaults(*each) for each in zip(value, written, strict=True)]
+    if not is_dataclass(value):
+        return written
+    defaults = {f.name: f.default if f.default_factory is MISSING else f.default_factory() for f in fields(value)}
+    own = {name: getattr(value, name) for name in written}
+    return {name: _without_defaults(each, written[name]) for name, each in own.items() if each != defaults[name]}

@@ -88,6 +88,8 @@ class TaskSpec:
     nominated: str = ""
     """status.nominatedNodeName."""
     sub_job: str = ""
+    is_terminating: bool = False
+    """Topology spread does not count it, even if its queue still does."""
 
 
 @dataclass(frozen=True, slots=True)

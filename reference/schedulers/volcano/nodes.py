@@ -101,7 +101,8 @@ class NodeInfo:
     def _change(self, task: Task, sign: int, is_victim: bool) -> None:
         status = task.status
         if not is_victim:
-            self._around.change(self.name, as_bound(task.spec.neighbours), sign, status is TaskStatus.RELEASING)
+            is_terminating = status is TaskStatus.RELEASING or task.spec.is_terminating
+            self._around.change(self.name, as_bound(task.spec.neighbours), sign, is_terminating)
         if status is TaskStatus.PIPELINED:
             _count(self.pipelined, task.resreq, sign)
             return

@@ -191,6 +191,7 @@ class Snapshot:
                 critical=pod.priority_class in _CRITICAL,
                 neighbours=pod.neighbours,
                 order=(pod_index(pod.name), pod.created),
+                is_terminating=pod.is_terminating,
             )
             # Volcano does not charge a terminating pod to its queue, but the queues of other systems do.
             status = TaskStatus.RELEASING if pod.is_terminating and self.settings else TaskStatus.RUNNING

@@ -408,7 +408,7 @@ class Gangs:
             own = [pod for pod in pods if pod.task_group == name and not (useless and pod.is_placeholder)]
             gang.real_pods[name] += sum(pod.is_placeholder for pod in own)
             more = left[name].min_member if name in left else 0
-            gang.needed[name] = min(len(own) + more, group.min_member)
+            gang.needed[name] = len(own) + more if more else min(len(own), group.min_member)
         return gang
 
     def _placeholder(self, app: Application, group: TaskGroup) -> TaskGroup:

@@ -1,0 +1,74 @@
+"""Measures how many planted bugs ``gangproof fuzz`` finds with its default settings, and that it accepts the rest.
+
+python bench/fuzz.py [--seeds 10] [--first-seed 0] [--only TEXT] [--accept]
+"""
+
+from __future__ import annotations
+
+import argparse
+import statistics
+import sys
+import time
+
+from planted_bugs import BUGS, CORRECT
+
+import gangproof
+from gangproof.api.fuzz import DEFAULT_CLUSTERS
+from reference.framework import get_policy, policy_names
+from solver_placement.fuzzing.search import Search
+from solver_placement.fuzzing.trial import CRASH, Subject
+
+
+def detect(seeds: range, pattern: str) -> bool:
+    """Print the number of clusters until each bug is found. Only the first seed's failure is also minimised."""
+    found = runs = 0
+    print(f"{'bug':40}{'found':>7}{'median':>8}{'worst':>7}{'CPU s':>7}{'pods':>6}  rule")
+    for name, policy in BUGS.items():
+        if pattern not in name:
+            continue
+        started = time.process_time()
+        first = gangproof.fuzz(policy, seed=seeds[0])
+        seconds, counts = time.process_time() - started, [first.clusters] * bool(first.failure)
+        kinds = {first.failure.kind} if first.failure else set()
+        for seed in seeds[1:]:
+            search = Search(subject := Subject(get_policy(policy), None), seed, lambda: False)
+            search.random_clusters(DEFAULT_CLUSTERS, subject.features)
+            if search.failure:
+                counts.append(search.tried)
+                kinds.add(search.failure.kind)
+        assert (CRASH in kinds) == name.startswith("divides"), f"{name} crashes: {first.failure}"
+        found, runs = found + len(counts), runs + len(seeds)
+        pods = sum(app.members for app in first.failure.cluster.applications) if first.failure else 0
+        median, worst = statistics.median(counts or [0]), max(counts, default=0)
+        print(
+            f"{name:40}{len(counts):7}{median:8.0f}{worst:7}{seconds:7.1f}{pods:6}  {', '.join(sorted(kinds))}",
+            flush=True,
+        )
+    print(f"found in {found} of {runs} runs")
+    return found * 100 >= runs * 95
+
+
+def accept(seed: int, pattern: str) -> bool:
+    """Print the outcome, the gaps and the time for each correct policy."""
+    passed = True
+    for name, policy in {**CORRECT, **{name: name for name in policy_names()}}.items():
+        if pattern in name:
+            started = time.process_time()
+            result = gangproof.fuzz(policy, seed=seed)
+            gap, passed = result.gap, passed and result.outcome == "passed"
+            detail = (
+                f"mean gap {float(gap.mean):.1%}" if gap else f"{result.failure.messages[0]}\n{result.cluster_json()}"
+            )
+            print(f"{name:26}{result.outcome:9}{time.process_time() - started:6.1f} CPU s  {detail}", flush=True)
+    return passed
+
+
+if __name__ == "__main__":
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--seeds", type=int, default=10)
+    parser.add_argument("--first-seed", type=int, default=0)
+    parser.add_argument("--only", default="", help="a part of the name of a bug or policy")
+    parser.add_argument("--accept", action="store_true", help="run the correct policies instead")
+    chosen = parser.parse_args()
+    seeds = range(chosen.first_seed, chosen.first_seed + chosen.seeds)
+    sys.exit(not (accept(seeds[0], chosen.only) if chosen.accept else detect(seeds, chosen.only)))

@@ -1,0 +1,55 @@
+"""The JSON of ``fuzz``."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any
+
+from gangproof.render.answers.placement import PLACEMENT
+from gangproof.render.answers.views import At, View
+from reference.cluster import Cluster
+from reference.manifests.native.write import to_native
+
+if TYPE_CHECKING:
+    from gangproof.api.fuzz import Fuzzed
+
+
+def _native(cluster: Cluster) -> Mapping[str, Any]:
+    return to_native(cluster, omit_defaults=True)
+
+
+def _untested(result: Fuzzed) -> list[str]:
+    return [each.name.lower() for each in result.untested]
+
+
+_FAILURE = View(
+    "Failure",
+    "kind is the first violated rule, a crash or a timeout. cluster is in the native format, so it can be an INPUT.",
+    "kind messages",
+    cluster=At("cluster", _native),
+    placement=At("placement", PLACEMENT),
+)
+_WITNESS = View(
+    "GapWitness",
+    "A small cluster with the worst gap.",
+    "minimal weight",
+    optimal_weight="solution.objective.weight",
+    cluster=At("cluster", _native),
+    placement=At("placement", PLACEMENT),
+    optimal=At("solution.placement", PLACEMENT),
+)
+_GAP = View(
+    "Gap",
+    "The share of the optimal weight that the policy does not admit, in a sample of the clusters.",
+    "compared suboptimal mean worst",
+    witness=At("witness", _WITNESS),
+)
+FUZZ = View(
+    "FuzzAnswer",
+    "A policy on generated clusters. outcome is passed, violated or unknown. untested are the rules of no cluster.",
+    "policy outcome seed exhaustive clusters declared_partial file seconds",
+    minimal="is_minimal",
+    untested=_untested,
+    failure=At("failure", _FAILURE),
+    gap=At("gap", _GAP),
+)

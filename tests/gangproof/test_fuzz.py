@@ -1,0 +1,154 @@
+"""``fuzz`` finds and minimises planted bugs, and accepts correct policies."""
+
+import json
+import random
+import runpy
+import shlex
+from pathlib import Path
+
+import pytest
+from hypothesis import given, settings
+
+import gangproof
+from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from gangproof.cli import run
+from reference.cluster import (
+    GangState,
+    GangStatus,
+    InterPodConstraints,
+    Operator,
+    Requirement,
+    RunningPod,
+    SpreadConstraint,
+)
+from reference.cluster.features import RULES, Feature, features
+from reference.cluster.status import remainder
+from reference.framework import policy_names
+from reference.manifests.native.write import to_native
+from reference.strategies.boundaries import GENERATED_FEATURES, boundary_clusters
+from reference.validate import validate
+
+ROOT = Path(__file__).resolve().parents[2]
+SCHEDULERS = ROOT / "examples" / "own-scheduler" / "scheduler.py"
+BUGS = runpy.run_path(str(ROOT / "bench" / "planted_bugs.py"))["BUGS"]
+QUEUES = QueueTree(Queue("root", children=(Queue("root.q"),)))
+CPU, POD = Resources(vcore=1000), Resources(vcore=1000, pods=1)
+
+pytestmark = pytest.mark.no_cover
+
+
+@pytest.fixture(autouse=True)
+def folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@settings(max_examples=60)
+@given(boundary_clusters(GENERATED_FEATURES))
+def test_generated_clusters_are_valid_and_can_be_saved(tmp_path_factory, cluster):
+    assert cluster.problems() == []
+    file = tmp_path_factory.getbasetemp() / "generated.json"
+    file.write_text(json.dumps(to_native(cluster, omit_defaults=True)))
+    assert to_native(gangproof.load(file).cluster) == to_native(cluster)
+
+
+@settings(max_examples=40)
+@given(boundary_clusters())
+def test_a_policy_gets_no_rule_that_it_does_not_declare(cluster):
+    assert not features(cluster) & RULES
+
+
+def test_the_printed_command_reproduces_the_saved_failure(capsys):
+    Path("failure.json").write_text("mine")
+    assert run(["fuzz", "--policy", f"{SCHEDULERS}:leaf_only"]) == 1
+    command = shlex.split(capsys.readouterr().out.splitlines()[-1])
+    assert Path("failure.json").read_text() == "mine"
+    assert run(command[1:]) == 1
+    assert "validation failed" in capsys.readouterr().err
+    assert {path.name for path in Path().iterdir()} == {"failure.json", "failure-2.json"}
+
+
+@pytest.mark.parametrize(
+    ("bug", "kind", "pods"),
+    [
+        ("forgets middle queues", "queue maximum", 2),
+        ("at most 16 pods", "gang not whole", 17),
+        ("ignores cordons", "node constraint", 1),
+        ("divides by a zero request", "crash or bad output", 1),
+    ],
+)
+def test_a_failure_is_minimised(bug, kind, pods):
+    result = gangproof.fuzz(BUGS[bug])
+    assert (result.outcome, result.failure.kind, result.is_minimal) == ("violated", kind, True)
+    assert sum(app.members for app in result.cluster.applications) <= pods
+    assert len(result.cluster.nodes) == 1
+
+
+def test_a_seed_decides_the_clusters_and_the_policys_random_numbers():
+    def seen(seed):
+        calls = []
+        gangproof.fuzz(lambda c: calls.append((c, random.random())) or ({} if len(calls) < 10 else None), seed=seed)
+        return calls[:10]
+
+    assert seen(1) == seen(1) != seen(2)
+
+
+def test_the_worst_gap_has_a_witness(capsys):
+    assert run(["fuzz", "--policy", "first-fit", "--clusters", "25", "-o", "worst.json", "--json"]) == 0
+    gap = json.loads(capsys.readouterr().out)["gap"]
+    result = gangproof.compare("worst.json", "first-fit", objectives="admission").comparison
+    assert gap["worst"] == pytest.approx(float(result.policies[0].gap))
+    assert 0 < gap["mean"] <= gap["worst"]
+
+
+def test_all_small_clusters_find_a_forgotten_parent():
+    result = gangproof.fuzz(f"{SCHEDULERS}:leaf_only", exhaustive=True)
+    assert result.failure.kind == "queue maximum"
+
+
+def test_a_hang_is_a_violation_and_a_time_limit_is_no_pass():
+    def hangs(cluster):
+        while True:
+            pass
+
+    assert gangproof.fuzz(hangs, options={"timeout": 0.05}).failure.kind == "timeout"
+    assert run(["fuzz", "--policy", "first-fit", "--all", "--time-limit", "0.05"]) == 3
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    ["--policy absent", "--policy ray", "--policy first-fit --option a=1", "--policy fgd --all --clusters 5"],
+)
+def test_bad_arguments_are_no_violation(arguments):
+    assert run(["fuzz", *arguments.split()]) == 2
+
+
+def test_volcano_does_not_count_a_terminating_pod_for_spread():
+    nodes = tuple(Node(name, Resources(vcore=cpus), {"host": name}) for name, cpus in (("a", 1000), ("b", 3000)))
+    spread = SpreadConstraint("host", 1, (Requirement("app", Operator.EXISTS),))
+    labelled, rules = (InterPodConstraints((("app", "x"),), spread=each) for each in ((), (spread,)))
+    pods = tuple(RunningPod(n, n, "root.q", POD, neighbours=labelled, is_terminating=n == "a") for n in "ab")
+    gang = Application("g", "root.q", (TaskGroup("w", 1, CPU, neighbours=rules),))
+    assert gangproof.schedule(Cluster(nodes, QUEUES, (gang,), pods), "volcano").placement.admitted == ()
+
+
+def test_yunikorn_admits_the_rest_of_an_elastic_gang_only_with_the_pods_that_it_needs():
+    whole = Application("g", "root.q", (TaskGroup("big", 1, CPU * 2, size=2), TaskGroup("small", 0, CPU, size=1)))
+    pod = RunningPod("p", "n", "root.q", POD + CPU, "g", "big")
+    status = GangStatus(whole, GangState.PARTLY_PLACED, 1)
+    cluster = Cluster((Node("n", CPU * 3),), QUEUES, (remainder(whole, {"big": 1}, {}),), (pod,), statuses=(status,))
+    result = gangproof.schedule(cluster, "yunikorn-current")
+    assert Feature.MIN_MEMBERS in features(cluster)
+    assert validate(result.cluster, result.placement) == []
+    assert [each.task_group for each in (*result.placement.assignments, *result.placement.partial)] == ["small"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("policy", [*policy_names(), f"{SCHEDULERS}:smallest_first"])
+def test_a_correct_policy_passes(policy):
+    assert gangproof.fuzz(policy, clusters=500).failure is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("bug", BUGS)
+def test_a_planted_bug_is_found(bug):
+    assert gangproof.fuzz(BUGS[bug]).failure
