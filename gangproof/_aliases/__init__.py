@@ -1,18 +1,21 @@
 """Keeps programs that were written for an earlier release working.
 
 ``names.txt`` says where each old module and name is today, and is read only when an import or attribute lookup misses.
+Each use gives a DeprecationWarning. Type checkers find the documented old names in stubs and TYPE_CHECKING blocks.
 The modules of this package are adapters that give current code its released signature. The product does not use them.
 """
 
 from __future__ import annotations
 
 import functools
+import opcode
 import sys
+import warnings
 from collections.abc import Callable, Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
-from types import ModuleType
+from types import FrameType, ModuleType
 from typing import Any, Final, TypeVar, cast
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -37,24 +40,41 @@ def table() -> dict[str, dict[str, str]]:
     return found
 
 
-def _import(old: str, target: str) -> ModuleType:
-    if target.startswith(REMOVED):  # not an AttributeError, whose text `from ... import` discards
-        raise ImportError(f"{old} was removed with the implementation it belonged to; see {target[len(REMOVED) :]}")
-    return import_module(target.partition(":")[0])
+def _advice(old: str, target: str) -> str:
+    return f"{old} was removed with the implementation it belonged to; see {target[len(REMOVED) :]}"
+
+
+def _warn(old: str, new: str) -> None:
+    """Warn at the line that called this function's caller."""
+    advice = "" if new.startswith(__name__) else f"; use {new}"
+    warnings.warn(f"{old} is deprecated{advice}", DeprecationWarning, stacklevel=3)
+
+
+def _instruction(frame: FrameType) -> str:
+    return opcode.opname[frame.f_code.co_code[frame.f_lasti]]
 
 
 def _missing(module: ModuleType, name: str) -> object:
     """Resolve a name that one of our modules does not define."""
-    if not name.startswith("__"):
-        current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)
-        moved = table().get(module.__name__, {})
-        if target := moved.get(name, moved.get("")):
-            home = _import(f"{module.__name__}.{name}", target)
-            new = target.partition(":")[2] if ":" in target else name
-            return getattr(home, new) if new else home
-        if current in vars(module):
-            return vars(module)[current]
-    raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+    old, caller = f"{module.__name__}.{name}", sys._getframe(1)
+    moved = {} if name.startswith("__") else table().get(module.__name__, {})
+    current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)
+    if target := moved.get(name, moved.get("")):
+        if target.startswith(REMOVED):
+            # `from ... import` discards the text of an AttributeError, and hasattr accepts nothing else.
+            raise (ImportError if _instruction(caller) == "IMPORT_FROM" else AttributeError)(_advice(old, target))
+        path, is_renamed, new = target.partition(":")
+        new = new if is_renamed else name
+        found = getattr(import_module(path), new) if new else import_module(path)
+    elif current in vars(module):
+        path, new, found = module.__name__, current, vars(module)[current]
+    else:
+        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
+    # `import *` does not choose the old names, and the import system looks a name up before the statement does.
+    is_star = _instruction(caller) in ("IMPORT_STAR", "CALL_INTRINSIC_1")
+    if not is_star and not caller.f_code.co_filename.startswith("<frozen importlib"):
+        _warn(old, f"{path}.{new}".rstrip("."))
+    return found
 
 
 class _Loader(SourceFileLoader):
@@ -77,7 +97,10 @@ class _OldLoader(_Loader):
         moved = table().get(self.name, {})
         names = [name for name, target in moved.items() if name and not target.startswith(REMOVED)]
         if "" in moved:
-            home = _import(self.name, moved[""])
+            if moved[""].startswith(REMOVED):
+                raise ImportError(_advice(self.name, moved[""]))
+            home = import_module(moved[""])
+            _warn(self.name, moved[""])
             if len(moved) == 1:  # the same object, so that patching an attribute of either patches both
                 sys.modules[self.name] = home
             names += getattr(home, "__all__", [name for name in vars(home) if not name.startswith("_")])

@@ -12,9 +12,10 @@ import solver_placement
 from gangproof.api.arguments import check_choice, check_limits, fields_of, names_of
 from gangproof.api.inputs import Input, reading
 from gangproof.errors import UsageError
-from reference.cluster import Cluster
+from reference.cluster import Caveat, Cluster
 from reference.cluster.features import reduce_with_caveats
 from reference.framework.policy import with_gangs_on_hold
+from solver_placement.comparison.yardstick import with_guarantees
 from solver_placement.reservations import reservation_caveats
 from solver_placement.solve import supported_features
 
@@ -29,6 +30,10 @@ def _solve(
 
         chosen = {app.name: app for app in (waiting_gang(reduced, name) for name in gangs)}
         reduced = replace(reduced, applications=tuple(chosen.values()))
+    if not (launch and reduced.node_types):
+        reduced = with_guarantees(reduced)
+    elif with_guarantees(reduced) is not reduced:  # what they leave depends on the size of the cluster
+        dropped += (Caveat("guarantee", "with new nodes, the solver ignores the guarantees of other queues"),)
     solution = solver_placement.solve(reduced, objectives=objectives, launch=launch, **options)
     answered = replace(solution.cluster, caveats=(*cluster.caveats, *dropped, *reservation_caveats(reduced)))
     return replace(solution, cluster=answered, placement=with_gangs_on_hold(reduced, solution.placement))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, overload
+from typing import TYPE_CHECKING, Final, overload
 
 from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, paths_of, policy_name, reading
@@ -21,6 +21,8 @@ from reference.validate import Violation, validate
 
 if TYPE_CHECKING:
     from reference.schedulers.ray import SchedulingReply
+
+_DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "strict"})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -83,7 +85,9 @@ def schedule(
         return _autoscale(paths_of(cluster))
     with reading(cluster, system, gang_seed) as loaded:
         started = time.monotonic()
-        run = run_scheduler(loaded.cluster, policy and without_validation(policy), options)
+        run = run_scheduler(
+            loaded.cluster, without_validation(policy) if policy else _owner_of(options, loaded.cluster), options
+        )
         seconds = time.monotonic() - started
     return Scheduled(
         run.policy,
@@ -96,6 +100,12 @@ def schedule(
         seconds=seconds,
         warnings=loaded.warnings_with(run.caveats),
     )
+
+
+def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | None:
+    """An option that only the policy ``yunikorn`` has selects it. It was the default for YuniKorn's clusters."""
+    is_selected = cluster.system == "yunikorn" and _DESIGN_OPTIONS.intersection(options or ())
+    return "yunikorn" if is_selected else None
 
 
 def _autoscale(paths: Sequence[str]) -> Autoscaled:

@@ -8,7 +8,7 @@ from __future__ import annotations
 import keyword
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 import networkx as nx
 import numpy as np
@@ -300,3 +300,6 @@ __all__ = [
     "whole_search",
     "without_repeats",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    MOST_NODES, MOST_STATES = MAX_NODES, MAX_STATES

@@ -4,6 +4,8 @@ Amounts are integers. A topology domain is a set of nodes that agree on some lab
 label per tier, so every system's topology is the same rule. `features` lets an engine state which rules it supports.
 """
 
+from typing import TYPE_CHECKING
+
 from reference.cluster.cluster import Cluster, DisruptionBudget, RunningPod
 from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User
 from reference.cluster.neighbours import ALONE, HostPort, InterPodConstraints, PodAffinityTerm, SpreadConstraint
@@ -74,3 +76,6 @@ __all__ = [
     "Settings",
     "total",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    Neighbours = InterPodConstraints

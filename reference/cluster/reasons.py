@@ -6,6 +6,8 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from yaml.representer import Representer, SafeRepresenter
+
 from reference.errors import one_line
 
 
@@ -60,6 +62,11 @@ class Reason(str):
     def of(cls, text: str) -> Reason:
         """Return ``text`` as a reason. Plain text, such as that of a user's own policy, gets the code OTHER."""
         return text if isinstance(text, Reason) else cls(text)
+
+
+# PyYAML goes by the exact type. Users write ``Placement.pending`` as the plain text that its annotation promises.
+for _representer in (SafeRepresenter, Representer):
+    _representer.add_representer(Reason, lambda dumper, reason: dumper.represent_str(str(reason)))
 
 
 @dataclass(frozen=True, slots=True, order=True)

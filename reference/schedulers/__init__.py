@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, refuse
@@ -33,3 +33,6 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
 
 
 __all__ = ["SUPPORTED_FEATURES", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    KNOWS = SUPPORTED_FEATURES

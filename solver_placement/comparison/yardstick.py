@@ -37,7 +37,8 @@ def _is_refusal(why: str) -> bool:
     return is_rejected or reason.code is ReasonCode.QUEUE_CLOSED
 
 
-def _with_guarantees(cluster: Cluster) -> Cluster:
+def with_guarantees(cluster: Cluster) -> Cluster:
+    """Lower each maximum by what Volcano keeps for other queues, so that the solver has the same limits."""
     if cluster.system != "volcano" or not any(queue.guaranteed for queue in cluster.queues):
         return cluster
     limits = capabilities(cluster)
@@ -94,7 +95,7 @@ class Yardstick:
             cluster = replace(
                 cluster, applications=tuple(a for a in cluster.applications if a.name not in self._refused)
             )
-        limited = _with_guarantees(cluster)
+        limited = with_guarantees(cluster)
         if is_limited := limited is not cluster and not validate(limited, self._without_refused(placement)):
             cluster = limited
         self._reserved = tuple(each for each in placement.flavors if each.application not in placeable)

@@ -4,6 +4,8 @@ Each constraint in ``constraints.py`` has an edit of the cluster that lifts it; 
 and ``minimal.py`` searches the subsets.
 """
 
+from typing import TYPE_CHECKING
+
 from solver_placement.explain.constraints import Constraint, Kind
 from solver_placement.explain.explain import (
     SUPPORTED_FEATURES,
@@ -26,3 +28,11 @@ __all__ = [
     "settled",
     "waiting_gang",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    from gangproof._aliases import analysis as _analysis
+
+    KNOWS = SUPPORTED_FEATURES
+    Diagnosis = _analysis.Diagnosis
+    Outlook = _analysis.Outlook
+    diagnose = _analysis.diagnose

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from command_line import answer
 
+import gangproof
 from gangproof.cli import run
 from solver_placement import OBJECTIVES
 
@@ -131,3 +132,29 @@ def test_launches_without_end_are_refused(capsys: Capture, tmp_path: Path) -> No
     cluster = native(min_member=10**7) | {"node_types": [{"name": "any", "capacity": {"vcore": 2}}]}
     assert run(["place", written(tmp_path, cluster)]) == 2
     assert "node type 'any': maximum" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(("guaranteed", "admitted"), [(2, ("default/j",)), (3, ())])
+def test_the_guarantees_of_other_queues_limit_a_placement(guaranteed, admitted, tmp_path):
+    def queue(name, **spec):
+        return {
+            "apiVersion": "scheduling.volcano.sh/v1beta1",
+            "kind": "Queue",
+            "metadata": {"name": name},
+            "spec": spec,
+        }
+
+    task = {"replicas": 2, "template": {"spec": {"containers": [{"resources": {"requests": {"cpu": 3}}}]}}}
+    objects = [
+        {"kind": "Node", "metadata": {"name": "n"}, "status": {"allocatable": {"cpu": 8, "pods": 9}}},
+        queue("default"),
+        queue("idle", guarantee={"resource": {"cpu": guaranteed}}),
+        {
+            "apiVersion": "batch.volcano.sh/v1alpha1",
+            "kind": "Job",
+            "metadata": {"name": "j"},
+            "spec": {"tasks": [task]},
+        },
+    ]
+    (file := tmp_path / "cluster.json").write_text(json.dumps(objects))
+    assert gangproof.place(file).placement.admitted == gangproof.schedule(file).placement.admitted == admitted

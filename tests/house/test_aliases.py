@@ -1,5 +1,6 @@
 """Programs written for an earlier release keep working."""
 
+import dataclasses
 import json
 import pkgutil
 import re
@@ -12,6 +13,7 @@ from importlib import import_module
 import click
 import numpy as np
 import pytest
+import yaml
 from sources import ROOT
 
 import gangproof
@@ -22,7 +24,9 @@ from reference.placement_metrics import measure
 from reference.schedulers.kubernetes import Options, PodSpec
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.snapshot import Cache, Snapshot
+from reference.schedulers.yunikorn.events import EventName
 
+pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated:DeprecationWarning")
 SPARK = str(ROOT / "examples/spark-gangs")
 
 
@@ -33,7 +37,8 @@ def test_every_alias_resolves(old):
             replacement = target.removeprefix(REMOVED)
             pkgutil.resolve_name(replacement)
             with pytest.raises(ImportError, match=re.escape(replacement)):
-                getattr(import_module(old), name)
+                exec(f"from {old} import {name or 'anything'}")  # noqa: S102 - only the statement gets this error
+            assert not name or not hasattr(import_module(old), name)
         elif name:
             assert getattr(import_module(old), name) is pkgutil.resolve_name(
                 target if ":" in target else f"{target}:{name}"
@@ -45,6 +50,20 @@ def test_every_alias_resolves(old):
             assert all(hasattr(import_module(old), each) for each in import_module(old).__all__)
 
 
+@pytest.mark.slow
+def test_every_released_name_imports():
+    gone = []
+    for line in (ROOT / "tests/data/released_names.txt").read_text().splitlines()[1:]:
+        path, *names = line.split()
+        try:
+            module = import_module(path)
+        except ImportError:
+            gone.append(line)
+        else:
+            gone += [f"{path}:{name}" for name in names if not hasattr(module, name)]
+    assert not gone, "\n".join(["add these to gangproof/_aliases/names.txt:", *gone])
+
+
 def test_respelled_names():
     from model.export.graph import MAX_NODES, MOST_NODES
     from reference.cluster import Neighbours
@@ -53,6 +72,50 @@ def test_respelled_names():
     assert (MOST_NODES, Neighbours, KNOWS) == (MAX_NODES, InterPodConstraints, SUPPORTED_FEATURES)
     assert "Neighbours" in import_module("reference.cluster").__all__
     assert "MOST_NODES" in import_module("model.export.graph").__all__
+
+
+def test_an_old_name_warns_once_at_the_users_line_and_a_current_one_never_does():
+    script = """
+import warnings
+with warnings.catch_warnings(record=True) as caught:
+    warnings.simplefilter("always", DeprecationWarning)
+    from reference.cluster import *
+    from reference.cluster import Neighbours
+    import model.proof_limits
+    from gangproof.output import paragraph
+    import gangproof.cli
+print([(each.filename, each.lineno) for each in caught])
+"""
+    done = subprocess.run([sys.executable, "-c", script], capture_output=True, text=True, check=True)
+    assert done.stdout.strip() == str([("<string>", line) for line in (6, 7, 8)])
+
+
+def test_calls_that_the_first_release_answered():
+    cluster = gangproof.load(SPARK).cluster
+    default, named = gangproof.schedule(cluster), gangproof.schedule(cluster, "yunikorn")
+    for field in dataclasses.fields(named.log[0]):
+        assert all(hasattr(step, field.name) for step in default.log)
+    placed = [step.event.node for step in default.log if step.event.name is EventName.ALLOCATE_PLACEHOLDER]
+    assert placed
+    assert set(placed) <= {node.name for node in cluster.nodes}
+    assert gangproof.schedule(cluster, options={"strict": True}).policy == "yunikorn"
+    assert gangproof.schedule(cluster, options={"node_order": "fair"}).policy == default.policy
+    pending = dict(named.placement.pending)
+    assert pending
+    assert yaml.safe_load(yaml.safe_dump(pending)) == yaml.safe_load(yaml.dump(pending)) == pending
+
+
+@pytest.mark.slow
+def test_type_checkers_see_the_documented_old_names(tmp_path):
+    (tmp_path / "old.py").write_text(
+        "from model.export.graph import MOST_NODES, MOST_STATES\n"
+        "from reference.cluster import Neighbours\n"
+        "from reference.schedulers.volcano import KNOWS\n"
+        "from reference.strategies_rich import rich_clusters\n"
+        "from solver_placement.explain import diagnose\n"
+        "from solver_placement.verification import verify\n"
+    )
+    subprocess.run([sys.executable, "-m", "mypy", tmp_path / "old.py"], cwd=ROOT, check=True)
 
 
 def test_tables_of_policies_merge_like_dictionaries():

@@ -4,6 +4,8 @@
 every node. `index` gives the same answer incrementally, except where other pods matter.
 """
 
+from typing import TYPE_CHECKING
+
 from reference.cluster.neighbours import PodAffinityTerm
 from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers.kubernetes.algorithm import Code, Result, placement_feasible
@@ -62,3 +64,6 @@ __all__ = [
     "placement_feasible",
     "schedule",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    KNOWS = SUPPORTED_FEATURES

@@ -5,6 +5,8 @@ discarded statement leaves no trace. Plugins use exact fractions where upstream 
 rule for choosing a node, and `index` computes the same answer incrementally.
 """
 
+from typing import TYPE_CHECKING
+
 from reference.schedulers.volcano.api import (
     ROOT,
     HyperNode,
@@ -54,3 +56,6 @@ __all__ = [
     "schedule",
     "tiers",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    KNOWS = SUPPORTED_FEATURES

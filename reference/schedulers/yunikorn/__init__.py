@@ -4,6 +4,8 @@ The core has one method per event, so tests can drive it with random events and 
 `batch` is a loop over the same core.
 """
 
+from typing import TYPE_CHECKING
+
 from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.enabled import Environment, Timers
@@ -33,3 +35,6 @@ __all__ = [
     "TrackedApplication",
     "schedule",
 ]
+
+if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
+    KNOWS = SUPPORTED_FEATURES
