@@ -37,6 +37,7 @@ if TYPE_CHECKING:
     from gangproof.api.schedule import schedule
     from gangproof.api.simulate import simulate_cluster
     from gangproof.api.slice import check_slice
+    from gangproof.api.snapshot_ray import snapshot_ray
     from gangproof.api.specs import Spec, list_specs, machine
     from gangproof.api.sweep import sweep
     from gangproof.api.take_snapshot import snapshot
@@ -70,7 +71,8 @@ __all__ = [
     "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Outcome", "Queue", "QueueTree", "Resources",
     "Spec", "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "example", "examples", "explain",
     "explain_pending", "export", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place", "prove",
-    "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "state_graph",
+    "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "snapshot_ray",
+    "state_graph",
     "sweep", "to_json", "verify_certificate",
     "Assignment", "Eviction", "EvictionRule", "Feature", "InvalidPlacement", "Placement", "Policy", "PolicyError",
     "fuzz",
@@ -98,6 +100,7 @@ _MODULES: Final = {
     "gangproof.api.slice": ("check_slice",),
     "gangproof.api.specs": ("Spec", "list_specs", "machine"),
     "gangproof.api.sweep": ("sweep",),
+    "gangproof.api.snapshot_ray": ("snapshot_ray",),
     "gangproof.api.take_snapshot": ("snapshot",),
     "gangproof.render.answers": ("to_json",),
     "model.export.graph": ("state_graph",),

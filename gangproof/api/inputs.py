@@ -25,18 +25,28 @@ RAY = "ray"
 """The policy of Ray's autoscaler, which reads node types and demand instead of a cluster."""
 
 _RAY_KEY = re.compile(
-    r'^available_node_types:|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints)"\s*:', re.MULTILINE
+    r'^available_node_types:|^=+ List: |^-\s+(placement_group|actor|task|node)_id: |"(node_types|node_?[sS]tates|gangs'
+    r'|requests|instances|constraints|placement_group_id|actor_id|is_head_node)"\s*:',
+    re.MULTILINE,
 )
 _OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
 
 
+class RayInputError(InputError):
+    """The files are for Ray's autoscaler, and are no Kubernetes cluster."""
+
+
 def is_ray_input(paths: Sequence[str]) -> bool:
-    """Return whether a file is a Ray launcher configuration, Ray demand, or the output of ``ray status``."""
+    """Return whether a file is a Ray launcher configuration, Ray demand, or an export of a running Ray."""
     from reference.parsing.files import small_files
     from reference.schedulers.ray.status_text import is_status
 
     texts = (data.decode(errors="replace") for data in small_files(paths))
-    return any(not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)) for text in texts)
+    return any(
+        "gangproof_ray_snapshot" in text[:64]
+        or (not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)))
+        for text in texts
+    )
 
 
 def load(*paths: StrPath, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False) -> LoadResult:
@@ -63,7 +73,14 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
     """Load ``source`` unless it is loaded. An InputError in the block gets the warnings, which may explain it."""
     if not isinstance(source, Cluster | LoadResult):
         with pipes_read_once():
-            source = load(*paths_of(source), system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+            paths = paths_of(source)
+            try:
+                source = load(*paths, system=system, gang_seed=gang_seed, shared_gpus=shared_gpus)
+            except InputError:
+                if system not in (None, RAY) or not is_ray_input(paths):
+                    raise
+                text = "this is input for Ray's autoscaler, which only schedule, explain-pending and review answer"
+                raise RayInputError(text, "", paths[0]) from None
     elif system is not None or gang_seed != 1 or shared_gpus:
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (source, ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)

@@ -12,14 +12,14 @@ from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
 from gangproof.systems import default_policy, run_scheduler
-from gangproof.systems.ray.demand import diagnose_ray
+from gangproof.systems.ray.demand import RayAnalysis
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
 from reference.framework import PolicyLike
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.ray import SchedulingRequest, schedule
+from reference.schedulers.ray import SchedulingRequest
 from reference.schedulers.ray.read import load_request
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import SUPPORTED_FEATURES, Constraint, Explanation, Kind, Status, settled, waiting_gang
@@ -77,7 +77,8 @@ def explain_pending(
         if options or alone:
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")
         request, files = load_request(paths_of(cluster))
-        return replace(why_infeasible(request, gang), caveats=files.caveats, warnings=tuple(map(str, files.warnings)))
+        report = why_infeasible(request, gang, time_limit)
+        return replace(report, caveats=files.caveats, warnings=tuple(map(str, files.warnings)))
     with reading(cluster, system, gang_seed) as loaded:
         if alone and gang is not None:
             report = fit_alone(loaded.cluster, gang, time_limit)
@@ -143,14 +144,14 @@ def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingR
     return PendingReport(None, (), explanation=found, caveats=caveats)
 
 
-def why_infeasible(request: SchedulingRequest, gang: str | None = None) -> PendingReport:
+def why_infeasible(request: SchedulingRequest, gang: str | None = None, time_limit: float = 10.0) -> PendingReport:
     """Explain one placement group, or all demand, under Ray's autoscaler. Raises InputError for an unknown name."""
-    reply = schedule(request)
-    pending = diagnose_ray(request, reply)
-    starting = tuple(each.name for each in request.gangs if each not in reply.infeasible_gangs)
-    report = PendingReport("ray", pending, starting, to_launch=tuple(reply.to_launch.items()))
+    analysis = RayAnalysis(request, time_limit)
+    pending, starting = analysis.pending, analysis.starting
+    report = PendingReport("ray", pending, starting, to_launch=tuple(analysis.reply.to_launch.items()))
     if gang is None:
         return report
+    gang = request.export.names.get(gang, gang)
     if gang in starting:
         return replace(report, pending=(), starting=(gang,), explanation=_fits(gang, Placement((), (gang,))))
     for each in pending:

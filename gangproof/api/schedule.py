@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, overload
 
 from gangproof.api.arguments import StrPath
-from gangproof.api.inputs import RAY, Input, paths_of, policy_name, reading
+from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
 from gangproof.api.usage import Usage, usage
 from gangproof.errors import UsageError
 from gangproof.systems import run_scheduler
@@ -16,6 +16,7 @@ from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
 from reference.manifests import LoadResult
+from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.result import ScheduleResult
 from reference.validate import Violation, validate
 
@@ -76,19 +77,22 @@ def schedule(
 ) -> Scheduled | Autoscaled:
     """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
 
-    The policy ``ray`` takes files with node types and demand, and returns `Autoscaled`.
+    Files with node types and demand of Ray, and no Kubernetes nodes, get the policy ``ray`` and return `Autoscaled`.
     """
     policy = policy_name(policy, RAY)
     if policy == RAY and not isinstance(cluster, Cluster | LoadResult):
-        if options:
-            raise UsageError(f"`options` {next(iter(options))}: the policy ray has no options")
-        return _autoscale(paths_of(cluster))
-    with reading(cluster, system, gang_seed) as loaded:
-        started = time.monotonic()
-        run = run_scheduler(
-            loaded.cluster, without_validation(policy) if policy else _owner_of(options, loaded.cluster), options
-        )
-        seconds = time.monotonic() - started
+        return _autoscale(paths_of(cluster), options)
+    with pipes_read_once():
+        try:
+            with reading(cluster, system, gang_seed) as loaded:
+                started = time.monotonic()
+                chosen = without_validation(policy) if policy else _owner_of(options, loaded.cluster)
+                run = run_scheduler(loaded.cluster, chosen, options)
+                seconds = time.monotonic() - started
+        except RayInputError:
+            if policy is not None:
+                raise
+            return _autoscale(paths_of(cluster), options)
     return Scheduled(
         run.policy,
         run.placement,
@@ -108,10 +112,12 @@ def _owner_of(options: Mapping[str, object] | None, cluster: Cluster) -> str | N
     return "yunikorn" if is_selected else None
 
 
-def _autoscale(paths: Sequence[str]) -> Autoscaled:
+def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Autoscaled:
     from reference.schedulers import ray
     from reference.schedulers.ray.read import load_request
 
+    if options:
+        raise UsageError(f"`options` {next(iter(options))}: the policy ray has no options")
     request, files = load_request(paths)
     started = time.monotonic()
     reply = ray.schedule(request)

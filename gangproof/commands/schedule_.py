@@ -29,7 +29,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
-    With --policy ray, INPUT has Ray's node types and demand, and the answer is one decision of its autoscaler.
+    If INPUT has Ray's node types and demand, the answer is one decision of its autoscaler.
 
     Exit status: 0 answered, 1 placement validation failed, 2 bad input.
     """

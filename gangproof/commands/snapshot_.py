@@ -14,6 +14,8 @@ from gangproof.commands.options import Count
 from gangproof.commands.terminal import warn
 from gangproof.render.text import paragraph, table
 
+_FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
+
 
 @click.command("snapshot")
 @click.option(
@@ -32,18 +34,29 @@ from gangproof.render.text import paragraph, table
     default=600,
     show_default=True,
     metavar="SECONDS",
-    help="Limit each kubectl call.",
+    help="Limit each call of kubectl or Ray.",
 )
 @click.option("--anonymize", is_flag=True, help="Replace names and labels. The answers stay the same.")
-def command(output: Path, **options: Any) -> int:
+@click.option("--ray", metavar="ADDRESS", help="Collect a Ray cluster instead: its GCS as HOST:PORT, or auto.")
+@click.option("--ray-config", type=_FILE, help="The cluster YAML or RayCluster.  [default: the autoscaler's own file]")
+@click.option("--ray-python", type=_FILE, help="A Python with Ray.  [default: that of the ray command]")
+def command(output: Path, ray: str | None, ray_config: Path | None, ray_python: Path | None, **options: Any) -> int:
     """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
 
     Only the fields that bear on scheduling are kept, and Secrets are never requested. A resource that you may not list
     is reported, and becomes a caveat of every answer about the snapshot.
 
+    With --ray, collect Ray's nodes, demand and node types through your own installation of Ray, read-only.
+
     Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
     """
     to_stdout = output == Path("-")
+    if ray is not None:
+        if options["context"] or options["kubeconfig"] or options["anonymize"]:
+            raise click.UsageError("--context, --kubeconfig and --anonymize do not apply to --ray")
+        return _ray(ray, output, config=ray_config, python=ray_python, timeout=options["timeout"])
+    if ray_config or ray_python:
+        raise click.UsageError("--ray-config and --ray-python need --ray ADDRESS")
     snapshot = gangproof.snapshot(None if to_stdout else output, **options)
     if denied := [each.resource for each in snapshot.missing if each.reason == "Forbidden"]:
         warn([paragraph(f"RBAC denied listing {', '.join(denied)}", 71, "  ")])
@@ -56,4 +69,19 @@ def command(output: Path, **options: Any) -> int:
     names = "are anonymized" if options["anonymize"] else "are kept; --anonymize replaces them"
     click.echo(f"\nWrote {sum(counts.values())} objects. Names and labels {names}.")
     click.echo(f"Next: gangproof review {shlex.quote(str(output))} -o report.html")
+    return 0
+
+
+def _ray(address: str, output: Path, **options: Any) -> int:
+    to_stdout = output == Path("-")
+    snapshot = gangproof.snapshot_ray(address, None if to_stdout else output, **options)
+    if not snapshot.configuration:
+        warn(["the node types are missing: name the cluster YAML or the RayCluster with --ray-config"])
+    if to_stdout:
+        sys.stdout.writelines(snapshot.lines())
+        return 0
+    nodes = len(snapshot.content["status"]["cluster_resource_state"]["node_states"])
+    types = f", and the node types of {snapshot.configuration}" if snapshot.configuration else ""
+    click.echo(paragraph(f"Wrote {nodes} nodes with their demand{types}. Names and labels are kept."))
+    click.echo(f"Next: gangproof explain-pending {shlex.quote(str(output))}")
     return 0

@@ -17,6 +17,8 @@ from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
 from gangproof.systems import stand_in_caveats
+from gangproof.systems.ray.demand import RayAnalysis
+from gangproof.systems.ray.verdicts import verify_ray
 from model.notebook import Displayed
 from model.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster
@@ -110,11 +112,19 @@ def build(
         question = replace(question, system=system)
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
-    verified = verify(cluster, system=system, time_limit=budget.check_seconds, max_states=budget.max_states)
-    stuck = deadlocked(cluster, budget.check_seconds, verified.results)
-    waiting = tuple(_waiting(cluster, placed, budget, options, stuck))
+    if isinstance(question, Cluster):
+        verified = verify(cluster, system=system, time_limit=budget.check_seconds, max_states=budget.max_states)
+        stuck = deadlocked(cluster, budget.check_seconds, verified.results)
+        waiting = tuple(_waiting(cluster, placed, budget, options, stuck))
+    else:
+        ray = RayAnalysis(question, budget.check_seconds)
+        verified, own = verify_ray(ray, subject.caveats), {each.gang: each for each in ray.pending}
+        waiting = tuple(
+            replace(each, greedy=found.reason, diagnosis=found) if (found := own.get(each.gang.name)) else each
+            for each in _waiting(cluster, placed, budget, None, {})
+        )
     results = verified.results
-    if not options and placed.policy == verified.policy:
+    if isinstance(question, Cluster) and not options and placed.policy == verified.policy:
         results = reconciled(cluster, results, (each.diagnosis for each in waiting if each.diagnosis))
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
     cautions = [*placed.cautions, *(each.text for each in stand_in_caveats(cluster, placed.policy))]

@@ -207,6 +207,7 @@ def test_packages_import_only_declared_dependencies() -> None:
         f"{path}:{line} imports {name}"
         for path, text in modules(ROOT, *PACKAGES)
         if path.parent.name != "findings"  # scripts that show a finding on the real program, where that is installed
+        if path.name != "ray_probe.py"  # it runs in the Python of the user's Ray
         for line, name in imported(path, text)
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES

@@ -1,85 +1,256 @@
-"""Why Ray's autoscaler finds no node for a placement group or a resource request."""
+"""The cause and the outlook of each placement group, actor and task that waits in a Ray cluster."""
 
+# float: seconds only
 from __future__ import annotations
 
+import time
 from collections import Counter
+from collections.abc import Iterator
 from dataclasses import replace
+from functools import cached_property
+from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.systems.ray.capacity import copies
+from gangproof.systems.ray.causes import blocked_shares, why_infeasible
+from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
 from reference.cluster import Reason, ReasonCode
 from reference.errors import sample
-from reference.schedulers.ray import SchedulingReply, SchedulingRequest, schedule
-from reference.schedulers.ray.arithmetic import Amount
-from reference.schedulers.ray.request import GangResourceRequest, NodeKind, NodeTypeConfig, ResourceRequest, Strategy
+from reference.framework.reasons import reworded
+from reference.schedulers.ray import SchedulingReply, SchedulingRequest, Source, schedule
+from reference.schedulers.ray.dynamics import Demand, Dynamics, evicted_nodes, request_name
+from reference.schedulers.ray.holdings import exact, group_of, plain_name
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeKind, ResourceRequest
+
+CONSTRAINT: Final = "request_resources"
+_BETTER_EXPORT: Final = "`gangproof snapshot --ray ADDRESS` collects that"
 
 
-def diagnose_ray(request: SchedulingRequest, reply: SchedulingReply) -> tuple[Diagnosis, ...]:
-    """Diagnose the demand that is infeasible in ``reply``. A plain request is named after its bundle."""
-    # Once all other work has ended, the workers are scaled down and only the idle head is left.
-    head = (each for each in request.instances if each.kind is NodeKind.HEAD)
-    instances = tuple(replace(each, available=each.total, dynamic_labels={}) for each in head)
-    idle = replace(request, instances=instances, requests=(), gangs=())
-    found = [
-        _diagnosis(gang.name, len(gang.requests), _bundles(gang), replace(idle, gangs=(gang,)), request)
-        for gang in reply.infeasible_gangs
-    ]
-    counts: Counter[ResourceRequest] = Counter()
-    for each, count in reply.infeasible_requests:
-        counts[each] += count
-    for each, count in counts.items():
-        name = "{" + ", ".join(f"{n}: {reply.arithmetic.shown(amount):g}" for n, amount in each.bundle) + "}"
-        found.append(_diagnosis(name, count, [each], replace(idle, requests=((each, 1),)), request))
-    if not reply.constraint_is_met:
-        reason = Reason("the node types and their limits cannot provide all of its bundles", ReasonCode.QUOTA)
-        found.append(Diagnosis("request_resources", reason, Outlook.EXTERNAL, "No. Lower it, or allow more nodes."))
-    return tuple(found)
+class RayAnalysis:
+    """One cluster. The searches behind all answers share ``time_limit``, in seconds."""
 
+    def __init__(self, request: SchedulingRequest, time_limit: float = 10.0) -> None:
+        self.export, self._declared, self._deadline = request.export, request, time.monotonic() + time_limit
+        known = tuple(each for each in request.gangs if each.name not in self.export.unknown)
+        self.request = replace(request if self.export.autoscales else _frozen(request), gangs=known)
+        self.reply = schedule(self.request)
+        self.dynamics = Dynamics(self.request)
+        self.forecast = Forecast(self.dynamics, self._deadline)
+        owners = {each.owner for each in self.dynamics.initial.holdings}
+        self._lasting = owners & {*self.export.lasting_groups, *(name for name, _, _ in self.export.lasting_work)}
+        self._lasting |= self.export.lasting_groups & {each.name for each in known}
+        self._cautious = Forecast(Dynamics(self.request, self._lasting), self._deadline) if self._lasting else None
 
-def _bundles(gang: GangResourceRequest) -> list[ResourceRequest]:
-    """Return the requests that must each fit one node."""
-    if gang.strategy is not Strategy.STRICT_PACK:
-        return list(dict.fromkeys(gang.requests))
-    summed: dict[str, Amount] = {}
-    for name, amount in (pair for each in gang.requests for pair in each.bundle):
-        summed[name] = summed.get(name, 0) + amount
-    return [replace(each, bundle=tuple(sorted(summed.items()))) for each in dict.fromkeys(gang.requests)]
+    @cached_property
+    def pending(self) -> tuple[Diagnosis, ...]:
+        """The demand that does not start now."""
+        infeasible = {each.name for each in self.reply.infeasible_gangs}
+        shares, left = blocked_shares(self.dynamics, self.reply), Counter[ResourceRequest]()
+        for each, count in self.reply.infeasible_requests:
+            left[each] += count
+        found: list[Diagnosis] = []
+        for i, demand in enumerate(self.dynamics.demands):
+            blocked = next((shares[each] for each in demand.bundles if each in shares), None)
+            count = left[demand.bundles[0]] + (blocked[0] if blocked else 0) if demand.group is None else 0
+            if demand.name in infeasible or (count and not blocked):
+                diagnosis = self._diagnosis(i, self._cause(demand))
+            elif blocked:
+                diagnosis = self._diagnosis(i, blocked[1])
+            elif doubt := self._contradiction(demand):
+                reason = Reason(f"Ray lists it as pending, although {doubt[0]}", ReasonCode.OTHER)
+                diagnosis = Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {doubt[1]}; {_BETTER_EXPORT}.")
+            else:
+                continue
+            held = self._held_bundles(demand)
+            size = held + len(demand.group.requests) if demand.group else count or demand.count
+            found.append(replace(diagnosis, bound=held, minimum=size))
+        for name, why in self.export.unknown.items():
+            reason = Reason(f"Ray lists it as pending, and {why}", ReasonCode.UNSUPPORTED)
+            found.append(Diagnosis(name, reason, Outlook.UNKNOWN, f"Unknown: {_BETTER_EXPORT}."))
+        found += self._inside_groups({each.gang: each for each in found})
+        if not self.reply.constraint_is_met:
+            reason = Reason("the node types and their limits cannot provide all of its bundles", ReasonCode.QUOTA)
+            found.append(Diagnosis(CONSTRAINT, reason, Outlook.EXTERNAL, "No. Lower it, or allow more nodes."))
+        return tuple(found)
 
+    @property
+    def starting(self) -> tuple[str, ...]:
+        """The placement groups that start now, or on the nodes that the autoscaler launches now."""
+        pending = {each.gang for each in self.pending}
+        return tuple(each.name for each in self.request.gangs if each.name not in pending)
 
-def _diagnosis(
-    name: str, count: int, bundles: list[ResourceRequest], alone: SchedulingRequest, request: SchedulingRequest
-) -> Diagnosis:
-    reply = schedule(alone)
-    fitting: dict[str, NodeTypeConfig] = {}
-    for bundle in bundles:
-        types = [t for t in _node_types(request) if not bundle.label_selectors or bundle.label_match(t.labels)]
-        large = [t for t in types if all(amount <= t.resources.get(n, 0) for n, amount in bundle.bundle)]
-        if not large:
+    @cached_property
+    def losing_groups(self) -> dict[str, list[str]]:
+        """The placement groups with bundles on nodes that the autoscaler terminates for a limit, with those nodes."""
+        nodes, found = set(evicted_nodes(self.reply)), dict[str, list[str]]()
+        for node in (each for each in self.request.instances if each.name in nodes):
+            for group in sorted({*map(group_of, node.total)} - {""}):
+                found.setdefault(self._group_name(group), []).append(node.name)
+        return found
+
+    def fate(self, index: int) -> tuple[Fate, str]:
+        """Return the fate of a demand. If it is UNKNOWN, also return why."""
+        demand, fate, unknown = self.dynamics.demands[index], self.forecast.fate(index), Fate(Starts.UNKNOWN)
+        if fate.starts is Starts.UNKNOWN:
+            return fate, "there are too many orders of events to search within the time limit"
+        if self.losing_groups and self._is_plausible(demand):
+            return unknown, f"{sample(list(self.losing_groups))} will lose bundles and be rescheduled"
+        asked = {name for each in demand.bundles for name in each.asked if not name.startswith(IMPLICIT_PREFIX)}
+        hides_names = self.export.is_status or self.export.hides_nodes
+        if hides_names and any(name.startswith("node:") for name in asked):
+            return unknown, f"the input does not show the node:* resources of the nodes; {_BETTER_EXPORT}"
+        if self.export.hides_nodes and self._is_plausible(demand):
+            return unknown, f"the input does not show the nodes and what they hold; {_BETTER_EXPORT}"
+        if fate.starts is Starts.NEVER:
+            return fate, ""
+        if self._may_select(demand):
+            return unknown, f"it may select labels that no node has, which the input does not show; {_BETTER_EXPORT}"
+        if short := self._smaller_than_declared(asked):
+            return unknown, short
+        if self._cautious and fate.starts is Starts.ALWAYS and self._cautious.fate(index).starts is not Starts.ALWAYS:
+            return unknown, f"it starts only if work ends that may also stay: {sample(sorted(self._lasting))}"
+        return fate, ""
+
+    def _diagnosis(self, index: int, reason: Reason) -> Diagnosis:
+        demand, (fate, doubt) = self.dynamics.demands[index], self.fate(index)
+        answer = Diagnosis(demand.name, reason, Outlook.UNKNOWN, f"Unknown: {doubt}.")
+        if fate.starts is Starts.ALWAYS:
+            if nodes := self.forecast.expiring_nodes(index):
+                advice = (
+                    f"Yes. It starts once idle nodes have timed out, after {self._idle_seconds(nodes)} s of idleness."
+                )
+                return replace(answer, outlook=Outlook.WAIT, advice=advice)
+            return replace(answer, outlook=Outlook.WAIT, advice="Yes. It fits after other work finishes.")
+        if fate.starts is Starts.SOMETIMES:
+            good, bad = (", ".join(map(describe, each)) for each in (fate.good, fate.bad))
+            advice = f"It depends on the order. It starts if: {good}. It never starts after: {bad}."
+            return replace(answer, advice=advice)
+        if fate.starts is Starts.UNKNOWN:
+            return answer
+        if not self.export.autoscales and self._starts_with_autoscaler(index):
+            return replace(answer, outlook=Outlook.EXTERNAL, advice="Only if you add workers or enable the autoscaler.")
+        others = sorted(self.dynamics.holders(self.dynamics.initial) - {demand.name})
+        if self.forecast.alone(index).fate(index).starts in (Starts.ALWAYS, Starts.SOMETIMES):
+            cause = f"groups that have lost a node and cannot be completed keep their bundles: {sample(others)}"
+            advice = f"No. It would start alone, but {cause if others else 'other demand takes the nodes first'}."
+            return replace(answer, outlook=Outlook.STUCK, advice=advice)
+        advice = "No. It is infeasible even without other demand."
+        if reason.code is ReasonCode.NO_NODE_FITS:
             advice = "No. Add a node type that fits, or change the request."
-            return Diagnosis(name, _no_type(bundle, types, reply), Outlook.NEVER, advice, minimum=count)
-        fitting.update((each.name, each) for each in large)
-    limits = sample([f"{each.name} (max_workers {each.max_workers})" for each in fitting.values()])
-    overall = "" if request.max_num_nodes is None else f"; the cluster may have {request.max_num_nodes} nodes"
-    reason = Reason(f"the autoscaler may not launch enough nodes of {limits}{overall}", ReasonCode.QUOTA)
-    # Running nodes can have more than their type declares, so try them too.
-    freed = tuple(replace(each, available=each.total, dynamic_labels={}) for each in request.instances)
-    if all(r.infeasible_gangs or r.infeasible_requests for r in (reply, schedule(replace(alone, instances=freed)))):
-        return Diagnosis(name, reason, Outlook.NEVER, "No. It is infeasible even without other demand.", minimum=count)
-    return Diagnosis(name, reason, Outlook.WAIT, "Yes. It fits after other work finishes.", minimum=count)
+        return replace(answer, outlook=Outlook.NEVER, advice=advice)
+
+    def _cause(self, demand: Demand) -> Reason:
+        reason = why_infeasible(self.dynamics, self.reply, demand)
+        if self.export.autoscales or reason.code is not ReasonCode.QUOTA:
+            return reason
+        return reworded(reason, f"{reason}; enableInTreeAutoscaling is off")
+
+    def _starts_with_autoscaler(self, index: int) -> bool:
+        dynamics = Dynamics(replace(self._declared, gangs=self.request.gangs))
+        return Forecast(dynamics, self._deadline).fate(index).starts is not Starts.NEVER
+
+    def _is_plausible(self, demand: Demand) -> bool:
+        """Return whether each bundle fits some type of node."""
+        return why_infeasible(self.dynamics, self.reply, demand).code is not ReasonCode.NO_NODE_FITS
+
+    def _may_select(self, demand: Demand) -> bool:
+        """Hidden selectors are likely only in a cluster whose node types have labels of their own."""
+        keys = (key for each in self.request.node_types.values() for key in each.labels)
+        return self._hides_selectors(demand) and any(not key.startswith("ray.io/") for key in keys)
+
+    def _hides_selectors(self, demand: Demand) -> bool:
+        return demand.name in self.export.hidden_selectors if demand.group else self.export.is_status
+
+    def _contradiction(self, demand: Demand) -> tuple[str, str] | None:
+        """Return what we predict and what the input may hide, for demand that should have started by now."""
+        nodes = [
+            n for n in self.reply.nodes if any(each in demand.bundles for each, _ in n.scheduled[Source.PENDING_DEMAND])
+        ]
+        has_room = all(each.runs_ray for each in nodes)
+        seen = "the running nodes have room for it" if has_room else "the autoscaler could launch nodes for it"
+        if self.export.hides_nodes or (self.export.hides_usage and has_room):
+            return seen, "the input may not show all the work that uses the nodes"
+        is_launching = all(each.instance for each in nodes) and not has_room
+        if (self._may_select(demand) and not is_launching) or (
+            self._hides_selectors(demand) and demand.group and has_room
+        ):
+            return seen, "it probably has a label selector, which the input does not show"
+        return None
+
+    def _smaller_than_declared(self, asked: set[str]) -> str:
+        """The autoscaler trusts the declaration, so it may launch such nodes for ever. Memory is never exact."""
+        for node in self.request.instances if self.export.is_live else ():
+            config = self.request.node_types.get(node.node_type)
+            for name in sorted(asked - {"memory", "object_store_memory"}) if config and node.total else ():
+                if (
+                    config
+                    and node.kind is not NodeKind.HEAD
+                    and node.total.get(name, 0) < config.resources.get(name, 0)
+                ):
+                    return f"node {node.name} has less {name} than its type {config.name} declares"
+        return ""
+
+    def _idle_seconds(self, nodes: list[str]) -> str:
+        types = (self.request.node_types.get(self.dynamics.instances[name].node_type) for name in nodes)
+        own = [each.idle_timeout_s if each else None for each in types]
+        return f"{max(self.request.idle_timeout_s or 0 if each is None else each for each in own):g}"
+
+    def _group_name(self, group: str) -> str:
+        return next(
+            (each.name for each in self.request.gangs if each.group_id == group), self.export.names.get(group, group)
+        )
+
+    def _held_bundles(self, demand: Demand) -> int:
+        """Each bundle adds the resource bundle_group_INDEX_ID. The tables show only the nodes."""
+        group = demand.group.group_id if demand.group else ""
+        own = [[name for name in each.total if group_of(name) == group] for each in self.request.instances if group]
+        return sum(max(sum(plain_name(n) == "bundle" for n in names) - 1, 1) for names in own if names)
+
+    def _inside_groups(self, pending: dict[str, Diagnosis]) -> Iterator[Diagnosis]:
+        """Yield the tasks and actors that wait for a bundle. No launch helps them."""
+        unit = self.request.arithmetic.unit
+        for each, count in self.export.in_groups:
+            reason = Reason(
+                "it waits inside a placement group, and `ray status` does not say which", ReasonCode.UNSUPPORTED
+            )
+            name = f"{request_name(each, unit)} in a placement group"
+            yield Diagnosis(name, reason, Outlook.UNKNOWN, f"Unknown: {_BETTER_EXPORT}.", minimum=count)
+        for each, count in self.request.requests:
+            if not (group := max(map(group_of, each.asked), default="")) or not count:
+                continue
+            ask, owner, name = exact(each.bundle, unit), self._group_name(group), request_name(each, unit)
+            nodes = self.request.instances
+            free = sum(copies(ask, exact(node.available.items(), unit), count) for node in nodes)
+            fits = any(copies(ask, exact(node.total.items(), unit), 1) for node in nodes)
+            if free >= count or (not fits and owner in {gang.name for gang in self.request.gangs} - pending.keys()):
+                continue
+            needs = ", ".join(sorted({*map(plain_name, ask)} - {"bundle"})) or "resources"
+            if fits:
+                text = f"its bundles in placement group {owner} have no free {needs}; more nodes cannot help"
+                outlook, advice = Outlook.WAIT, "Yes. It starts when a task or actor in that group ends."
+                if any(group_of(name) == group for _, _, own in self.export.lasting_work for name, _ in own):
+                    outlook, advice = Outlook.UNKNOWN, "Only if a detached actor in that group ends."
+                reason = Reason(text, ReasonCode.QUOTA_HELD, holder=owner)
+            elif owner in pending:
+                reason = Reason(f"its placement group {owner} is pending", ReasonCode.QUEUE_ORDER, blocker=owner)
+                yield replace(pending[owner], gang=name, reason=reason, bound=0, minimum=count)
+                continue
+            elif self.export.hides_usage or not any(group in map(group_of, node.total) for node in nodes):
+                reason = Reason(f"it waits for placement group {owner}", ReasonCode.UNSUPPORTED)
+                outlook, advice = Outlook.UNKNOWN, "Unknown: the input does not show the bundles of that group."
+            else:
+                reason = Reason(f"no bundle of placement group {owner} has enough {needs}", ReasonCode.NO_NODE_FITS)
+                outlook, advice = Outlook.NEVER, "No. Enlarge the bundles, or change the request."
+            yield Diagnosis(name, reason, outlook, advice, minimum=count - free)
 
 
-def _node_types(request: SchedulingRequest) -> list[NodeTypeConfig]:
-    """Return the node types as they are declared, and as their running nodes report them."""
-    types = request.node_types
-    running = ((types[each.node_type], each) for each in request.instances if each.total and each.node_type in types)
-    return [*types.values(), *(replace(t, resources=n.total, labels={**t.labels, **n.labels}) for t, n in running)]
+def diagnose_ray(request: SchedulingRequest, reply: SchedulingReply | None = None) -> tuple[Diagnosis, ...]:
+    """Diagnose the demand that does not start now. A plain request is named after its bundle. ``reply`` is not used."""
+    return RayAnalysis(request).pending
 
 
-def _no_type(bundle: ResourceRequest, types: list[NodeTypeConfig], reply: SchedulingReply) -> Reason:
-    if not types:
-        return Reason("no node type matches its label selector", ReasonCode.NO_NODE_FITS)
-    shown = reply.arithmetic.shown
-    for name, amount in bundle.bundle:
-        if amount > (most := max(each.resources.get(name, 0) for each in types)):
-            text = f"it needs {shown(amount):g} {name} on one node, and the largest node type has {shown(most):g}"
-            return Reason(text, ReasonCode.NO_NODE_FITS, resource=name)
-    return Reason(f"no single node type has enough of {', '.join(sorted(bundle.asked))}", ReasonCode.NO_NODE_FITS)
+def _frozen(request: SchedulingRequest) -> SchedulingRequest:
+    """Without an autoscaler, the nodes stay as they are."""
+    counts = Counter(each.node_type for each in request.instances if each.status.may_run_ray)
+    types = {n: replace(t, min_workers=counts[n], max_workers=counts[n]) for n, t in request.node_types.items()}
+    return replace(request, node_types=types, max_num_nodes=None)

@@ -33,10 +33,13 @@ from reference.parsing.files import find_files, format_of, read_text
 from reference.parsing.reading import read_documents
 from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.request import Instance, NodeKind, NodeTypeConfig
+from reference.schedulers.ray.state_tables import Tables, refuse_text_table
 from reference.schedulers.ray.status_text import is_status, read_status
 
 HEAD: Final = "headgroup"
 """KubeRay's name for the head's node type."""
+SNAPSHOT: Final = "gangproof_ray_snapshot"
+"""The key that marks the output of ``gangproof snapshot --ray``, and has the version of its format."""
 _MAX_COUNT: Final = 1_000_000
 _FINEST: Final = 10_000
 _WORKERS: Final = 2
@@ -63,6 +66,7 @@ class RayNodes:
     idle_timeout_s: float
     instances: tuple[Instance, ...]
     source: Field
+    autoscales: bool = True
 
 
 @dataclass(slots=True)
@@ -74,6 +78,10 @@ class RayFiles:
     notices: Notices = field(default_factory=Notices)
     embedded: Field | None = None
     """The cluster spec of a RayJob or RayService. It is used if there is no other cluster."""
+    tables: Tables = field(default_factory=Tables)
+    collected: Field | None = None
+    """The cluster YAML inside a snapshot. It too gives way to another cluster."""
+    autoscales: bool = True
 
     @property
     def warnings(self) -> tuple[InputWarning, ...]:
@@ -95,10 +103,17 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
         if is_status(text):
             statuses.append((text, file))
             continue
+        refuse_text_table(text, file)
         is_json = format_of(path, text) == "json"
         for root in read_documents(path, text.encode()) if is_json else yaml_fields(text, file):
-            for each in _items(root):
+            for each in [] if found.tables.take(root) else _items(root):
                 _take(each, found, arithmetic)
+    for each in found.tables.full_pages:
+        text = "`ray list` stops at 100 rows, so some may be missing: raise its --limit"
+        found.notices.caveat(each, Caveat("ray list", text))
+    if found.cluster is None and found.collected is not None:
+        cluster = _Reader(arithmetic, found.notices).cluster_yaml(found.collected)
+        found.cluster = replace(cluster, autoscales=found.autoscales)
     if found.cluster is None and found.embedded is not None:
         found.cluster = _Reader(arithmetic, found.notices).ray_cluster(found.embedded, found.embedded)
     for text, file in statuses:
@@ -118,7 +133,14 @@ def _items(root: Field) -> list[Field]:
 def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
     members = root.mapping(_EXPECTED)
     reader = _Reader(arithmetic, found.notices)
-    if members.get("kind") == "RayCluster" or "available_node_types" in members:
+    if SNAPSHOT in members:
+        root.need(SNAPSHOT, "the version of the format").integer(1, 1, "version 1; a later one needs a newer gangproof")
+        found.collected, found.autoscales = root.get("cluster"), root.optional("autoscales", Field.boolean, True)
+        for table in filter(None, map(root.get, ("placement_groups", "actors"))):
+            if not found.tables.take(table):
+                raise table.error("rows with an ID and a state")
+        _take(root.need("status", "the state of the GCS"), found, arithmetic)
+    elif members.get("kind") == "RayCluster" or "available_node_types" in members:
         if found.cluster is not None:
             raise root.error("one cluster", f"a second one (first at {found.cluster.source.location})")
         if "kind" in members:
@@ -144,7 +166,7 @@ class _Reader:
     def ray_cluster(self, root: Field, spec: Field) -> RayNodes:
         unread(spec, self._notices, "a RayCluster", "headGroupSpec", "workerGroupSpecs", "autoscalerOptions",
                "enableInTreeAutoscaling", "rayVersion")  # fmt: skip
-        if not spec.optional("enableInTreeAutoscaling", Field.boolean, False):
+        if not (autoscales := spec.optional("enableInTreeAutoscaling", Field.boolean, False)):
             text = "enableInTreeAutoscaling is off: no node is launched or terminated until you turn it on"
             self._notices.caveat(spec, Caveat("enableInTreeAutoscaling", text))
         options = spec.get("autoscalerOptions")
@@ -181,7 +203,7 @@ class _Reader:
             started = replace(kind, labels=_labels(group))
             instances += [self._node(started, number) for number in range(min(there * hosts, _MAX_COUNT))]
         most = sum(kind.max_workers for kind in types.values() if kind.name != HEAD)
-        return RayNodes(types, most + 1, idle, tuple(instances), root)
+        return RayNodes(types, most + 1, idle, tuple(instances), root, autoscales)
 
     def _type_labels(self, group: Field) -> dict[str, str]:
         if group.get("labels") is None and _labels(group):

@@ -1,13 +1,14 @@
 """Reads the nodes and demand of a running Ray from the GCS's ClusterResourceState (autoscaler.proto) as JSON.
 
-Field names may be in snake or camel case. Default values are absent, and 64-bit integers are strings. The GCS does not
-know instances on which Ray has not started, so launches in progress are missing.
+Field names may be in snake or camel case. Default values are absent, and 64-bit integers are strings. Launches in
+progress are only in the AutoscalingState, which the reply to GetClusterStatus has beside it.
 """
 
 from __future__ import annotations
 
+import base64
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -19,6 +20,7 @@ from reference.schedulers.ray.request import (
     Counted,
     GangResourceRequest,
     Instance,
+    InstanceStatus,
     LabelConstraint,
     NodeKind,
     Operator,
@@ -41,19 +43,23 @@ _MAX_COUNT: Final = 1_000_000
 
 
 def is_snapshot(root: Field) -> bool:
-    """Return whether the document is a ClusterResourceState."""
-    return any(_get(root, part) is not None for part in _PARTS)
+    """Return whether the document is a ClusterResourceState, alone or in the reply to GetClusterStatus."""
+    return any(_get(root, part) is not None for part in (*_PARTS, "cluster_resource_state"))
 
 
 def read_snapshot(root: Field, configured: SchedulingRequest, bundle: ReadBundle) -> SchedulingRequest:
     """Return ``configured`` with the snapshot's live nodes and demand. Raises ManifestError."""
-    nodes, requests, gangs, constraints = (_list(root, part) for part in _PARTS)
+    state, autoscaling = _get(root, "cluster_resource_state") or root, _get(root, "autoscaling_state")
+    nodes, requests, gangs, constraints = (_list(state, part) for part in _PARTS)
+    running = tuple(_instances(nodes, configured, bundle))
+    launching = _launching(autoscaling, configured, {each.name for each in running}) if autoscaling else ()
     return replace(
         configured,
-        instances=tuple(_instances(nodes, configured, bundle)),
+        instances=(*running, *launching),
         requests=tuple(_counted(each, bundle) for each in requests),
         gangs=tuple(_gang(each, bundle) for each in gangs),
         constraints=tuple(_counted(each, bundle) for one in constraints for each in _list(one, "resource_requests")),
+        export=replace(configured.export, is_live=True),
     )
 
 
@@ -63,12 +69,15 @@ def _instances(nodes: list[Field], configured: SchedulingRequest, bundle: ReadBu
     for place, node in enumerate(nodes):
         if not node.need("status", "the node's status").choice(RayNodeStatus).is_up:
             continue
-        kind = node.need(_key(node, "ray_node_type_name"), "the name of a node type")
+        total = dict(node.optional(_key(node, "total_resources"), bundle, _EMPTY))
+        is_head = HEAD_RESOURCE in total
+        if is_head and not node.optional(_key(node, "ray_node_type_name"), Field.string, "") and configured.instances:
+            kind = node.child("ray_node_type_name", configured.instances[0].node_type)  # `ray start` sets none
+        else:
+            kind = node.need(_key(node, "ray_node_type_name"), "the name of a node type")
         if kind.name() not in configured.node_types:
             raise kind.error(f"a node type of the cluster ({', '.join(configured.node_types)})")
         name = node.optional(_key(node, "instance_id"), Field.string, "") or f"node-{place}"
-        total = dict(node.optional(_key(node, "total_resources"), bundle, _EMPTY))
-        is_head = HEAD_RESOURCE in total
         if name in names or (is_head and has_head):
             raise node.error("each instance once, and one head", f"{name!r} as a second one")
         names.add(name)
@@ -82,7 +91,26 @@ def _instances(nodes: list[Field], configured: SchedulingRequest, bundle: ReadBu
             dynamic_labels=node.optional(_key(node, "dynamic_labels"), Field.string_map, {}),
             idle_ms=_int64(_get(node, "idle_duration_ms"), INT64_MAX),
             kind=NodeKind.HEAD if is_head else NodeKind.WORKER,
+            node_id=_hexadecimal(node.optional(_key(node, "node_id"), Field.string, "")),
         )
+
+
+def _hexadecimal(text: str) -> str:
+    """Protobuf's JSON has bytes in Base64, while Ray's tables have them in hexadecimal."""
+    try:
+        return base64.b64decode(text, validate=True).hex()
+    except ValueError:
+        return text
+
+
+def _launching(state: Field, configured: SchedulingRequest, known: Collection[str]) -> Iterator[Instance]:
+    """Yield the instances of an AutoscalingState on which Ray has not started."""
+    for place, each in enumerate((*_list(state, "pending_instance_requests"), *_list(state, "pending_instances"))):
+        kind, name = (each.optional(_key(each, key), Field.string, "") for key in ("ray_node_type_name", "instance_id"))
+        if kind in configured.node_types and name not in known:
+            status = InstanceStatus.ALLOCATED if name else InstanceStatus.REQUESTED
+            for n in range(1 if name else _int64(each.get("count"), _MAX_COUNT)):
+                yield Instance(name or f"{kind}-launching-{place}-{n}", kind, status)
 
 
 def _counted(field: Field, bundle: ReadBundle) -> Counted:
@@ -97,7 +125,7 @@ def _gang(field: Field, bundle: ReadBundle) -> GangResourceRequest:
         raise details.error("the group's id and strategy, such as 4f2a:STRICT_SPREAD|PENDING")
     selectors = _list(field, "bundle_selectors")
     requests = _list(selectors[0], "resource_requests") if selectors else _list(field, "requests")
-    return GangResourceRequest(name, Strategy(strategy), tuple(_request(each, bundle) for each in requests))
+    return GangResourceRequest(name, Strategy(strategy), tuple(_request(each, bundle) for each in requests), name)
 
 
 def _request(field: Field, bundle: ReadBundle) -> ResourceRequest:

@@ -35,7 +35,9 @@ from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 from reference.schedulers.ray.cluster_files import RayFiles, RayNodes, read_files
 from reference.schedulers.ray.gcs_snapshot import is_snapshot, read_snapshot
 from reference.schedulers.ray.request import (
+    PLACEMENT_GROUP_LABEL,
     Counted,
+    Export,
     GangResourceRequest,
     Instance,
     InstanceStatus,
@@ -48,9 +50,8 @@ from reference.schedulers.ray.request import (
     SchedulingRequest,
     Strategy,
 )
-
-PLACEMENT_GROUP_LABEL: Final = "_PG_"
-"""The prefix of the label that keeps the bundles of a STRICT_SPREAD group apart. The group's ID follows it."""
+from reference.schedulers.ray.state_tables import with_tables
+from reference.schedulers.ray.status_text import with_status
 
 Bundle = tuple[tuple[str, Amount], ...]
 _MAX_COUNT: Final = 1_000_000
@@ -75,20 +76,26 @@ def load_request(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) 
     """Return the request in some files, and the files with their warnings and caveats. Raises ManifestError.
 
     Node types come from the JSON above, a RayCluster or a cluster YAML (``cluster_files``). Demand comes from that
-    JSON, a GCS snapshot (``gcs_snapshot``) or ``ray status -v`` (``status_text``).
+    JSON, a GCS snapshot (``gcs_snapshot``), ``ray status -v`` (``status_text``) or Ray's tables (``state_tables``).
     """
     files = read_files(paths, arithmetic)
-    if files.cluster is None and files.request is None:
+    if files.cluster is None and files.request is None and not files.tables.rows:
         raise ManifestError(
             "neither a cluster nor a request", "a RayCluster, a cluster YAML or a request", str(paths[0])
         )
     root, reader = files.request, Reader(arithmetic, files.cluster)
     if root is not None and not is_snapshot(root):
-        return reader.problem(root), files
-    if files.cluster is None:
-        raise ManifestError("a snapshot of the GCS alone", "a RayCluster or cluster YAML beside it", str(paths[0]))
-    configured = reader.problem(Field(files.cluster.source.document, (), {}))
-    return configured if root is None else read_snapshot(root, configured, reader.bundle), files
+        request, source = with_status(reader.problem(root), root, reader.bundle), "status"
+        if files.tables.rows and not request.export.is_status:
+            raise root.error("Ray's tables beside the GCS state or `ray status -v`", "a request beside them")
+    elif files.cluster is None:
+        found = "Ray's tables alone" if root is None else "a snapshot of the GCS alone"
+        raise ManifestError(found, "a RayCluster or cluster YAML beside it", str(paths[0]))
+    else:
+        request, source = reader.problem(Field(files.cluster.source.document, (), {})), ""
+        if root is not None:
+            request, source = read_snapshot(root, request, reader.bundle), "gcs"
+    return with_tables(request, files.tables, reader.bundle, source) if files.tables.rows else request, files
 
 
 def read_problem(root: Field, arithmetic: Arithmetic = DOUBLES) -> SchedulingRequest:
@@ -143,6 +150,7 @@ class Reader:
             recoverable_availabilities=root.optional("recoverable_resource_availabilities", _scores, {}),
             cloud_availabilities=root.optional("cloud_resource_availabilities", _scores, {}),
             arithmetic=self.arithmetic,
+            export=Export(autoscales=cluster is None or cluster.autoscales),
         )
         _check(root, request)
         marked = {label for kind in node_types.values() for label, value in kind.labels.items() if value}

@@ -12,6 +12,8 @@ from reference.schedulers.ray.arithmetic import DOUBLES, Amount, Arithmetic
 IMPLICIT_PREFIX = "node:__internal_implicit_resource_"
 """Every node has one unit of each resource with this prefix."""
 GPU = "GPU"
+PLACEMENT_GROUP_LABEL = "_PG_"
+"""The prefix of the label that keeps the bundles of a STRICT_SPREAD group apart. The group's ID follows it."""
 
 
 class Operator(Enum):
@@ -100,6 +102,8 @@ class GangResourceRequest:
     name: str
     strategy: Strategy
     requests: tuple[ResourceRequest, ...]
+    group_id: str = field(default="", compare=False)
+    """Its ID in a running cluster. The bundles that it holds while it is rescheduled are named after it."""
 
     @property
     def details(self) -> str:
@@ -181,6 +185,33 @@ class Instance:
     idle_ms: int = 0
     kind: NodeKind = NodeKind.WORKER
     launch_config_hash: str = ""
+    node_id: str = field(default="", compare=False)
+
+
+@dataclass(frozen=True, slots=True)
+class Export:
+    """What the input shows beyond the autoscaler's own view, and what it cannot show. No decision depends on it."""
+
+    is_live: bool = False
+    """Whether a running Ray lists the demand as pending."""
+    autoscales: bool = True
+    is_status: bool = False
+    """Whether it is the text of ``ray status``, which hides the ``node:*`` resources."""
+    hides_usage: bool = False
+    """Whether work that is not in the input may use the nodes."""
+    hides_nodes: bool = False
+    hidden_selectors: frozenset[str] = frozenset()
+    """The groups whose label selectors are not shown."""
+    unknown: Mapping[str, str] = field(default_factory=dict)
+    """The groups whose bundles or strategy are guessed, with the reason."""
+    in_groups: tuple[Counted, ...] = ()
+    """Tasks and actors that wait inside placement groups that are not named."""
+    names: Mapping[str, str] = field(default_factory=dict)
+    """The names of placement groups by ID."""
+    lasting_groups: frozenset[str] = frozenset()
+    """The placement groups that may never be removed, such as detached ones."""
+    lasting_work: tuple[tuple[str, str, tuple[tuple[str, Amount], ...]], ...] = ()
+    """The name, instance and resources of other work that may never end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -205,3 +236,4 @@ class SchedulingRequest:
     recoverable_availabilities: Mapping[str, float] = field(default_factory=dict)
     cloud_availabilities: Mapping[str, float] = field(default_factory=dict)
     arithmetic: Arithmetic = DOUBLES
+    export: Export = field(default_factory=Export, compare=False)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Mapping
+from dataclasses import replace
 from decimal import Decimal
 from typing import Any, Final
 
@@ -17,7 +18,8 @@ from reference.errors import shorten
 from reference.manifests.notices import Notices
 from reference.parsing.document import Document, Field, ManifestError
 from reference.parsing.position import Path, Position
-from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeTypeConfig
+from reference.schedulers.ray.gcs_snapshot import Bundle, ReadBundle
+from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeTypeConfig, ResourceRequest, SchedulingRequest
 
 _HEADER: Final = re.compile(r"^=+ Autoscaler status: ", re.MULTILINE)
 _UNITS: Final = {"TiB": 2**40, "GiB": 2**30, "MiB": 2**20, "KiB": 2**10, "B": 1}
@@ -30,6 +32,7 @@ _SHAPE: Final = rf"{_BUNDLE} \* [0-9]{{1,7}}"
 _USAGE: Final = rf"{_AMOUNT}/{_AMOUNT} (.+?)(?: \({_AMOUNT} used of {_AMOUNT} reserved in placement groups\))?"
 _FORMER: Final = {"Total Constraints:": "From request_resources:", "Total Demands:": "Pending Demands:"}
 _MAX_BUNDLES: Final = 1_000_000
+_MAYBE_RESCHEDULING: Final = "the reserved bundles, which may belong to a pending group that has lost a node"
 
 
 def is_status(text: str) -> bool:
@@ -40,6 +43,30 @@ def is_status(text: str) -> bool:
 def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> Field:
     """Convert ``text`` to a request. ``head`` is the head's node type. Raises ManifestError."""
     return _Status(file, types, head, notices).read(text)
+
+
+def with_status(request: SchedulingRequest, root: Field, bundle: ReadBundle) -> SchedulingRequest:
+    """Record in ``request`` what the text does not show, if ``root`` came from ``read_status``."""
+    status = root.document
+    if not isinstance(status, _Status):
+        return request
+
+    def amounts(stated: Mapping[str, Decimal]) -> Bundle:
+        return bundle(Field(status, (), dict(stated)))
+
+    # A group that has lost a node is listed as pending, and keeps its other bundles.
+    reserved = status.reserved.items() if status.has_lost_nodes and request.gangs else ()
+    export = replace(
+        request.export,
+        is_live=True,
+        is_status=True,
+        hidden_selectors=frozenset(each.name for each in request.gangs),
+        unknown=dict.fromkeys(status.guessed, "`ray status` shows the bundles of only one group of each strategy"),
+        in_groups=tuple((ResourceRequest(amounts(each)), count) for each, count in status.in_groups),
+        lasting_work=tuple((_MAYBE_RESCHEDULING, node, amounts(own)) for node, own in reserved),
+    )
+    instances = tuple(replace(each, node_id=status.ids.get(each.name, "")) for each in request.instances)
+    return replace(request, instances=instances, export=export)
 
 
 class _Status(Document):
@@ -53,6 +80,12 @@ class _Status(Document):
         self._listed: Counter[str] = Counter()
         self._number, self._line = 0, ""
         self._node: dict[str, Any] | None = None  # from "Node:" to its "Activity:"
+        self.guessed: list[str] = []
+        self.in_groups: list[tuple[dict[str, Decimal], int]] = []
+        self.reserved: dict[str, dict[str, Decimal]] = {}
+        self.ids: dict[str, str] = {}
+        self.has_lost_nodes = False
+        self._untyped = ""
 
     def position(self, path: Path, of_key: bool = False) -> Position | None:
         return self._places.get(path[:2])
@@ -87,7 +120,7 @@ class _Status(Document):
             raise ManifestError(found, "every node: the whole text of `ray status -v`, with -v", self.file)
         text = (
             "ray status shows no labels or label selectors, and rounds memory: nodes get the labels of their type, "
-            "and demand selects none"
+            "and demand selects none; it may also omit tasks that wait inside a placement group"
         )
         self._notices.general_caveat(Caveat("ray status", text), self.file)
         return Field(self, (), self._parts)
@@ -110,6 +143,9 @@ class _Status(Document):
         return entry
 
     def _type(self, name: str) -> str:
+        if name not in self._types and re.fullmatch("node_[0-9a-f]{56}", name) and self._untyped in ("", name):
+            self._untyped = name  # `ray start` gives the head no type
+            return self._head
         if name not in self._types:
             raise self._error(f"a node type of the cluster ({', '.join(self._types)})")
         return name
@@ -128,6 +164,7 @@ class _Status(Document):
             self._add("instances", id=name, type=self._type(kind), status="ALLOCATED")
 
     def _failure(self) -> None:
+        self.has_lost_nodes |= ": NodeTerminated" in self._line
         if ": LaunchFailed" in self._line:
             self._warn("a failed launch does not lower the priority of its node type")
 
@@ -147,6 +184,7 @@ class _Status(Document):
         )
         if int(grouped):
             self._warn("tasks that wait inside placement groups are left out: no node is launched for them")
+            self.in_groups.append((self._bundle(bundle), int(grouped)))
         if left := int(count) - int(grouped):
             self._add("requests", resources=self._bundle(bundle), count=left)
 
@@ -160,7 +198,8 @@ class _Status(Document):
             raise self._error(f"1 to {_MAX_BUNDLES:,} bundles")
         if int(count) > 1:
             self._warn("ray status shows the bundles of one placement group per strategy: all are assumed to be equal")
-        for _ in range(int(count)):
+        for i in range(int(count)):
+            self.guessed += [f"pg{len(self._parts['gangs'])}"] if i else []
             bundles = [each for each, n in counted for _ in range(n)]
             self._add("gangs", id=f"pg{len(self._parts['gangs'])}", strategy=strategy, bundles=bundles)
 
@@ -172,7 +211,8 @@ class _Status(Document):
 
     def _begin_node(self) -> None:
         name, kind = self._match(r"Node: (\S*) \((.+)\)", "Node: i-0a1 (cpu)")
-        self._listed[self._type(kind)] += 1
+        kind = self._type(kind)
+        self._listed[kind] += 1
         is_head = kind == self._head and self._listed[kind] == 1
         if kind == self._head and not is_head:
             self._warn("several nodes have the head's type: the first is assumed to be the head")
@@ -184,10 +224,14 @@ class _Status(Document):
             self._node = None
         elif self._line.startswith("Idle:"):
             self._node["idle_ms"] = int(self._match(r"Idle: ([0-9]{1,19}) ms", "Idle: 500 ms")[0])
-        elif not self._line.startswith(("Id:", "Usage:")):
+        elif self._line.startswith("Id:"):
+            self.ids[self._node["id"]] = self._line.removeprefix("Id:").strip()
+        elif not self._line.startswith("Usage:"):
             used, total, name, inside, reserved = self._match(_USAGE, "2.0/8.0 CPU")
             # A placement group's unused reservation is shown as unused, but is not available.
             taken = _amount(used) - _amount(inside) + _amount(reserved)
+            if _amount(reserved) > 0:
+                self.reserved.setdefault(self._node["id"], {})[name] = _amount(reserved)
             self._node["total"][name] = _amount(total)
             self._node["available"][name] = max(_amount(total) - max(taken, Decimal(0)), Decimal(0))
 

@@ -42,7 +42,7 @@ SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ra
         ("volcano-queues", None, "volcano", 4),
         ("kueue-cohort", None, "kueue", 0),
         ("podgroup-topology", None, "kubernetes", 4),
-        ("raycluster", None, "ray", 0),
+        ("raycluster", None, "ray", 4),
         ("spark-gangs", "coscheduling", "kubernetes", 0),
         ("volcano-queues", "kai", "volcano", 0),
     ],

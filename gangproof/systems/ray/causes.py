@@ -1,0 +1,150 @@
+"""Why demand does not start now."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from decimal import Decimal
+
+from gangproof.systems.ray.capacity import copies, matches
+from reference.cluster import Reason, ReasonCode
+from reference.errors import sample
+from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, schedule
+from reference.schedulers.ray.dynamics import Demand, Dynamics, by_node
+from reference.schedulers.ray.holdings import UNIT, exact, free_devices, take_devices
+from reference.schedulers.ray.request import GPU, IMPLICIT_PREFIX, NodeTypeConfig, ResourceRequest
+
+
+def shown(amount: int) -> str:
+    """Return ten-thousandths as a decimal number."""
+    return f"{(Decimal(amount).scaleb(-4)).normalize():f}"
+
+
+def blocked_shares(dynamics: Dynamics, reply: SchedulingReply) -> dict[ResourceRequest, tuple[int, Reason]]:
+    """Return the bundles that the autoscaler places by a node's sum and that fit none of its GPUs, with their count."""
+    owners = {bundle: each for each in dynamics.demands for bundle in each.bundles}
+    held, found = by_node(dynamics.initial), dict[ResourceRequest, tuple[int, Reason]]()
+    for node in (each for each in reply.nodes if each.total.get(GPU) and any(each.scheduled)):
+        free = free_devices(exact(node.total.items(), dynamics.unit), held.get(node.instance, ()))
+        for bundle, count in node.scheduled[Source.PENDING_DEMAND]:
+            amounts = dynamics.gpu_amounts(owners[bundle], bundle) if bundle in owners else []
+            while count and any(amounts) and take_devices(free, amounts) is not None:
+                count -= 1
+            if count and any(amounts):
+                where = node.instance or f"a new {node.node_type} node"
+                text = (
+                    f"it needs {shown(max(amounts))} GPU, but the {shown(sum(free))} left on {where} are fractions of "
+                    "several GPUs; the autoscaler adds fractions up, so it launches no node"
+                )
+                before = found[bundle][0] if bundle in found else 0
+                found[bundle] = before + count, Reason(text, ReasonCode.NO_NODE_FITS, resource=GPU)
+    return found
+
+
+def why_infeasible(dynamics: Dynamics, reply: SchedulingReply, demand: Demand) -> Reason:
+    """Return why the autoscaler finds no nodes for the demand."""
+    request, fitting = dynamics.request, dict[str, NodeTypeConfig]()
+    kinds = [*request.node_types.values()]
+    for node in dynamics.instances.values():  # a node can have more than its type declares
+        if node.node_type in request.node_types:
+            kinds.append(replace(request.node_types[node.node_type], resources=node.total, labels=node.labels))
+    for bundle in dict.fromkeys(demand.bundles):
+        ask, types = exact(bundle.bundle, dynamics.unit), [each for each in kinds if matches(bundle, each.labels)]
+        large = [each for each in types if copies(ask, exact(each.resources.items(), dynamics.unit), 1)]
+        if not large:
+            return _no_type(bundle, ask, [exact(each.resources.items(), dynamics.unit) for each in types])
+        fitting.update((each.name, each) for each in large)
+    limits = sample([f"{each.name} (max_workers {each.max_workers})" for each in fitting.values()])
+    text = f"the autoscaler may not launch enough nodes of {limits}"
+    if request.max_num_nodes is not None and _fits_without_maximum(dynamics, demand):
+        text = f"the cluster may have {request.max_num_nodes} nodes with its head"
+        busy = {each.node for each in dynamics.initial.holdings}
+        idle = [n for n in reply.nodes if n.runs_ray and not (n.is_head or n.instance in busy or any(n.scheduled))]
+        if wrong := Counter(each.node_type for each in idle if each.node_type not in fitting):
+            text += f", and idle nodes of other types fill it ({', '.join(f'{n} {kind}' for kind, n in wrong.items())})"
+    shortage, resource = _shortage(dynamics, reply, demand)
+    if not resource:
+        return Reason(f"{shortage}; {text}" if shortage else text, ReasonCode.QUOTA)
+    holders = Counter[str]()
+    for each in dynamics.initial.holdings:
+        if each.owner != demand.name and dynamics.instances[each.node].node_type in fitting:
+            holders[each.owner] += dict(each.amounts).get(resource, 0)
+    names = sorted(+holders, key=lambda name: (-holders[name], name))
+    if not names:
+        return Reason(f"{shortage}; {text}", ReasonCode.QUOTA, resource=resource)
+    return Reason(
+        f"{shortage}; held by {sample(names, 3)}; {text}", ReasonCode.QUOTA, resource=resource, holder=names[0]
+    )
+
+
+def _fits_without_maximum(dynamics: Dynamics, demand: Demand) -> bool:
+    reply = schedule(replace(dynamics.request, max_num_nodes=None))
+    return demand.group not in reply.infeasible_gangs and all(
+        r not in demand.bundles for r, _ in reply.infeasible_requests
+    )
+
+
+def _shortage(dynamics: Dynamics, reply: SchedulingReply, demand: Demand) -> tuple[str, str]:
+    """Return what the nodes lack after the autoscaler's decision, and the resource that is shortest."""
+    counts, request = Counter(demand.bundles), dynamics.request
+    nodes = [each for each in reply.nodes if each.status is not NodeStatus.TO_TERMINATE]
+    present = Counter(each.node_type for each in reply.nodes)
+    slots = None if request.max_num_nodes is None else max(request.max_num_nodes - len(reply.nodes), 0)
+
+    def rooms_for(bundle: ResourceRequest) -> tuple[list[dict[str, int]], str]:
+        ask, size = exact(bundle.bundle, dynamics.unit), len(demand.bundles)
+        own = (n for n in nodes if matches(bundle, n.labels) and n.labels.get(bundle.anti_affinity) != "")
+        rooms = [exact(each.available[Source.PENDING_DEMAND].items(), dynamics.unit) for each in own]
+        new = [
+            room
+            for name, each in request.node_types.items()
+            if matches(bundle, each.labels) and copies(ask, room := exact(each.resources.items(), dynamics.unit), 1)
+            for _ in range(min(each.max_workers - present[name], size))
+        ]
+        new = sorted(new, key=lambda room: -copies(ask, room, size))[:slots]
+        return rooms + new, "free or can be launched" if new else "free"
+
+    for bundle, count in counts.items():
+        ask, (rooms, free) = exact(bundle.bundle, dynamics.unit), rooms_for(bundle)
+        most = 1 if bundle.anti_affinity else count
+        if (placed := sum(copies(ask, room, most) for room in rooms)) >= count:
+            continue
+        scarce = {
+            name: (sum(copies({name: amount}, room, most) for room in rooms), _sum(rooms, name) * UNIT // amount)
+            for name, amount in ask.items()
+            if not name.startswith(IMPLICIT_PREFIX)
+        }
+        if not (name := min(scarce, key=scarce.__getitem__, default="")):
+            break
+        if bundle.anti_affinity and count > 1:
+            return f"it needs {count} different nodes with {shown(ask[name])} {name}, and {placed} are {free}", name
+        if _sum(rooms, name) < ask[name] * count:
+            return f"it needs {shown(ask[name] * count)} {name}, and {shown(_sum(rooms, name))} are {free}", name
+        return f"the nodes have room for {placed} of its {count} bundles of {shown(ask[name])} {name}", name
+    asks = [exact(each.bundle, dynamics.unit) for each in demand.bundles]
+    for name in sorted({name for ask in asks for name in ask if not name.startswith(IMPLICIT_PREFIX)}):
+        rooms, free = rooms_for(ResourceRequest(((name, dynamics.unit / UNIT),)))  # float: Ray's smallest amount
+        if _sum(asks, name) > _sum(rooms, name):
+            return f"it needs {shown(_sum(asks, name))} {name}, and {shown(_sum(rooms, name))} are {free}", name
+    return "", ""
+
+
+def _sum(amounts: Iterable[Mapping[str, int]], name: str) -> int:
+    return sum(each.get(name, 0) for each in amounts)
+
+
+def _no_type(bundle: ResourceRequest, ask: Mapping[str, int], types: list[dict[str, int]]) -> Reason:
+    if not types:
+        wanted = (
+            (f"{c.key} {c.operator.value} {','.join(c.values)}" for c in bundle.label_selectors[0])
+            if bundle.label_selectors
+            else ()
+        )
+        return Reason(f"no node type matches its label selector ({'; '.join(wanted)})", ReasonCode.NO_NODE_FITS)
+    for name, amount in ask.items():
+        if not any(copies({name: amount}, each, 1) for each in types):
+            most = max(each.get(name, 0) for each in types)
+            text = f"it needs {shown(amount)} {name} on one node, and the largest node type has {shown(most)}"
+            return Reason(text, ReasonCode.NO_NODE_FITS, resource=name)
+    return Reason(f"no single node type has enough of {', '.join(sorted(ask))}", ReasonCode.NO_NODE_FITS)
