@@ -16,6 +16,7 @@ import json
 import os
 import secrets
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -60,12 +61,20 @@ class ControlPlane:
     """`gangs` enables the PodGroup APIs of 1.37; turn it off for older servers.
 
     The user `admin` may do everything. With `rbac`, the other `users` may do only what is granted to them.
+    `flags` go to the API server.
     """
 
     def __init__(
-        self, *, scheduler: bool = False, gangs: bool = True, rbac: bool = False, users: Sequence[str] = ()
+        self,
+        *,
+        scheduler: bool = False,
+        gangs: bool = True,
+        rbac: bool = False,
+        users: Sequence[str] = (),
+        flags: Sequence[str] = (),
     ) -> None:
         self._scheduler, self._gangs, self._rbac = scheduler, gangs, rbac
+        self._flags = flags
         self._tokens = {user: secrets.token_hex(16) for user in ("admin", *users)}
         self._processes: dict[str, subprocess.Popen[bytes]] = {}
         self._connection: http.client.HTTPSConnection | None = None
@@ -139,12 +148,13 @@ class ControlPlane:
         gates = [GANG_GATES] if self._gangs else []
         self.start("kube-scheduler", f"--config={path}", "--secure-port=0", *gates, *flags)
 
-    def start(self, name: str, *arguments: str) -> None:
+    def start(self, name: str, *arguments: str, **variables: str) -> None:
         """Run a program until the control plane closes. Its output goes to `log(name)`."""
         program = find_program(name)
         if program is None:
             raise FileNotFoundError(f"{name} not found: run `make peer-kubernetes` or set GANGPROOF_KUBERNETES_BIN")
         environment = {"GOGC": "400", "HOME": str(self.directory)}  # no proxy, kubeconfig or ETCD_* of the caller
+        environment |= variables
         with self.log(name).open("wb") as log:
             self._processes[name] = subprocess.Popen([program, *arguments], stdout=log, stderr=log, env=environment)
 
@@ -152,6 +162,9 @@ class ControlPlane:
         if process := self._processes.pop(name, None):
             process.kill()
             process.wait()
+
+    def pause(self, name: str, *, paused: bool) -> None:
+        self._processes[name].send_signal(signal.SIGSTOP if paused else signal.SIGCONT)
 
     def log(self, name: str) -> Path:
         return self.directory / f"{Path(name).name}.log"
@@ -203,6 +216,7 @@ class ControlPlane:
             "--enable-priority-and-fairness=false",
             "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition",
             *((GANG_GATES, GANG_APIS) if self._gangs else ()),
+            *self._flags,
         )
         deadline = time.monotonic() + START_TIMEOUT
         while True:

@@ -1,0 +1,62 @@
+"""Command line of the live test bed: `python -m bench.live --help`."""
+
+from __future__ import annotations
+
+import sys
+from pathlib import Path
+
+import click
+
+from bench.live import record, score
+
+_SEEDS = 10_000
+
+
+@click.group()
+def main() -> None:
+    """Record situations on complete real schedulers, and score gangproof's answers."""
+
+
+@main.command("record")
+@click.argument("system", type=click.Choice(list(record.SYSTEMS)))
+@click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
+@click.option("--programs", required=True, type=click.Path(exists=True, file_okay=False, path_type=Path))
+@click.option("--first", default=0, help="The first seed.")
+@click.option("--count", default=10, help="Stop when FILE has this many recordings.")
+@click.option("--workers", default=2, type=click.IntRange(1), help="Clusters that run at once.")
+@click.option("--worker", type=int, hidden=True)
+def record_command(
+    system: str, file: Path, programs: Path, first: int, count: int, workers: int, worker: int | None
+) -> None:
+    """Append recordings to FILE. PROGRAMS is the directory with the system's programs."""
+    if missing := [name for name in record.SYSTEMS[system].programs if not (programs / name).exists()]:
+        raise click.UsageError(f"{programs} lacks {', '.join(missing)}")
+    if worker is None:
+        command = [sys.executable, "-m", "bench.live", *sys.argv[1:]]
+        sys.exit(not record.run_isolated([[*command, f"--worker={each}"] for each in range(workers)]))
+    record.require_isolation()
+    record.record(system, programs.absolute(), range(first + worker, first + _SEEDS, workers), file, count)
+
+
+@main.command("score")
+@click.argument("files", nargs=-1, required=True, type=click.Path(exists=True, dir_okay=False, path_type=Path))
+def score_command(files: tuple[Path, ...]) -> None:
+    """Compare today's answers with the recordings. Exit with 1 if a file misses the targets."""
+    totals = [score.report(file) for file in files]
+    sys.exit(not all(score.meets_targets(each) for each in totals))
+
+
+@main.command("show")
+@click.argument("file", type=click.Path(exists=True, dir_okay=False, path_type=Path))
+@click.argument("name")
+@click.option("-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write the snapshot here.")
+def show_command(file: Path, name: str, output: Path | None) -> None:
+    """Print what happened in the recording NAME."""
+    found = [each for each in score.read(file) if each["id"] == name]
+    if not found:
+        raise click.UsageError(f"{file} has no recording {name}")
+    score.show(found[0], output)
+
+
+if __name__ == "__main__":
+    main()

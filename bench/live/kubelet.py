@@ -1,0 +1,105 @@
+"""A stand-in for the kubelets of all nodes. Bound pods run at once, and end when they are told to."""
+
+from __future__ import annotations
+
+import time
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from bench.live.client import Client, Object, path_of
+from bench.peers.kubernetes.control_plane import ApiError
+
+
+@dataclass(frozen=True)
+class Pod:
+    """What the test bed observes of a pod. `work` is the name of its workload."""
+
+    path: str
+    work: str
+    node: str
+    phase: str
+    is_placeholder: bool
+    is_deleted: bool
+    is_gated: bool
+
+    @property
+    def is_active(self) -> bool:
+        return self.phase in ("Pending", "Running") and not self.is_deleted
+
+    @property
+    def is_bound(self) -> bool:
+        return self.is_active and bool(self.node)
+
+
+def _observe(obj: Object) -> Pod:
+    metadata = obj["metadata"]
+    tags = metadata.get("labels", {}) | metadata.get("annotations", {})
+    return Pod(
+        path_of(obj),
+        tags.get("app") or tags.get("yunikorn.apache.org/app-id") or tags.get("applicationId", ""),
+        obj["spec"].get("nodeName", ""),
+        obj["status"]["phase"],
+        tags.get("yunikorn.apache.org/placeholder") == "true",
+        "deletionTimestamp" in metadata,
+        bool(obj["spec"].get("schedulingGates")),
+    )
+
+
+class Kubelet:
+    """`pods` has every pod by UID, and `changed` is the time of their last change."""
+
+    def __init__(self, client: Client) -> None:
+        self._client = client
+        self.pods: dict[str, Pod] = {}
+        self.finishing: set[str] = set()
+        self.changed = time.monotonic()
+        self.thread = client.watch("/api/v1/pods", self._handle)
+
+    def finish(self, work: str) -> None:
+        """Let the running pods of a workload succeed, and its other pods as soon as they run."""
+        self.finishing.add(work)
+        self.changed = time.monotonic()
+        for uid, pod in self.pods.copy().items():
+            if pod.work == work:
+                self._sync(uid, pod)
+
+    def _handle(self, event: str, obj: Object) -> None:
+        uid, pod = obj["metadata"]["uid"], _observe(obj)
+        if event == "DELETED":
+            self.pods.pop(uid, None)
+        elif self.pods.get(uid) == pod:
+            return
+        else:
+            self.pods[uid] = pod
+            self._sync(uid, pod)
+        self.changed = time.monotonic()
+
+    def _sync(self, uid: str, pod: Pod) -> None:
+        if not pod.node:
+            return
+        if pod.is_deleted and pod.phase in ("Pending", "Running"):
+            self._set_phase(uid, pod, "Failed")
+        elif pod.is_deleted:
+            self._client.if_present("DELETE", pod.path, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
+        elif pod.phase == "Pending":
+            self._set_phase(uid, pod, "Running")
+        elif pod.phase == "Running" and pod.work in self.finishing and not pod.is_placeholder:
+            self._set_phase(uid, pod, "Succeeded")
+
+    def _set_phase(self, uid: str, pod: Pod, phase: str) -> None:
+        now, runs = datetime.now(UTC).strftime("%Y-%m-%dT%H:%M:%SZ"), phase == "Running"
+        ended = {"exitCode": 0 if phase == "Succeeded" else 143, "finishedAt": now}
+        state = {"running": {"startedAt": now}} if runs else {"terminated": ended}
+        status = {
+            "phase": phase,
+            "conditions": [
+                {"type": "PodScheduled", "status": "True"},
+                {"type": "Ready", "status": str(runs), "lastTransitionTime": now},
+            ],
+            "containerStatuses": [{"name": "main", "ready": runs, "state": state}],
+        } | ({"startTime": now} if runs else {})
+        try:
+            self._client.if_present("PATCH", f"{pod.path}/status", {"metadata": {"uid": uid}, "status": status})
+        except ApiError as error:
+            if error.status != 422:  # a new pod has taken the name, or the scheduler has failed this one
+                raise

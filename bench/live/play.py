@@ -1,0 +1,255 @@
+"""Plays a situation to its end and records what happened. Nothing here depends on gangproof's answers."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import replace
+from random import Random
+
+from bench.live.client import Object, collection
+from bench.live.cluster import LiveCluster
+from bench.live.situation import Situation, Work
+
+PERSISTENT = 4
+"""A state must last this many seconds to count, since pods are bound and deleted one at a time."""
+TIMER_MARGIN = 2
+TIMEOUT_ROUNDS = 4
+LONGEST_BACKOFF = 45
+LONGEST_UNREST = 45
+
+
+class UnusableError(Exception):
+    """The run cannot test an answer."""
+
+
+class Run:
+    """One order of events. Batch work finishes in a random order, each workload once its minimum runs."""
+
+    def __init__(self, cluster: LiveCluster, situation: Situation, rng: Random) -> None:
+        self.cluster, self.situation, self._rng = cluster, situation, rng
+        self._kubelet, self._begin = cluster.kubelet, time.monotonic()
+        self._works: dict[str, Work] = {}
+        self._since: dict[tuple[str, str], float] = {}
+        self._counts: dict[str, tuple[int, int, int]] = {}
+        self._stage = "before"
+        self._has_expired = False
+        self._is_early = False
+        self._stuck: list[str] | None = None
+        self.started: dict[str, str] = {}
+        """By workload, the stage in which it started: before the snapshot, now, after work, or after a timeout."""
+        self.seen: dict[str, set[str]] = {"below_minimum": set(), "over_quota": set(), "timed_out": set()}
+        self.is_restless = False
+        self.log: list[str] = []
+
+    def submit(self) -> None:
+        """Submit the waves, and wait for the state that the snapshot is to show."""
+        waves = sorted({work.wave for work in self.situation.works})
+        for wave in waves:
+            if wave == waves[-1] and self.situation.is_paused:
+                self.cluster.pause(paused=True)
+            for work in self.situation.works:
+                if work.wave == wave:
+                    self._submit(work)
+            self._rest(self.cluster.quiet, lambda: not self._waiting())
+        if self.situation.snapshot_after_timeout and self.cluster.timers():
+            self._wait_for_timeout()
+        if not self.situation.is_paused and not self.situation.timeout:
+            self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+
+    def snapshot(self) -> Object:
+        """Take a snapshot during which no pod changes."""
+        for _ in range(10):
+            changed = self._kubelet.changed
+            self._observe()
+            snapshot = self.cluster.snapshot()
+            if changed == self._kubelet.changed:
+                break
+            self._rest(1)
+        else:
+            raise UnusableError("the pods never stopped changing")
+        self._stage = "now"
+        self._note("snapshot")
+        if self.situation.is_paused:
+            self.cluster.pause(paused=False)
+        if not any(work.is_scored for work in self._waiting()):
+            raise UnusableError("no gang waits")
+        return snapshot
+
+    def settle(self) -> None:
+        """Let the system react to a change from outside."""
+        self._kubelet.changed = time.monotonic()
+        self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+
+    def play(self) -> None:
+        """Finish work and wait for timeouts until nothing more starts."""
+        if self.situation.is_paused:
+            self.settle()
+        rounds = 0
+        while self._waiting():
+            if ready := self._can_finish():
+                name = self._rng.choice(ready)
+                self._stage = "work" if self._stage == "now" else self._stage
+                self._note(f"{name} finishes")
+                self._kubelet.finish(name)
+                self._rest(self.cluster.quiet, lambda: not self._waiting())
+                continue
+            self._rest(self._final_patience(), lambda: bool(self._can_finish()) or not self._waiting())
+            if self._can_finish():
+                self._rest(self.cluster.quiet, lambda: not self._waiting())
+                continue
+            self._note_stuck()
+            if not (self.situation.timeout and self.cluster.timers() and rounds < TIMEOUT_ROUNDS):
+                break
+            rounds += 1
+            self._wait_for_timeout()
+        self._rest(PERSISTENT + 1, lambda: all(kind == "timed_out" for kind, _ in self._since))
+        if self._is_early:
+            raise UnusableError("a timeout fired before the running work had finished")
+
+    def deadlock(self) -> list[str]:
+        """Return the gangs that were left partly placed, if there are several and each starts without the others."""
+        stuck = [self._works[name] for name in self._stuck or ()]
+        if len(stuck) < 2:
+            return []
+        outcome = dict(self.started), {key: set(names) for key, names in self.seen.items()}
+        for work in [
+            work for work in self._works.values() if work in stuck or self.started.get(work.name) in (None, "timeout")
+        ]:
+            self._delete(work)
+        alone = []
+        for work in stuck:
+            self._submit(copy := replace(work, name=f"{work.name}-alone"))
+            self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+            alone.append(copy.name in self.started)
+            self._delete(copy)
+        self.started, self.seen = outcome
+        return [work.name for work in stuck] if all(alone) else []
+
+    def _submit(self, work: Work) -> None:
+        self._note(f"{work.name} is submitted")
+        self._works[work.name] = work
+        self.cluster.submit(work)
+        self._kubelet.changed = time.monotonic()
+
+    def _delete(self, work: Work) -> None:
+        self._note(f"{work.name} is deleted")
+        self.cluster.delete(self.cluster.manifests(self._works.pop(work.name)))
+        self._kubelet.changed = time.monotonic()
+        self._rest(self.cluster.quiet, lambda: all(pod.work != work.name for pod in self._kubelet.pods.copy().values()))
+
+    def _waiting(self) -> list[Work]:
+        return [work for work in self._works.values() if work.name not in self.started]
+
+    def _can_finish(self) -> list[str]:
+        return [
+            name
+            for name, work in self._works.items()
+            if not work.is_service and name not in self._kubelet.finishing and self._count(name)[0] >= work.minimum
+        ]
+
+    def _count(self, name: str) -> tuple[int, int, int]:
+        """Return the numbers of running pods, bound placeholders and pending pods."""
+        return self._counts.get(name, (0, 0, 0))
+
+    def _final_patience(self) -> float:
+        """A controller backs off after a pod has failed or a ResourceQuota has refused one."""
+        patience = self.cluster.patience(self.situation)
+        short = {
+            work.name
+            for work in self._waiting()
+            if self._count(work.name)[0] + self._count(work.name)[2] < work.minimum
+        }
+        if short and self.situation.has_resource_quota:
+            return max(patience, min(LONGEST_BACKOFF, time.monotonic() - self._begin))
+        for job in self.cluster.client.list(collection("batch/v1", "Job")):
+            status = job["status"]
+            if job["metadata"]["name"] in short and status.get("failed") and not status.get("conditions"):
+                return LONGEST_BACKOFF
+        return patience
+
+    def _wait_for_timeout(self) -> None:
+        self._has_expired = False
+        self._kubelet.changed = time.monotonic()
+        self._rest(self.situation.timeout, lambda: self._has_expired)
+        self._kubelet.changed = time.monotonic() + TIMER_MARGIN
+        self._rest(self.cluster.patience(self.situation))
+
+    def _rest(self, quiet: float, is_done: Callable[[], bool] = lambda: False) -> None:
+        """Wait until no pod has changed for `quiet` seconds."""
+        deadline = time.monotonic() + quiet + LONGEST_UNREST
+        while True:
+            self._observe()
+            if is_done() or time.monotonic() - self._kubelet.changed > quiet:
+                break
+            if time.monotonic() > deadline:
+                self.is_restless = True
+                break
+            time.sleep(0.1)
+        self.cluster.plane.check_running()
+        if not self._kubelet.thread.is_alive():
+            raise RuntimeError("the stand-in kubelet has stopped")
+
+    def _observe(self) -> None:
+        pods = [pod for pod in self._kubelet.pods.copy().values() if pod.is_active]
+        running = Counter(pod.work for pod in pods if pod.phase == "Running" and not pod.is_placeholder)
+        reserved = Counter(pod.work for pod in pods if pod.is_bound and pod.is_placeholder)
+        pending = Counter(pod.work for pod in pods if pod.phase == "Pending" and not pod.is_placeholder)
+        states = {("timed_out", name) for name in self.cluster.timers()} if self.situation.timeout else set()
+        for name, work in self._works.items():
+            counts = running[name], reserved[name], pending[name]
+            if counts != self._count(name):
+                self._counts[name] = counts
+                self._note(f"{name}: {counts[0]} running, {counts[1]} placeholders, {counts[2]} pending")
+            if running[name] >= work.minimum:
+                self.started.setdefault(name, self._stage)
+            elif running[name] and name not in self._kubelet.finishing:
+                states.add(("below_minimum", name))
+        for limit in self.situation.limits:
+            works = [w for w in self._works.values() if w.queue in limit.queues and limit.user in ("", w.user)]
+            if sum((running[w.name] + reserved[w.name]) * w.gpu for w in works) > limit.gpus:
+                states.add(("over_quota", limit.name))
+        now = time.monotonic()
+        self._since = {state: self._since.get(state, now) for state in states}
+        for (kind, name), since in self._since.items():
+            if now - since > (self.situation.timeout - TIMER_MARGIN if kind == "timed_out" else PERSISTENT):
+                if kind == "timed_out":
+                    self._expire(name)
+                if self._stage != "before":
+                    self.seen[kind].add(name)
+
+    def _expire(self, name: str) -> None:
+        self._has_expired = True
+        if self._stage in ("now", "work"):
+            self._note(f"the timeout of {name} is due")
+            self._is_early = bool(self._can_finish())
+            self._note_stuck()
+            self._stage = "timeout"
+
+    def _note_stuck(self) -> None:
+        if self._stuck is None:
+            self._stuck = [w.name for w in self._waiting() if w.minimum > 1 and any(self._count(w.name)[:2])]
+
+    def _note(self, text: str) -> None:
+        self.log.append(f"{time.monotonic() - self._begin:.1f} {text}")
+
+
+def recording(run: Run, snapshot: Object) -> Object:
+    """Return what a finished run has shown, by the names that the system gives to its gangs."""
+    situation = run.situation
+    names = {work.name: run.cluster.gang_name(work, snapshot["items"]) for work in situation.works}
+    stages = {names[w.name]: run.started.get(w.name, "never") for w in situation.works if w.is_scored}
+    outcomes = {"now": "starts-now", "never": "never-starts"}
+    seen = {kind: sorted(names.get(name, name) for name in found) for kind, found in run.seen.items()}
+    return {
+        "note": situation.theme + (", paused" if situation.is_paused else ""),
+        "timeouts_waited": bool(seen["timed_out"]),
+        "gangs": {gang: outcomes.get(stage, "starts-later") for gang, stage in stages.items() if stage != "before"},
+        "after_timeout": [gang for gang, stage in stages.items() if stage == "timeout"],
+        "restless": run.is_restless,
+        "deadlock": [names[name] for name in run.deadlock()],
+        **seen,
+        "log": run.log,
+        "snapshot": snapshot,
+    }

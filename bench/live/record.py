@@ -1,0 +1,90 @@
+"""Records situations. Each worker has its own servers, in a network namespace that has only loopback."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from random import Random
+
+from bench.live.client import Object
+from bench.live.cluster import USERS, LiveCluster
+from bench.live.play import Run, UnusableError, recording
+from bench.live.systems.kueue import Kueue
+from bench.live.systems.volcano import Volcano
+from bench.live.systems.yunikorn import YuniKorn
+from bench.peers.kubernetes.control_plane import ControlPlane, find_program
+
+SYSTEMS: dict[str, type[LiveCluster]] = {each.name: each for each in (YuniKorn, Volcano, Kueue)}
+_LIGHT = ("--watch-cache=false", "--feature-gates=SizeBasedListCostEstimate=false")
+# The PID namespace ends every server with its worker.
+_ISOLATED = ("unshare", "--user", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc")
+
+
+def run_isolated(commands: Sequence[Sequence[str]]) -> bool:
+    """Run the commands at once, each in its own namespaces. Return whether all succeeded."""
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    with tempfile.TemporaryDirectory(prefix="live-") as directory:
+        environment = os.environ | {"TMPDIR": directory}
+        workers = [subprocess.Popen([*_ISOLATED, *command], env=environment) for command in commands]
+        try:
+            statuses = [worker.wait() for worker in workers]
+        finally:
+            for worker in workers:
+                worker.kill()
+            time.sleep(1)  # until the servers have stopped writing
+    return not any(statuses)
+
+
+def require_isolation() -> None:
+    """Refuse to start servers where they could be reached: YuniKorn and Ray listen on all interfaces."""
+    if [name for _, name in socket.if_nameindex()] != ["lo"]:
+        sys.exit("a worker needs a network namespace that has only loopback")
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+def append(file: Path, line: Object) -> None:
+    """Add a line to a file that other workers also write."""
+    with file.open("a") as stream:
+        fcntl.flock(stream, fcntl.LOCK_EX)
+        stream.write(json.dumps(line, separators=(",", ":")) + "\n")
+
+
+def missing_seeds(system: str, seeds: range, file: Path, count: int) -> Iterator[int]:
+    """Yield the seeds that the file lacks, until it has `count` recordings."""
+    for seed in seeds:
+        done = [line.split('"', 4)[3] for line in file.read_text().splitlines() if line] if file.exists() else []
+        if len(done) >= count:
+            return
+        if f"{system}-{seed}" not in done:
+            yield seed
+
+
+def record(system: str, programs: Path, seeds: range, file: Path, count: int) -> None:
+    """Be one worker."""
+    with ControlPlane(gangs=False, users=USERS, flags=_LIGHT) as plane:
+        kubectl = Path(find_program("kubectl") or "kubectl")
+        os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
+        cluster = SYSTEMS[system](plane, programs)
+        for seed in missing_seeds(system, seeds, file, count):
+            rng = Random(f"{system}-{seed}")
+            situation = cluster.draw(rng)
+            cluster.set_up(situation)
+            run = Run(cluster, situation, rng)
+            try:
+                run.submit()
+                snapshot = run.snapshot()
+                run.play()
+                append(file, {"id": f"{system}-{seed}"} | recording(run, snapshot))
+                print(f"{system}-{seed}: recorded", flush=True)
+            except UnusableError as error:
+                print(f"{system}-{seed}: skipped, {error}", flush=True)
+            cluster.clear(situation)

@@ -1,0 +1,140 @@
+"""Compares the answers of `explain-pending` and `review` about a recorded snapshot with what happened next."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import tempfile
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from click.testing import CliRunner
+
+from gangproof.cli import cli
+
+Json = dict[str, Any]
+
+
+def read(file: Path) -> list[Json]:
+    """Return the recordings of a JSON Lines file, which may be compressed."""
+    data = gzip.decompress(file.read_bytes()) if file.suffix == ".gz" else file.read_bytes()
+    return [json.loads(line) for line in data.splitlines()]
+
+
+def ask(command: str, snapshot: Json) -> Json:
+    """Return a command's JSON answer about a snapshot."""
+    with tempfile.TemporaryDirectory() as folder:
+        file = Path(folder, "snapshot.json")
+        file.write_text(json.dumps(snapshot))
+        run = CliRunner().invoke(cli, [command, str(file), "--json"])
+    if run.exit_code not in (0, 3):
+        raise RuntimeError(f"{command} exited with {run.exit_code}: {run.exception!r} {run.stderr[-300:]}")
+    answer: Json = json.loads(run.stdout)
+    return answer
+
+
+def grade_outlook(recording: Json, gang: str, diagnosis: Json | None) -> str:
+    """Return right, wrong, order or undecided. A gang without a diagnosis is predicted to start at once."""
+    real, needed_timeout = recording["gangs"][gang], gang in recording["after_timeout"]
+    if diagnosis is None:
+        return "right" if real == "starts-now" else "wrong"
+    outlook = diagnosis["outlook"]
+    if outlook == "unknown":
+        return "order" if diagnosis.get("depends_on_order") else "undecided"
+    if outlook in ("wait", "stuck") and diagnosis.get("after_timeouts"):
+        if real != "never-starts":
+            return "right" if needed_timeout else "wrong"
+        return "undecided" if recording["timeouts_waited"] else "right"
+    if real == "never-starts":
+        return "wrong" if outlook == "wait" else "right"
+    if outlook == "external":
+        return "undecided"
+    return "right" if outlook == "wait" and not needed_timeout else "wrong"
+
+
+def evidence(recording: Json) -> dict[str, list[str]]:
+    """Return, for each question, the gangs or queues that violated it in the run."""
+    return {
+        "no_deadlock": recording["deadlock"],
+        "gangs_keep_minimum": recording["below_minimum"],
+        "quotas_honoured": recording["over_quota"],
+        "every_gang_can_start": [gang for gang, real in recording["gangs"].items() if real == "never-starts"],
+    }
+
+
+def grade_verdict(recording: Json, check: Json) -> str:
+    """Return contradicted, confirmed, unrefuted or undecided.
+
+    One run cannot refute that another order goes wrong. It does refute that gangs are stuck in the snapshot itself.
+    """
+    seen = evidence(recording)[check["question"]]
+    if check["verdict"] == "holds":
+        return "contradicted" if seen else "confirmed"
+    if check["verdict"] != "violated":
+        return "undecided"
+    if check["question"] in ("no_deadlock", "every_gang_can_start"):
+        started = {gang for gang, real in recording["gangs"].items() if real != "never-starts"}
+        for violation in check["violations"]:
+            stuck = {each["gang"] for each in violation["gangs"]}
+            if violation["in_snapshot"] and stuck and stuck <= started - set(recording["after_timeout"]):
+                return "contradicted"
+    return "confirmed" if seen else "unrefuted"
+
+
+def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
+    """Yield the kind of answer, its grade and a description, for each waiting gang and each question."""
+    pending = {each["gang"]: each for each in ask("explain-pending", recording["snapshot"])["pending"]}
+    for gang, real in recording["gangs"].items():
+        diagnosis = pending.get(gang)
+        said = (
+            f"{diagnosis['outlook']}{' after timeouts' * bool(diagnosis.get('after_timeouts'))}" if diagnosis else "now"
+        )
+        real += " after a timeout" * (gang in recording["after_timeout"])
+        yield "outlook", grade_outlook(recording, gang, diagnosis), f"{gang} {real}, predicted {said}"
+    checks = {check["question"]: check for check in ask("review", recording["snapshot"])["checks"]}
+    for question, seen in evidence(recording).items():
+        check = checks.get(question, {"question": question, "verdict": "not checked"})
+        text = f"{question} {check['verdict']}, violated in the run by {', '.join(seen) or 'nothing'}"
+        yield "verdict", grade_verdict(recording, check), text
+
+
+def report(file: Path) -> Counter[str]:
+    """Print every disagreement and the totals, and return the totals."""
+    totals: Counter[str] = Counter()
+    for recording in read(file):
+        totals["situations"] += 1
+        try:
+            found = list(grades(recording))
+        except RuntimeError as error:
+            found = [("outlook", "wrong", f"{gang}: {error}") for gang in recording["gangs"]]
+        for kind, grade, text in found:
+            totals.update((kind, f"{kind} {grade}"))
+            if grade in ("wrong", "contradicted", "undecided"):
+                print(f"{recording['id']} ({recording['note']}): {grade}: {text}")
+    print(f"{file.name}: {totals['situations']} situations")
+    for kind, names in (
+        ("outlook", ("right", "order", "undecided", "wrong")),
+        ("verdict", ("confirmed", "unrefuted", "undecided", "contradicted")),
+    ):
+        print(f"  {totals[kind]} {kind}s: " + ", ".join(f"{totals[f'{kind} {name}']} {name}" for name in names))
+    return totals
+
+
+def meets_targets(totals: Counter[str]) -> bool:
+    """No verdict is contradicted, at most 2 % of the outlooks are wrong, and at least 90 % are right.
+
+    "It depends on the order" cannot be wrong in one run, so it counts as right for at most 15 % of the gangs.
+    """
+    gangs = totals["outlook"]
+    right = totals["outlook right"] + min(totals["outlook order"], gangs * 15 // 100)
+    return not totals["verdict contradicted"] and 50 * totals["outlook wrong"] <= gangs and 10 * right >= 9 * gangs > 0
+
+
+def show(recording: Json, output: Path | None) -> None:
+    """Print a recording's outcome and log, and write its snapshot."""
+    print(*(f"{key}: {value}" for key, value in recording.items() if key not in ("log", "snapshot")), sep="\n")
+    print(*recording["log"], sep="\n")
+    if output:
+        output.write_text(json.dumps(recording["snapshot"]))
