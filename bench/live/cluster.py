@@ -83,6 +83,17 @@ class LiveCluster(ABC):
     def gang_name(self, work: Work, items: list[Object]) -> str:
         """Return the name under which the system knows the workload."""
 
+    @abstractmethod
+    def minimum(self, work: Work, items: list[Object]) -> int:
+        """Return the number of pods that the live objects say must start together."""
+
+    @abstractmethod
+    def restart(self) -> None:
+        """Start the scheduler again, with the configuration in its ConfigMap."""
+
+    def sync_files(self) -> None:  # noqa: B027
+        """Update the files that a kubelet would keep equal to a ConfigMap."""
+
     def timers(self) -> set[str]:
         """Return the workloads whose timeout is running."""
         return set()

@@ -39,7 +39,7 @@ def _observe(obj: Object) -> Pod:
         tags.get("app") or tags.get("yunikorn.apache.org/app-id") or tags.get("applicationId", ""),
         obj["spec"].get("nodeName", ""),
         obj["status"]["phase"],
-        tags.get("yunikorn.apache.org/placeholder") == "true",
+        any(key.endswith("yunikorn.apache.org/placeholder") for key in tags),
         "deletionTimestamp" in metadata,
         bool(obj["spec"].get("schedulingGates")),
     )

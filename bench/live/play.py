@@ -18,6 +18,7 @@ TIMER_MARGIN = 2
 TIMEOUT_ROUNDS = 4
 LONGEST_BACKOFF = 45
 LONGEST_UNREST = 45
+LONGEST_RUN = 300
 
 
 class UnusableError(Exception):
@@ -82,12 +83,29 @@ class Run:
         self._kubelet.changed = time.monotonic()
         self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
 
+    def adopt_changes(self) -> None:
+        """Follow a fix, which may have changed limits and minimums or deleted workloads."""
+        items = self.cluster.snapshot()["items"]
+        self.situation.limits.clear()
+        for name, work in list(self._works.items()):
+            if any(name in (obj["metadata"]["name"], obj["metadata"].get("labels", {}).get("app")) for obj in items):
+                work.minimum = self.cluster.minimum(work, items)
+            else:
+                work.is_scored = False
+                del self._works[name]
+        self.settle()
+        self._since.clear()
+        for names in self.seen.values():
+            names.clear()
+
     def play(self) -> None:
         """Finish work and wait for timeouts until nothing more starts."""
         if self.situation.is_paused:
             self.settle()
         rounds = 0
         while self._waiting():
+            if time.monotonic() - self._begin > LONGEST_RUN:
+                raise UnusableError("the cluster did not come to rest")
             if ready := self._can_finish():
                 name = self._rng.choice(ready)
                 self._stage = "work" if self._stage == "now" else self._stage
@@ -98,6 +116,10 @@ class Run:
             self._rest(self._final_patience(), lambda: bool(self._can_finish()) or not self._waiting())
             if self._can_finish():
                 self._rest(self.cluster.quiet, lambda: not self._waiting())
+                continue
+            if self._is_backing_off():
+                if time.monotonic() - self._kubelet.changed > LONGEST_BACKOFF:
+                    raise UnusableError("a Job's back-off is too long to wait for")
                 continue
             self._note_stuck()
             if not (self.situation.timeout and self.cluster.timers() and rounds < TIMEOUT_ROUNDS):
@@ -153,21 +175,27 @@ class Run:
         """Return the numbers of running pods, bound placeholders and pending pods."""
         return self._counts.get(name, (0, 0, 0))
 
+    def _short_of_pods(self) -> set[str]:
+        return {
+            name
+            for name, work in self._works.items()
+            if name not in self._kubelet.finishing and self._count(name)[0] + self._count(name)[2] < work.minimum
+        }
+
+    def _is_backing_off(self) -> bool:
+        """Return whether the Job controller is waiting to replace failed pods."""
+        short, jobs = self._short_of_pods(), self.cluster.client.list(collection("batch/v1", "Job"))
+        return not self.situation.has_resource_quota and any(
+            job["metadata"]["name"] in short and job["status"].get("failed") and not job["status"].get("conditions")
+            for job in jobs
+        )
+
     def _final_patience(self) -> float:
         """A controller backs off after a pod has failed or a ResourceQuota has refused one."""
         patience = self.cluster.patience(self.situation)
-        short = {
-            work.name
-            for work in self._waiting()
-            if self._count(work.name)[0] + self._count(work.name)[2] < work.minimum
-        }
-        if short and self.situation.has_resource_quota:
+        if self._short_of_pods() and self.situation.has_resource_quota:
             return max(patience, min(LONGEST_BACKOFF, time.monotonic() - self._begin))
-        for job in self.cluster.client.list(collection("batch/v1", "Job")):
-            status = job["status"]
-            if job["metadata"]["name"] in short and status.get("failed") and not status.get("conditions"):
-                return LONGEST_BACKOFF
-        return patience
+        return LONGEST_BACKOFF if self._is_backing_off() else patience
 
     def _wait_for_timeout(self) -> None:
         self._has_expired = False

@@ -17,6 +17,7 @@ from random import Random
 
 from bench.live.client import Object
 from bench.live.cluster import USERS, LiveCluster
+from bench.live.fixes import apply_first
 from bench.live.play import Run, UnusableError, recording
 from bench.live.systems.kueue import Kueue
 from bench.live.systems.volcano import Volcano
@@ -68,8 +69,8 @@ def missing_seeds(system: str, seeds: range, file: Path, count: int) -> Iterator
             yield seed
 
 
-def record(system: str, programs: Path, seeds: range, file: Path, count: int) -> None:
-    """Be one worker."""
+def record(system: str, programs: Path, seeds: range, file: Path, count: int, *, fixes: bool) -> None:
+    """Be one worker. With `fixes`, the first fix is applied after the snapshot."""
     with ControlPlane(gangs=False, users=USERS, flags=_LIGHT) as plane:
         kubectl = Path(find_program("kubectl") or "kubectl")
         os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
@@ -77,13 +78,18 @@ def record(system: str, programs: Path, seeds: range, file: Path, count: int) ->
         for seed in missing_seeds(system, seeds, file, count):
             rng = Random(f"{system}-{seed}")
             situation = cluster.draw(rng)
+            if fixes and situation.timeout:
+                continue  # a short timeout would pass during the search
+            situation.is_paused &= not fixes
             cluster.set_up(situation)
             run = Run(cluster, situation, rng)
             try:
                 run.submit()
                 snapshot = run.snapshot()
-                run.play()
-                append(file, {"id": f"{system}-{seed}"} | recording(run, snapshot))
+                fix = {"fix": apply_first(run, snapshot)} if fixes else {}
+                if "error" not in fix.get("fix", ()):
+                    run.play()
+                append(file, {"id": f"{system}-{seed}"} | fix | recording(run, snapshot))
                 print(f"{system}-{seed}: recorded", flush=True)
             except UnusableError as error:
                 print(f"{system}-{seed}: skipped, {error}", flush=True)

@@ -28,7 +28,12 @@ def ask(command: str, snapshot: Json) -> Json:
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "snapshot.json")
         file.write_text(json.dumps(snapshot))
-        run = CliRunner().invoke(cli, [command, str(file), "--json"])
+        return ask_about(command, file)
+
+
+def ask_about(command: str, *arguments: Path | str) -> Json:
+    """Return a command's JSON answer."""
+    run = CliRunner().invoke(cli, [command, *map(str, arguments), "--json"])
     if run.exit_code not in (0, 3):
         raise RuntimeError(f"{command} exited with {run.exit_code}: {run.exception!r} {run.stderr[-300:]}")
     answer: Json = json.loads(run.stdout)
@@ -83,8 +88,31 @@ def grade_verdict(recording: Json, check: Json) -> str:
     return "confirmed" if seen else "unrefuted"
 
 
+def broken_promises(recording: Json) -> Iterator[str]:
+    """Yield what went wrong after a fix was applied."""
+    fix = recording["fix"]
+    if "error" in fix:
+        yield f"refused: {fix['error']}"
+        return
+    for key, allowed in (("gains", ("starts-now",)), ("unblocks", ("starts-now", "starts-later"))):
+        for gang in fix.get(key, ()):
+            if (real := recording["gangs"].get(gang, "starts-now")) not in allowed:
+                yield f"{gang} is among the {key}, but {real}"
+    for question, seen in evidence(recording).items():
+        if seen and fix["verdicts"].get(question) == "holds":
+            yield f"{question} should hold, but is violated by {', '.join(seen)}"
+
+
 def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
     """Yield the kind of answer, its grade and a description, for each waiting gang and each question."""
+    if "fix" in recording:
+        broken, changes = "; ".join(broken_promises(recording)), ", and ".join(recording["fix"]["changes"])
+        yield (
+            "fix",
+            "refused" if "error" in recording["fix"] else "missed" if broken else "kept",
+            f"{changes}: {broken}",
+        )
+        return
     pending = {each["gang"]: each for each in ask("explain-pending", recording["snapshot"])["pending"]}
     for gang, real in recording["gangs"].items():
         diagnosis = pending.get(gang)
@@ -111,14 +139,18 @@ def report(file: Path) -> Counter[str]:
             found = [("outlook", "wrong", f"{gang}: {error}") for gang in recording["gangs"]]
         for kind, grade, text in found:
             totals.update((kind, f"{kind} {grade}"))
-            if grade in ("wrong", "contradicted", "undecided"):
+            if grade in ("wrong", "contradicted", "undecided", "missed", "refused"):
                 print(f"{recording['id']} ({recording['note']}): {grade}: {text}")
     print(f"{file.name}: {totals['situations']} situations")
     for kind, names in (
         ("outlook", ("right", "order", "undecided", "wrong")),
         ("verdict", ("confirmed", "unrefuted", "undecided", "contradicted")),
+        ("fix", ("kept", "missed", "refused")),
     ):
-        print(f"  {totals[kind]} {kind}s: " + ", ".join(f"{totals[f'{kind} {name}']} {name}" for name in names))
+        if totals[kind]:
+            print(
+                f"  {kind}: {totals[kind]} in all, " + ", ".join(f"{totals[f'{kind} {name}']} {name}" for name in names)
+            )
     return totals
 
 
@@ -126,7 +158,10 @@ def meets_targets(totals: Counter[str]) -> bool:
     """No verdict is contradicted, at most 2 % of the outlooks are wrong, and at least 90 % are right.
 
     "It depends on the order" cannot be wrong in one run, so it counts as right for at most 15 % of the gangs.
+    Of fixes, none is refused and at most 2 % break a promise.
     """
+    if totals["fix"]:
+        return not totals["fix refused"] and 50 * totals["fix missed"] <= totals["fix"]
     gangs = totals["outlook"]
     right = totals["outlook right"] + min(totals["outlook order"], gangs * 15 // 100)
     return not totals["verdict contradicted"] and 50 * totals["outlook wrong"] <= gangs and 10 * right >= 9 * gangs > 0

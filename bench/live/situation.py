@@ -141,6 +141,12 @@ def draw(rng: Random, themes: dict[str, int]) -> Situation:
     return situation
 
 
+def cordon_sometimes(rng: Random, situation: Situation) -> None:
+    """Cordon the last node of one situation in twelve."""
+    if rng.randrange(12) == 0:
+        situation.nodes[-1].setdefault("spec", {})["unschedulable"] = True
+
+
 def part_of(rng: Random, whole: int, low: float, high: float) -> int:
     """Return a random part of `whole`, at least 1."""
     return max(1, round(whole * rng.uniform(low, high)))

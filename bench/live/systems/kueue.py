@@ -8,7 +8,7 @@ import yaml
 
 from bench.live.client import Object, collection, make, path_of, until
 from bench.live.cluster import LiveCluster
-from bench.live.situation import GPU, NAMESPACES, Limit, Situation, Work, draw, part_of
+from bench.live.situation import GPU, NAMESPACES, Limit, Situation, Work, cordon_sometimes, draw, part_of
 from bench.peers.kubernetes.control_plane import LOOPBACK
 
 _API = "kueue.x-k8s.io/v1beta2"
@@ -116,6 +116,7 @@ class Kueue(LiveCluster):
                 work.options["topology"] = rng.choice(("required", "required", "preferred"))
             if theme == "resource-quota":
                 work.kind = "Job"  # nobody would create a refused pod again
+        cordon_sometimes(rng, situation)
         return situation
 
     def install(self) -> None:
@@ -142,12 +143,11 @@ class Kueue(LiveCluster):
             "featureGates": {"VisibilityOnDemand": False},
         }
         self.client.request("PATCH", path_of(self._config_map), {"data": {_KEY: yaml.safe_dump(configuration)}})
-        self.reload()
+        if yaml.safe_dump(configuration) != self._running:
+            self.restart()
 
-    def reload(self) -> None:
+    def restart(self) -> None:
         text = self.client.request("GET", path_of(self._config_map))["data"][_KEY]
-        if text == self._running:
-            return
         self._running, file = text, self.plane.directory / _KEY
         file.write_text(text)
         self.start("kueue", f"--config={file}", KUBECONFIG=self.kubeconfig, NAMESPACE=self.namespace)
@@ -180,6 +180,10 @@ class Kueue(LiveCluster):
             make("v1", "Pod", f"{work.name}-{i}", work.namespace, spec=pod["spec"], **pod["metadata"])
             for i in range(work.replicas)
         ]
+
+    def minimum(self, work: Work, items: list[Object]) -> int:
+        jobs = (obj for obj in items if obj["kind"] == "Job" and obj["metadata"]["name"] == work.name)
+        return next((job["spec"]["parallelism"] for job in jobs), work.minimum)
 
     def gang_name(self, work: Work, items: list[Object]) -> str:
         names = [obj["metadata"]["name"] for obj in items if obj["kind"] == "Workload" and _work_of(obj) == work.name]

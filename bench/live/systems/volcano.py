@@ -9,7 +9,7 @@ import yaml
 
 from bench.live.client import Object, collection, make, path_of, until
 from bench.live.cluster import LiveCluster
-from bench.live.situation import GPU, Limit, Situation, Work, draw, part_of
+from bench.live.situation import GPU, Limit, Situation, Work, cordon_sometimes, draw, part_of
 from bench.peers.kubernetes.control_plane import LOOPBACK
 
 _API = "scheduling.volcano.sh/v1beta1"
@@ -35,7 +35,6 @@ class Volcano(LiveCluster):
     programs = ("vc-scheduler", "vc-controller-manager", "vc-webhook-manager", "volcano.yaml")
     workload_kinds = (("batch.volcano.sh/v1alpha1", "Job"), (_API, "PodGroup"))
     quiet = 2.0
-    _running = ""
 
     @staticmethod
     def draw(rng: Random) -> Situation:
@@ -77,9 +76,11 @@ class Volcano(LiveCluster):
             if work.kind == "VolcanoJob":
                 work.options = {"has_master": rng.random() < 0.3, "restarts": bool(evicts) and rng.random() < 0.3}
         situation.is_paused = rng.random() < 0.25
+        cordon_sometimes(rng, situation)
         return situation
 
     def install(self) -> None:
+        self._file = self.plane.directory / "volcano" / _KEY  # the scheduler reloads when any file beside it changes
         self.install_api("volcano.yaml", _PORT)
         certificate, key = self.certificate()
         until(lambda: self.client.list(collection(_API, "Queue")) == [], "Volcano's CRDs")
@@ -102,20 +103,18 @@ class Volcano(LiveCluster):
 
     def configure(self, situation: Situation) -> None:
         self.client.request("PATCH", path_of(self._config_map), {"data": {_KEY: situation.configuration}})
-        self.reload()
+        self.restart()
 
-    def reload(self) -> None:
-        """The scheduler reads a file, which a kubelet would keep equal to the ConfigMap."""
-        text = self.client.request("GET", path_of(self._config_map))["data"][_KEY]
-        if text == self._running:
-            return
-        self._running, file = text, self.plane.directory / "volcano" / _KEY
-        file.parent.mkdir(exist_ok=True)  # the scheduler reloads when any file beside it changes
-        file.write_text(text)
+    def sync_files(self) -> None:
+        self._file.parent.mkdir(exist_ok=True)
+        self._file.write_text(self.client.request("GET", path_of(self._config_map))["data"][_KEY])
+
+    def restart(self) -> None:
+        self.sync_files()
         self.start(
             "vc-scheduler",
             f"--kubeconfig={self.kubeconfig}",
-            f"--scheduler-conf={file}",
+            f"--scheduler-conf={self._file}",
             "--leader-elect=false",
             "--schedule-period=300ms",
             "--cache-dumper=false",
@@ -145,6 +144,11 @@ class Volcano(LiveCluster):
         if work.options["restarts"]:
             spec["policies"] = [{"event": "PodEvicted", "action": "RestartJob"}]
         return [make("batch.volcano.sh/v1alpha1", "Job", work.name, work.namespace, spec=spec)]
+
+    def minimum(self, work: Work, items: list[Object]) -> int:
+        name = self.gang_name(work, items).partition("/")[2]
+        specs = [o["spec"] for o in items if o["kind"] in ("Job", "PodGroup") and o["metadata"]["name"] == name]
+        return next((spec[key] for spec in specs for key in ("minAvailable", "minMember") if key in spec), work.minimum)
 
     def gang_name(self, work: Work, items: list[Object]) -> str:
         owners = {work.name} | {

@@ -9,7 +9,7 @@ import yaml
 
 from bench.live.client import Object, collection, make, path_of, until
 from bench.live.cluster import LiveCluster
-from bench.live.situation import GPU, Limit, Situation, Work, draw, part_of
+from bench.live.situation import GPU, Limit, Situation, Work, cordon_sometimes, draw, part_of
 from bench.peers.kubernetes.control_plane import LOOPBACK
 
 _PREFIX = "yunikorn.apache.org/"
@@ -88,6 +88,7 @@ class YuniKorn(LiveCluster):
             fails = theme in ("timeouts", "evictions") and (work.replicas > 3 or rng.random() < 0.5)
             work.options = {"parameters": parameters, "job": {"backoffLimit": 0} if fails else {}}
         situation.is_paused = rng.random() < 0.25 and not situation.snapshot_after_timeout
+        cordon_sometimes(rng, situation)
         return situation
 
     def install(self) -> None:
@@ -116,6 +117,9 @@ class YuniKorn(LiveCluster):
         until(
             lambda: self.client.request("PUT", path_of(self._config_map), self._config_map | {"data": data}), "queues"
         )
+        self.restart()
+
+    def restart(self) -> None:
         self.start("yunikorn-scheduler", KUBECONFIG=self.kubeconfig, NAMESPACE=self.namespace)
         self.wait_for_log("yunikorn-scheduler", "scheduler state initialized")
 
@@ -150,6 +154,15 @@ class YuniKorn(LiveCluster):
             make("v1", "Pod", f"{work.name}-{i}", work.namespace, spec=pod["spec"], **pod["metadata"])
             for i, pod in enumerate(pods)
         ]
+
+    def minimum(self, work: Work, items: list[Object]) -> int:
+        for metadata in (
+            obj["spec"].get("template", obj)["metadata"] for obj in items if obj["kind"] in (work.kind, "Pod")
+        ):
+            groups = metadata.get("annotations", {}).get(f"{_PREFIX}task-groups")
+            if groups and metadata.get("labels", {}).get("app") == work.name:
+                return sum(group["minMember"] for group in json.loads(groups))
+        return work.minimum
 
     def gang_name(self, work: Work, items: list[Object]) -> str:
         return work.name

@@ -1,0 +1,62 @@
+"""Applies the first fix of a review as its README.txt says, and checks what the fix promised."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+from bench.live.client import Object
+from bench.live.cluster import LiveCluster
+from bench.live.play import Run, UnusableError
+from bench.live.score import ask_about
+
+
+def apply_first(run: Run, snapshot: Object) -> Object:
+    """Return the fix, with the steps that were taken and the error of the one that failed."""
+    with tempfile.TemporaryDirectory() as folder:
+        file, fixes = Path(folder, "snapshot.json"), Path(folder, "fixes")
+        items = ",\n".join(map(json.dumps, snapshot["items"]))
+        file.write_text(json.dumps(snapshot | {"items": []}).replace('"items": []', f'"items": [\n{items}\n]') + "\n")
+        problems = ask_about("review", file, "--fixes", str(fixes))["fixes"]
+        fix: Object | None = next((each for problem in problems for each in problem["alternatives"]), None)
+        if fix is None:
+            raise UnusableError("no fix is proposed" if problems else "no fix is needed")
+        blocks = (fixes / "README.txt").read_text().split("\n\n")
+        steps = next(filter(None, (re.findall(r"^  (To .*?|By hand): +(.*)", block, re.MULTILINE) for block in blocks)))
+        fix |= {"steps": [text.replace(f"{folder}/", "") for kind, text in steps if kind != "To your files"]}
+        try:
+            for kind, text in steps:
+                if kind == "To your files":
+                    _shell(run.cluster, text)
+                elif kind == "By hand":
+                    _add_nodes(run.cluster, snapshot, json.loads(file.read_text()), text)
+                elif " rollout " in text:
+                    run.cluster.restart()  # the programs are not Deployments here
+                else:
+                    _shell(run.cluster, text)
+                    run.cluster.sync_files()
+        except subprocess.SubprocessError as error:
+            return fix | {"error": (getattr(error, "stderr", None) or b"timed out").decode().strip()}
+    run.adopt_changes()
+    return fix
+
+
+def _shell(cluster: LiveCluster, command: str) -> None:
+    environment = os.environ | {"KUBECONFIG": str(cluster.plane.kubeconfig())}
+    subprocess.run(["sh", "-c", command], env=environment, check=True, capture_output=True, timeout=90)
+
+
+def _add_nodes(cluster: LiveCluster, before: Object, after: Object, text: str) -> None:
+    """New nodes are the Node objects that the diff adds."""
+    old = {obj["metadata"]["name"] for obj in before["items"] if obj["kind"] == "Node"}
+    new = [obj for obj in after["items"] if obj["kind"] == "Node" and obj["metadata"]["name"] not in old]
+    if not new or "node" not in text:
+        raise UnusableError(f"a step is by hand: {text}")
+    present = {obj["metadata"]["name"] for obj in cluster.client.list("/api/v1/nodes")}
+    for node in new:
+        if node["metadata"]["name"] not in present:
+            cluster.client.create(node)
