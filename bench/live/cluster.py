@@ -100,7 +100,7 @@ class LiveCluster(ABC):
 
     def patience(self, situation: Situation) -> float:
         """Return the longest time that the system may take to act without a visible change."""
-        return 2 * self.quiet
+        return self.quiet + 4
 
     def start(self, program: str, *arguments: str, **variables: str) -> None:
         """Start or restart one of the system's programs."""
@@ -121,9 +121,10 @@ class LiveCluster(ABC):
         """Return a self-signed certificate for the webhooks, and its key."""
         certificate, key = self.plane.directory / "tls.crt", self.plane.directory / "tls.key"
         if not certificate.exists():
-            options = f"-x509 -newkey rsa:2048 -nodes -subj /CN=webhook -addext subjectAltName=IP:{LOOPBACK}".split()
-            command = ["openssl", "req", *options, "-keyout", str(key), "-out", str(certificate)]
-            subprocess.run(command, check=True, capture_output=True)
+            names = f"subjectAltName=IP:{LOOPBACK},DNS:{self.name}-webhook-service.{self.namespace}.svc"
+            request = ("req", "-x509", "-days", "365", "-subj", "/CN=webhook", "-addext", names, "-key", key)
+            for arguments in (("genrsa", "-traditional", "-out", key), (*request, "-out", certificate)):
+                subprocess.run(["openssl", *arguments], check=True, capture_output=True)
         return certificate, key
 
     def install_api(self, file: str, port: int) -> None:

@@ -70,6 +70,8 @@ class Run:
             self._rest(1)
         else:
             raise UnusableError("the pods never stopped changing")
+        for work in self._waiting():
+            work.is_scored &= not has_failed(work, snapshot["items"])
         self._stage = "now"
         self._note("snapshot")
         if self.situation.is_paused:
@@ -261,6 +263,19 @@ class Run:
 
     def _note(self, text: str) -> None:
         self.log.append(f"{time.monotonic() - self._begin:.1f} {text}")
+
+
+def has_failed(work: Work, items: list[Object]) -> bool:
+    """Return whether a workload has failed for good, so that nothing of it waits."""
+    if work.kind == "Pods":
+        pods = (o for o in items if o["kind"] == "Pod" and o["metadata"]["name"].startswith(f"{work.name}-"))
+        return all(pod["status"]["phase"] == "Failed" for pod in pods)
+    jobs = (obj for obj in items if obj["apiVersion"] == "batch/v1" and obj["metadata"]["name"] == work.name)
+    return any(
+        each["type"] in ("Failed", "FailureTarget")
+        for job in jobs
+        for each in job.get("status", {}).get("conditions", ())
+    )
 
 
 def recording(run: Run, snapshot: Object) -> Object:

@@ -121,6 +121,10 @@ class Kueue(LiveCluster):
 
     def install(self) -> None:
         self.install_api("kueue.yaml", _PORT)
+        # Kueue keeps a valid certificate that it finds in its Secret.
+        certificate, key = (file.read_text() for file in self.certificate())
+        data = {"ca.crt": certificate, "ca.key": key, "tls.crt": certificate, "tls.key": key}
+        self.client.create(make("v1", "Secret", "kueue-webhook-server-cert", self.namespace, stringData=data))
         self._config_map = make("v1", "ConfigMap", "kueue-manager-config", self.namespace)
         self.client.create(self._config_map)
         until(lambda: self.client.list(collection(_API, "Workload")) == [], "Kueue's CRDs")
@@ -137,7 +141,6 @@ class Kueue(LiveCluster):
             "metrics": {"bindAddress": "0"},
             "webhook": {"host": LOOPBACK, "port": _PORT, "certDir": str(self.plane.directory)},
             "leaderElection": {"leaderElect": False},
-            "internalCertManagement": {"enable": False},
             "clientConnection": {"qps": 50, "burst": 100},
             "integrations": {"frameworks": ["batch/job", "pod", "deployment", "statefulset"]},
             "featureGates": {"VisibilityOnDemand": False},
@@ -150,7 +153,7 @@ class Kueue(LiveCluster):
         text = self.client.request("GET", path_of(self._config_map))["data"][_KEY]
         self._running, file = text, self.plane.directory / _KEY
         file.write_text(text)
-        self.start("kueue", f"--config={file}", KUBECONFIG=self.kubeconfig, NAMESPACE=self.namespace)
+        self.start("kueue", f"--config={file}", f"--kubeconfig={self.plane.kubeconfig()}", NAMESPACE=self.namespace)
         self.wait_for_log("kueue", "Starting workers")
 
     def _observe_workload(self, event: str, workload: Object) -> None:
@@ -163,9 +166,6 @@ class Kueue(LiveCluster):
 
     def timers(self) -> set[str]:
         return set(self._admitted.copy().values())
-
-    def patience(self, situation: Situation) -> float:
-        return 6 if situation.timeout else 4
 
     def manifests(self, work: Work) -> list[Object]:
         labels = {f"{_PREFIX}queue-name": work.queue} if work.queue else {}

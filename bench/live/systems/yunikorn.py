@@ -127,7 +127,7 @@ class YuniKorn(LiveCluster):
         return {pod.work for pod in self.kubelet.pods.copy().values() if pod.is_placeholder and pod.is_bound}
 
     def patience(self, situation: Situation) -> float:
-        return _PREEMPTION_INTERVAL + 2 if "guaranteed" in situation.configuration else 4.5
+        return _PREEMPTION_INTERVAL + 3 if "guaranteed" in situation.configuration else super().patience(situation)
 
     def manifests(self, work: Work) -> list[Object]:
         labels = {"applicationId": work.name, "queue": work.queue}
