@@ -52,10 +52,12 @@ def review_cluster(
     check_time_limit: float = 30.0,
     system: str | None = None,
     gang_seed: int = 1,
+    gangs: Sequence[str] = (),
 ) -> Reviewed:
     """Verify a cluster, compare its scheduler with the optimum, and lint it. The page is written only with ``output``.
 
     Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else.
+    With ``fixes``, the ``gangs`` get a fix even if they only have to wait.
     """
     check_system(system)
     policy = policy_name(policy, RAY)
@@ -64,6 +66,9 @@ def review_cluster(
         check_file(Path(output), [Path(path) for path in (*inputs, *shared)])
         if Path(output).name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the page's name is missing
             raise UsageError(f"`output` {output} is named like an input; use a name such as report.html")
+    gangs = [gangs] if isinstance(gangs, str) else gangs
+    if gangs and fixes is None:
+        raise UsageError("`gangs` names the gangs to search fixes for, so it needs `fixes`")
     if fixes is not None and make_directory(Path(fixes)):
         raise FileError(f"{fixes}: the directory is not empty, and old patches could be mistaken for new ones")
     whose = System(system) if system else None
@@ -77,7 +82,7 @@ def review_cluster(
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
     *before, review = (build(each, policy, budget, options=options, objectives=chosen) for each in subjects)
     if fixes is not None or (output is not None and not before):
-        review = with_fixes(review, time_limit=time_limit, quick=fixes is None)
+        review = with_fixes(review, time_limit=time_limit, quick=fixes is None, gangs=gangs)
     if fixes is not None and review.fixes is not None:
         write_fixes(review.fixes, Path(fixes))
     changed = changes(before[0], review) if len(before) == 1 else None

@@ -37,6 +37,13 @@ UNDECIDED = 3
     type=click.Path(file_okay=False, path_type=Path),
     help="Search for verified fixes, and write them as patches into this new or empty directory.",
 )
+@click.option(
+    "--gang",
+    "gangs",
+    multiple=True,
+    metavar="NAME",
+    help="With --fixes: also look for a way to start this gang now, even if it only has to wait; may be repeated.",
+)
 @system_option
 @click.option(
     "--policy", metavar="NAME", help="Policy to compare with the optimum.  [default: the cluster's scheduler]"

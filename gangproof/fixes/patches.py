@@ -3,17 +3,15 @@
 from __future__ import annotations
 
 import difflib
-import json
 import os
 import shlex
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Final
+from typing import Final
 
-import yaml
-
-from gangproof.fixes.edits import Addition, Edit, NotEditable, edited_text, edited_value
+from gangproof.editing.edits import Addition, Edit, edited
+from gangproof.editing.text import NotEditable, as_json, as_yaml, rewritten, without_deleted
 from reference.errors import InputError
 from reference.parsing.document import Field
 from reference.parsing.reading import format_of_bytes, read_documents
@@ -42,15 +40,15 @@ def base_directory(files: Sequence[str]) -> Path:
 def patched_texts(documents: Sequence[Field], edits: Sequence[Edit], additions: Sequence[Addition]) -> dict[Path, str]:
     """Return the new text of each changed file, or nothing if one is a pipe, compressed, too large or not editable."""
     texts: dict[Path, str] = {}
-    for file in dict.fromkeys([*(each.mapping.document.file for each in edits), *(each.file for each in additions)]):
+    pairs = [(old, new.value) for old, new in zip(documents, edited(documents, edits), strict=True)]
+    changed = (old.document.file for old, new in pairs if new is not old.value)
+    for file in dict.fromkeys([*changed, *(each.file for each in additions)]):
         path = Path(file)
         if not path.is_file() or path.stat().st_size > MAX_DIFF_BYTES:
             return {}
-        own = [each for each in edits if each.mapping.document.file == file]
-        added = [each.value for each in additions if each.file == file]
-        expected = [edited_value(root, own) for root in documents if root.document.file == file]
+        own = [each for each in pairs if each[0].document.file == file]
         try:
-            texts[path] = _rewritten(path, path.read_bytes().decode(), own, added, [*expected, *added])
+            texts[path] = _rewritten(path, own, [each.value for each in additions if each.file == file])
         except (NotEditable, InputError, UnicodeError):
             return {}
     return texts
@@ -67,13 +65,15 @@ def unified_diff(texts: Mapping[Path, str], base: Path) -> str:
     return "".join(parts)
 
 
-def _rewritten(path: Path, old: str, edits: Sequence[Edit], added: Sequence[object], expected: list[object]) -> str:
-    text = edited_text(old.removeprefix("\ufeff").replace("\r\n", "\n"), edits)
+def _rewritten(path: Path, documents: Sequence[tuple[Field, object]], added: Sequence[object]) -> str:
+    old = path.read_bytes().decode()
+    text = rewritten(old.removeprefix("\ufeff").replace("\r\n", "\n"), documents)
     is_json = format_of_bytes(path, text.encode()) == "json"
     for each in added:
         text += "" if text.endswith("\n") else "\n"
-        text += json.dumps(each) + "\n" if is_json else "---\n" + yaml.safe_dump(each, sort_keys=False)
+        text += as_json(each) + "\n" if is_json else "---\n" + as_yaml(each)
     # An edit of an anchored value would change its aliases too.
+    expected = without_deleted([*(new for _, new in documents), *added])
     if [root.value for root in read_documents(path, text.encode())] != expected:
         raise NotEditable
     return "\ufeff" * old.startswith("\ufeff") + (text.replace("\n", "\r\n") if "\r\n" in old else text)
@@ -82,21 +82,3 @@ def _rewritten(path: Path, old: str, edits: Sequence[Edit], added: Sequence[obje
 def _lines(text: str) -> list[str]:
     *whole, last = text.split("\n")
     return [line + "\n" for line in whole] + [last] * bool(last)
-
-
-def object_patches(documents: Sequence[Field], edits: Sequence[Edit]) -> Iterator[ObjectPatch]:
-    """Yield a patch for each edited Kubernetes object."""
-    roots = {root.document: root.value for root in documents}
-    operations: dict[tuple[str, ...], list[dict[str, object]]] = {}
-    for each in edits:
-        obj: Any = roots[each.mapping.document]
-        path = each.path
-        while path[0] == "items" or isinstance(path[0], int):
-            obj, path = obj[path[0]], path[1:]
-        if "kind" in obj and (name := obj.get("metadata", {}).get("name")):
-            kind = f"{obj['kind'].lower()}.{(obj.get('apiVersion') or '').rpartition('/')[0]}".rstrip(".")
-            namespace = obj["metadata"].get("namespace")
-            target = (f"{kind}/{name}", *([f"--namespace={namespace}"] if namespace else []))
-            pointer = "".join("/" + str(step).replace("~", "~0").replace("/", "~1") for step in path)
-            operations.setdefault(target, []).append({"op": "add", "path": pointer, "value": each.value})
-    return (ObjectPatch(target, tuple(own)) for target, own in operations.items())

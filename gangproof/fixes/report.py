@@ -1,16 +1,17 @@
-"""Fixes as text, JSON and files."""
+"""Fixes as text and files."""
 
 from __future__ import annotations
 
-import json
 import re
 import shlex
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Final, TypedDict
+from typing import Final
 
+from gangproof.analysis.verification import Result, Verdict
+from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
-from gangproof.fixes.search import Fix, Fixes, Problem
+from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.render.text import paragraph
 from reference.errors import one_line, sample
 
@@ -18,23 +19,46 @@ _SHOWN: Final = 5
 
 
 def describe(fix: Fix) -> str:
-    """Return the change and its effects in two sentences."""
+    """Return the change, its effects, and whether it lasts."""
     effects = [f"'{question.title}' becomes {after.name}" for question, _, after in fix.verdicts]
     effects += [f"{sample(list(fix.gains))} can start"] if fix.gains else []
-    effects += [f"worse off: {sample(list(fix.loses))}" if fix.loses else "no gang is worse off"]
-    changes = ", and ".join(fix.changes)
-    return one_line(f"{changes[0].upper()}{changes[1:]}. Verified: {'; '.join(effects)}.")
+    effects += [f"{sample(list(fix.unblocks))} can start after running work ends"] if fix.unblocks else []
+    if fix.loses or not fix.worsens:
+        effects.append(f"worse off: {sample(list(fix.loses))}" if fix.loses else "no gang is worse off")
+    more = len(fix.changes) - _SHOWN
+    changes = ", and ".join([*fix.changes[:_SHOWN], *[f"make {more} more changes"] * (more > 0)])
+    lasts = f" {lasting_text(fix.lasting)}" if fix.lasting else ""
+    return one_line(f"{changes[0].upper()}{changes[1:]}. Verified: {'; '.join(effects)}.{lasts}")
+
+
+def lasting_text(result: Result) -> str:
+    """Say whether a verdict holds when more gangs of the same shapes arrive."""
+    if result.verdict is Verdict.HOLDS:
+        return "It lasts for any number of such gangs."
+    if result.verdict is Verdict.VIOLATED:
+        return f"It does not last: {result.summary}."
+    return "Whether it lasts is unknown."
 
 
 def without_fix(problem: Problem) -> str:
     """Say why a problem has no fix."""
+    if not problem.complete:
+        return "The search ran out of time; --time-limit gives it more."
     if problem.unplaceable:
         pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
         return (
             f"No setting helps: a {pod} of {sample(list(problem.unplaceable))} fits no node, even an empty one. "
             f"Change its requests, selectors or tolerations{where}, or add another type of node."
         )
-    return "None of the settings that were tried resolves it." if problem.complete else "The search ran out of time."
+    if not problem.rejected:
+        return "No setting applies to this cause: another person or controller must act."
+    change, reason = problem.rejected[0]
+    tried = (
+        "The only remedy for this cause does not resolve"
+        if len(problem.rejected) == 1
+        else f"None of the {len(problem.rejected)} remedies for this cause resolves"
+    )
+    return one_line(f"{tried} it. If you {change}, {reason}.")
 
 
 def fixes_text(fixes: Fixes) -> str:
@@ -50,71 +74,53 @@ def fixes_text(fixes: Fixes) -> str:
     return "\n".join(paragraph(line, indent="  ") for line in lines)
 
 
-class FixJson(TypedDict):
-    """A verified fix. name is the stem of its files, and verdicts are those that it changes."""
-
-    name: str
-    changes: list[str]
-    gains: list[str]
-    loses: list[str]
-    verdicts: dict[str, str]
-
-
-class ProblemJson(TypedDict):
-    """A violated check or a blocked gang, with its fixes. complete is false if the search ran out of time."""
-
-    check: str | None
-    gangs: list[str]
-    complete: bool
-    alternatives: list[FixJson]
-
-
-def fixes_json(fixes: Fixes) -> list[ProblemJson]:
-    """Return one entry for each problem. ``name`` is the stem of a fix's files."""
-    return [
-        {
-            "check": problem.question.value if problem.question else None,
-            "gangs": list(problem.gangs),
-            "complete": problem.complete,
-            "alternatives": [
-                {
-                    "name": stem,
-                    "changes": list(fix.changes),
-                    "gains": list(fix.gains),
-                    "loses": list(fix.loses),
-                    "verdicts": {question.value: after.value for question, _, after in fix.verdicts},
-                }
-                for stem, fix in _named(number, problem)
-            ],
-        }
-        for number, problem in enumerate(fixes.problems, 1)
-    ]
-
-
 def write_fixes(fixes: Fixes, directory: Path) -> None:
     """Write each fix into an existing directory, with a README.txt that says how to apply it."""
-    lines = ["Each fix is verified alone. Apply one, then review again." if fixes.problems else "No fix is proposed."]
+    lines = [
+        "Each fix is verified alone. Apply one, in the order of its steps, then review again."
+        if fixes.problems
+        else "No fix is proposed."
+    ]
     first: dict[tuple[str, ...], str] = {}
     for number, problem in enumerate(fixes.problems, 1):
-        lines += ["", f"== {one_line(problem.name)}", *([] if problem.fixes else [without_fix(problem)])]
-        for stem, fix in _named(number, problem):
+        lines += ["", f"== {one_line(problem.name)}"]
+        if not problem.fixes:
+            lines.append(paragraph(without_fix(problem)))
+            lines += [
+                paragraph(one_line(f"  Tried: {change}. Then {why}."), indent="    ")
+                for change, why in problem.rejected
+            ]
+        for stem, fix in named(number, problem):
             steps = ["", paragraph(describe(fix))]
             if fix.diff:
                 write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
                 command = ["patch", "-p1", "--binary", "-d", str(fixes.base), "-i", str(file)]
                 steps.append(f"  To your files:  {shlex.join(command)}")
-            for i, patch in enumerate(fix.patches, 1):
-                # Not named *.json, so that it is not read as input if the directory is inside the input.
-                write_text(
-                    file := directory.resolve() / f"{stem}-{i}.jsonpatch", json.dumps(patch.operations, indent=2) + "\n"
+            files = attachments(stem, fix)
+            for attachment, name in files.items():
+                write_text(directory / name, attachment.content)
+            for step in fix.steps:
+                command_line = step.command(
+                    str(directory.resolve() / files[step.attachment]) if step.attachment else ""
                 )
-                steps.append(f"  To the cluster: {patch.command(str(file))}")
-            steps += [f"  By hand:        {one_line(each)}" for each in fix.manual]
+                steps.append(
+                    f"  To the cluster: {command_line}" if step.words else f"  By hand:        {one_line(step.by_hand)}"
+                )
             same = first.setdefault(fix.changes, stem)
             lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
 
 
-def _named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
+def attachments(stem: str, fix: Fix) -> dict[Attachment, str]:
+    """Return the name of each file that the steps of a fix read. The patches have the first numbers."""
+    files = sorted(
+        dict.fromkeys(each.attachment for each in fix.steps if each.attachment),
+        key=lambda each: each.suffix != ".jsonpatch",
+    )
+    return {each: f"{stem}-{i}{each.suffix}" for i, each in enumerate(files, 1)}
+
+
+def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
+    """Yield each fix of a problem with the stem of its files."""
     slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
     return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.fixes))

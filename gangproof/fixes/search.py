@@ -1,248 +1,268 @@
-"""Searches for the smallest change of settings that resolves each problem, and verifies it."""
+"""Searches the remedies of each problem, from the least risky, for the smallest changes that resolve it.
+
+A remedy that removes one cause and reveals another is continued with the remedies of that cause.
+"""
 
 from __future__ import annotations
 
 import bisect
+import heapq
+import itertools
 import time
-from collections.abc import Hashable, Iterator, Sequence
-from dataclasses import dataclass, replace
-from functools import cached_property, partial
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from gangproof.analysis.verification import Question, Result, Verdict, verify
-from gangproof.fixes.edits import NotEditable, outermost
-from gangproof.fixes.patches import ObjectPatch, base_directory, object_patches, patched_texts, unified_diff
-from gangproof.fixes.remedies import remedies, unplaceable
-from gangproof.fixes.setting import Change, Remedy, Scope
-from gangproof.fixes.source import Source
-from gangproof.systems import run_scheduler
-from reference.cluster import Cluster, Placement, ReasonCode
-from reference.errors import InputError
+from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.editing.source import Source
+from gangproof.fixes.forecast import Forecast, Prospect
+from gangproof.fixes.results import Fix, Fixes, Problem
+from gangproof.fixes.trials import Goal, Obstacle, OutOfTime, Trial, Trials
+from gangproof.remedies.nodes import room
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting
+from reference.cluster import ReasonCode
+from reference.errors import InputError, sample
 from reference.manifests import System
-from reference.parsing.pruning import REMOVED
 
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
-_MAX_CACHED: Final = 50_000
-"""The most nodes and pods to keep in the clusters of earlier trials."""
+_MAX_CAUSES: Final = 5
+"""How many causes in a row one fix may remove."""
+_MAX_CONTINUED: Final = 12
+_PROBES_IF_LARGE: Final = 2
+"""In a large cluster, how many smaller variants of a fix are tried."""
+_SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
+_ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
+
+_Values = tuple[tuple[Setting, int], ...]
+"""Settings with their steps. Step 0 leaves a setting as it is."""
 
 
-@dataclass(frozen=True, slots=True)
-class Fix:
-    """A verified change and its other effects. ``diff`` is empty if the input cannot be edited as text."""
+def find_fixes(
+    *paths: str | Path,
+    system: str | None = None,
+    time_limit: float = 60.0,
+    quick: bool = False,
+    gangs: Sequence[str] = (),
+) -> Fixes:
+    """Search for fixes of each violated check and of each blocked gang. Nothing is written.
 
-    changes: tuple[str, ...]
-    gains: tuple[str, ...]
-    """Gangs that the scheduler admits only after the change."""
-    loses: tuple[str, ...]
-    """Gangs that it no longer admits, or that now lose pods."""
-    verdicts: tuple[tuple[Question, Verdict, Verdict], ...]
-    """The checks whose verdict changes, with the verdict before and after."""
-    diff: str
-    patches: tuple[ObjectPatch, ...]
-    manual: tuple[str, ...] = ()
-    """The changes that no patch of a live object can make."""
-
-
-@dataclass(frozen=True, slots=True)
-class Problem:
-    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are alternatives, best first."""
-
-    question: Question | None
-    gangs: tuple[str, ...]
-    fixes: tuple[Fix, ...] = ()
-    complete: bool = False
-    """Whether the search ended within the time limit."""
-    queues: tuple[str, ...] = ()
-    unplaceable: tuple[str, ...] = ()
-    """Those of the gangs that have a pod which fits no node."""
-    has_placeholders: bool = False
-    """Whether those pods are YuniKorn placeholders, which a task group describes."""
-
-    @property
-    def name(self) -> str:
-        """The name of the check or of the gang."""
-        return self.question.value if self.question else self.gangs[0]
-
-
-@dataclass(frozen=True, slots=True)
-class Fixes:
-    """The result of a search. The paths in the diffs start at ``base``."""
-
-    problems: tuple[Problem, ...] = ()
-    base: Path = Path()
-    is_quick: bool = False
-
-
-def find_fixes(*paths: str | Path, system: str | None = None, time_limit: float = 60.0, quick: bool = False) -> Fixes:
-    """Search for fixes of each violated check and of each pending gang. Nothing is written.
-
-    ``quick`` skips the pending gangs, and stops at the first fix of each check.
-    Traces and native files have no settings to change, and give no problems. Raises InputError for bad input.
+    A gang that only has to wait gets a fix if it is among ``gangs``. ``quick`` skips the blocked gangs, and stops at
+    the first fix of each check. Traces and native files have no settings to change, and give no problems. Raises
+    InputError for bad input.
     """
-    source = Source([str(each) for each in paths], System(system) if system else None)
+    source = Source.read([str(each) for each in paths], System(system) if system else None)
+    return fixes_of(source, time_limit=time_limit, quick=quick, gangs=gangs)
+
+
+def fixes_of(
+    source: Source, *, time_limit: float, quick: bool = False, gangs: Sequence[str] = (), known: Iterable[Result] = ()
+) -> Fixes:
+    """Like ``find_fixes``, for an input that is read. ``known`` are verdicts that the caller already has for it."""
     if not source.has_settings:
         return Fixes()
-    search = _Search(source, time.monotonic() + time_limit)
-    problems = [each for each in search.problems(time_limit) if each.question or not quick]
-    return Fixes(tuple(search.solve(each, quick) for each in problems), search.base, quick)
+    deadline, began = time.monotonic() + time_limit, time.monotonic()
+    before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known)
+    goals = list(_goals(before, quick, gangs))
+    trials = Trials(before, max(_TRIAL_SECONDS, 4 * (time.monotonic() - began)))
+    search, problems = _Search(trials, quick), []
+    for position, goal in enumerate(goals):
+        # A problem may take twice its even share, and what it leaves goes to the next ones.
+        share = (
+            min(2 / (len(goals) - position), 1)
+            if goal.gang
+            else 1 / (1 + sum(not g.gang for g in goals[position + 1 :]))
+        )
+        trials.deadline = time.monotonic() + (deadline - time.monotonic()) * share
+        problems.append(search.solve(goal))
+    return Fixes(tuple(problems), trials.base, quick)
 
 
-class _OutOfTime(Exception):
-    pass
+def _goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal]:
+    """Yield the problems, most serious first."""
+    gangs = before.cluster.gangs()
+    for name in asked:
+        matches = [each for each in gangs if name in (each, each.partition("/")[2])]
+        if len(matches) != 1 and name not in gangs:
+            raise InputError(f"no gang is named {name!r}; choose one of {sample(matches or list(gangs))}", "")
+        if (prospect := before.prospect(name := name if name in gangs else matches[0])) is not Prospect.RUNS:
+            yield Goal((), name, Prospect.RUNS if prospect is Prospect.WAITS else Prospect.WAITS, (name,))
+    for result in map(before.result, _SERIOUS_FIRST):
+        if result.verdict is Verdict.VIOLATED:
+            yield Goal((result.question,), to_start=result.gangs if result.question is Question.NEVER_STARTS else ())
+    if not quick:
+        others = (
+            each
+            for each in before.diagnoses.values()
+            if each.gang not in asked and each.gang.partition("/")[2] not in asked
+        )
+        blocked = [each for each in others if before.prospect(each.gang) is Prospect.BLOCKED]
+        blocked.sort(key=lambda each: (each.reason.code in _ON_PURPOSE, -gangs[each.gang].definition.priority))
+        yield from (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)
 
 
-class _Outcome:
-    """The scheduler's and the verifier's answers for one cluster, each computed on first use."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
-        self._results: dict[Question, Result] = {}
-
-    @cached_property
-    def placement(self) -> Placement:
-        return run_scheduler(self.cluster).placement
-
-    def result(self, question: Question, seconds: float) -> Result:
-        if question not in self._results:
-            self._results[question] = verify(self.cluster, questions=(question,), time_limit=seconds)[question]
-        return self._results[question]
-
-    def victims(self) -> set[str]:
-        evicted = {each.victim for each in self.placement.evictions if each.preemptor}
-        return {
-            pod.application or pod.name for pod in (*self.cluster.running, *self.cluster.foreign) if pod.name in evicted
-        }
+def _changes(values: _Values) -> list[Change]:
+    return list({change.text: change for change in (each.at(step) for each, step in values if step)}.values())
 
 
 class _Search:
-    def __init__(self, source: Source, deadline: float) -> None:
-        self._source, self._deadline, self._before = source, deadline, _Outcome(source.cluster)
-        self._patience = _TRIAL_SECONDS
-        self._tried: dict[Hashable, _Outcome] = {}
-        """Related problems try the same changes."""
-        self.base = base_directory([root.document.file for root in source.collection.documents])
+    def __init__(self, trials: Trials, quick: bool) -> None:
+        self._trials, self._quick = trials, quick
+        self._wanted = MAX_ALTERNATIVES if trials.is_small and not quick else 1
+        self._solutions: list[tuple[Trial, set[str]]] = []
+        """The fixes so far, each with the gangs that it was made for."""
 
-    @cached_property
-    def _deadlocked(self) -> set[str]:
-        """The gangs that are stuck now. The scheduler's run admits one only because another times out."""
-        violations = self._before.result(Question.DEADLOCK, self._patience).violations
-        return {name for each in violations if each.in_snapshot for name in each.reasons}
-
-    def problems(self, seconds: float) -> Iterator[Problem]:
-        for question in Question:
-            began = time.monotonic()
-            if (result := self._before.result(question, seconds)).verdict is Verdict.VIOLATED:
-                self._patience = max(self._patience, 10 * (time.monotonic() - began))
-                yield Problem(question, result.gangs, queues=result.queues)
-        gangs = self._source.cluster.gangs()
-        for name in sorted(self._before.placement.pending, key=lambda name: -gangs[name].definition.priority):
-            hold = gangs[name].hold
-            if hold is None or hold.code is ReasonCode.QUOTA:
-                yield Problem(None, (name,))
-
-    def solve(self, problem: Problem, quick: bool) -> Problem:
-        found: dict[tuple[str, ...], Fix] = {}
+    def solve(self, goal: Goal) -> Problem:
+        """Return the problem of an unmet goal, with its fixes."""
+        trials, question = self._trials, next(iter(goal.questions), None)
+        first = trials.obstacle(goal)
+        assert first is not None
+        assert first.scope is not None
+        scope, found, rejected = first.scope, dict[frozenset[str], Fix](), dict[str, str]()
+        is_complete, made = True, dict[tuple[str, ...], Trial]()
         try:
-            self._seconds()
-            gangs = self._source.cluster.gangs()
-            scope = Scope(self._source, tuple(gangs[name].definition for name in problem.gangs), problem.queues)
-            names = tuple(unplaceable(scope))
-            reserves = self._source.cluster.system == "yunikorn" and any(gangs[n].definition.is_gang for n in names)
-            problem = replace(problem, unplaceable=names, has_placeholders=reserves)
-            for remedy in remedies(scope):
-                if (fix := self._smallest(problem, [each for each in remedy if each.steps > 0])) is not None:
-                    found.setdefault(fix.changes, fix)
-                    if quick:
-                        break
-            problem = replace(problem, complete=True)
-        except _OutOfTime:
-            pass
-        return replace(problem, fixes=tuple(sorted(found.values(), key=_harm)[:MAX_ALTERNATIVES]))
-
-    def _smallest(self, problem: Problem, remedy: Remedy) -> Fix | None:
-        """Start with every setting at its extreme, then take each back as far as the problem stays resolved."""
-        best: tuple[list[Change], _Outcome] | None = None
-        steps = [each.steps for each in remedy]
-
-        def resolves(position: int, step: int) -> bool:
-            nonlocal best
-            trial = [*steps[:position], step, *steps[position + 1 :]]
-            changes = [setting.at(n) for setting, n in zip(remedy, trial, strict=True) if n]
-            outcome = self._try(problem, changes) if changes else None
-            if outcome is not None:
-                best, steps[position] = (changes, outcome), step
-            return outcome is not None
-
-        if remedy and resolves(0, steps[0]):
-            for i in range(len(remedy)):
-                if not resolves(i, 0):
-                    bisect.bisect_left(range(1, steps[i]), True, key=partial(resolves, i))
-        return self._fix(problem, *best) if best else None
-
-    def _try(self, problem: Problem, changes: Sequence[Change]) -> _Outcome | None:
-        self._seconds()
-        try:
-            key = tuple((each.text, *(edit.path for edit in each.edits)) for each in changes)
-            if (after := self._tried.get(key)) is None:
-                edits = outermost(edit for each in changes for edit in each.edits)
-                after = _Outcome(self._source.changed(edits, [new for each in changes for new in each.additions]))
-                if len(self._tried) * (len(after.cluster.nodes) + len(after.cluster.running)) < _MAX_CACHED:
-                    self._tried[key] = after
-            return after if self._resolves(problem, after) else None
-        except (InputError, NotEditable):
-            return None
-
-    def _resolves(self, problem: Problem, after: _Outcome) -> bool:
-        before = self._source.cluster
-        # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.
-        queues = {queue.name for queue in before.queues}.difference(queue.name for queue in after.cluster.queues)
-        if queues or before.gangs().keys() - after.cluster.gangs().keys():
-            return False
-        if problem.question is None:
-            return problem.name in after.placement.admitted
-        if after.cluster.on_hold().keys() - before.on_hold().keys():
-            return False
-        return after.result(problem.question, min(self._seconds() / 4, self._patience)).verdict is Verdict.HOLDS
-
-    def _fix(self, problem: Problem, changes: Sequence[Change], after: _Outcome) -> Fix | None:
-        """Confirm the changes on patched copies of the files, and describe their effects."""
-        before, documents = self._before, self._source.collection.documents
-        edits = outermost(edit for each in changes for edit in each.edits)
-        texts = patched_texts(documents, edits, [added for each in changes for added in each.additions])
-        try:
-            reloaded = self._source.reloaded(texts) if texts else None
-        except InputError:
-            return None
-        if reloaded and reloaded != after.cluster and not self._resolves(problem, after := _Outcome(reloaded)):
-            return None
-        old, new = set(before.placement.admitted), set(after.placement.admitted)
-        seconds = min(self._seconds() / 4, self._patience)
-        verdicts = ((q, before.result(q, seconds).verdict, after.result(q, seconds).verdict) for q in Question)
-        # Volcano's webhook checks each patch against the queue's relatives. The search changes the maxima of children
-        # first and the guarantees of parents first; the reverse order is valid at every step.
-        # A patch made from a snapshot's copy of a configuration would erase the values that the snapshot left out.
-        erases = any(REMOVED in str(each.value) for each in edits)
-        patches = list(object_patches(documents, [] if erases or any(c.recreates for c in changes) else edits))[::-1]
-        return Fix(
-            tuple(each.text for each in changes),
-            tuple(sorted(new - old)),
-            tuple(sorted((old - new - self._deadlocked) | (after.victims() - before.victims()))),
-            tuple(
-                each for each in verdicts if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
-            ),
-            unified_diff(texts, self.base),
-            tuple(patches),
-            tuple(each.text for each in changes if each.additions or each.recreates or erases),
+            for variants in self._resolving(goal, first, rejected):
+                for trial in variants:
+                    if (fix := trials.fix(trial, question)) is not None:
+                        found.setdefault(frozenset(fix.changes), fix)
+                        made.setdefault(fix.changes, trial)
+                if sum(not each.worsens for each in found.values()) >= self._wanted:
+                    break
+        except OutOfTime:
+            is_complete = False
+        harmless = [each for each in found.values() if not each.worsens]
+        best = tuple(sorted(harmless or found.values(), key=_rank)[: self._wanted])
+        self._solutions += [(made[each.changes], set(scope.causes)) for each in best]
+        nodes = scope.cluster.nodes
+        short = trials.remedies(scope).short_groups if scope.is_about_starting else []
+        names = tuple(dict.fromkeys(gang.name for gang, own in short if own.min_member and not room(nodes, own)))
+        return Problem(
+            question,
+            tuple(sorted(scope.causes)),
+            best,
+            is_complete,
+            scope.named_queues,
+            names,
+            scope.cluster.system == "yunikorn" and any(scope.statuses[name].definition.is_gang for name in names),
+            tuple(rejected.items()),
         )
 
-    def _seconds(self) -> float:
-        if (left := self._deadline - time.monotonic()) <= 0:
-            raise _OutOfTime
-        return left
+    def _resolving(self, goal: Goal, first: Obstacle, rejected: dict[str, str]) -> Iterator[list[Trial]]:
+        """Yield the smallest variants of each remedy that meets the goal, least risky first."""
+        trials, order = self._trials, itertools.count()
+        assert first.scope is not None
+        # A deadlock is one problem, however many checks and gangs show it.
+        names, is_deadlock = set(first.scope.causes), Question.DEADLOCK in goal.questions
+        is_shared = names <= set(trials.before.result(Question.DEADLOCK).gangs) and not is_deadlock
+        earlier = [
+            t for t, own in self._solutions if own == names or (is_shared and names <= own) or not trials.is_small
+        ]
+        reused = [each for each in earlier if trials.obstacle(goal, each) is None]
+        yield reused
+        if reused and trials.is_small:
+            return
+        heap: list[tuple[int, int, int, Goal, _Values, Remedy]] = []
+        seen = {first.signature}
+
+        def propose(goal: Goal, base: _Values, depth: int, scope: Scope) -> None:
+            least = max((each.risk.level for each in _changes(base)), default=0)
+            for remedy in filter(None, trials.remedies(scope).all()):
+                risk = max(least, remedy[0].at(max(remedy[0].guess, 1)).risk.level)
+                heapq.heappush(heap, (risk, depth, next(order), goal, base, remedy))
+
+        propose(goal, (), 1, first.scope)
+        while heap:
+            _, depth, _, own_goal, base, remedy = heapq.heappop(heap)
+            values, obstacle = self._attempt(own_goal, base, remedy)
+            if obstacle is None:
+                values, trial = self._smallest(values, lambda each, own=own_goal: trials.obstacle(own, each) is None)  # type: ignore[misc]
+                yield [trial, *self._safeguarded(own_goal, values, trial)]
+                fix = trials.fix(trial, next(iter(goal.questions), None))
+                broken = [q for q, _, new in fix.verdicts if new is Verdict.VIOLATED] if fix else []
+                own_goal = replace(own_goal, questions=(*own_goal.questions, *broken))
+                obstacle = trials.obstacle(own_goal, trial)
+            elif not base and (changes := _changes(values)):
+                rejected.setdefault(changes[0].text + (", with related changes" if changes[1:] else ""), obstacle.text)
+            may_continue = depth < _MAX_CAUSES and len(seen) <= (_MAX_CONTINUED if trials.is_small else 1)
+            if obstacle and obstacle.scope and obstacle.signature not in seen and may_continue:
+                if obstacle.scope.is_about_starting or trials.is_small:
+                    seen.add(obstacle.signature)
+                    propose(own_goal, values, depth + 1, obstacle.scope)
+
+    def _attempt(self, goal: Goal, base: _Values, remedy: Remedy) -> tuple[_Values, Obstacle | None]:
+        """Try a remedy at the size that the cause suggests, and then at its extreme."""
+        sizes = [tuple(each.guess for each in remedy), tuple(each.steps for each in remedy)]
+        values, obstacle = base, Obstacle("it changes nothing")
+        for steps in dict.fromkeys(each for each in (sizes if self._trials.is_small else sizes[1:]) if any(each)):
+            values = (*base, *zip(remedy, steps, strict=True))
+            trial = self._trials.run(_changes(values))
+            if (found := Obstacle(trial) if isinstance(trial, str) else self._trials.obstacle(goal, trial)) is None:
+                return values, None
+            obstacle = found
+        return values, obstacle
+
+    def _smallest(self, values: _Values, is_enough: Callable[[Trial], bool]) -> tuple[_Values, Trial]:
+        """Drop the settings that are not needed, riskiest first, and take the others back as far as possible."""
+        best = self._trials.run(_changes(values))
+        assert isinstance(best, Trial)
+        probes = itertools.count() if self._trials.is_small else iter(range(_PROBES_IF_LARGE))
+
+        def accepts(steps: dict[int, int]) -> bool:
+            nonlocal best, values
+            smaller = tuple((each, steps.get(i, step)) for i, (each, step) in enumerate(values))
+            if not (changes := _changes(smaller)) or next(probes, None) is None:
+                return False
+            trial = self._trials.run(changes)
+            if is_accepted := isinstance(trial, Trial) and is_enough(trial):
+                best, values = trial, smaller
+            return is_accepted
+
+        def drop(positions: Sequence[int]) -> None:
+            if positions and not accepts(dict.fromkeys(positions, 0)) and len(positions) > 1:
+                drop(positions[: len(positions) // 2])
+                drop(positions[len(positions) // 2 :])
+
+        def used() -> list[int]:
+            return [i for i, (_, step) in enumerate(values) if step]
+
+        try:
+            drop(sorted(used(), key=lambda i: -values[i][0].at(values[i][1]).risk.level))
+            for i in used():
+                if not accepts({i: 0}):
+                    bisect.bisect_left(range(1, values[i][1]), True, key=lambda step, i=i: accepts({i: step}))  # type: ignore[misc]
+        except OutOfTime:
+            pass  # what was accepted so far is verified, and the next trial ends the search
+        return values, best
+
+    def _safeguarded(self, goal: Goal, values: _Values, trial: Trial) -> Iterator[Trial]:
+        """If the problem can return, yield the fix together with a setting that prevents that."""
+        trials, question = self._trials, next(iter(goal.questions), None)
+
+        def verdict(each: Trial) -> Verdict | None:
+            fix = trials.fix(each, question) if trials.obstacle(goal, each) is None else None
+            return fix.lasting.verdict if fix and fix.lasting else None
+
+        if not trials.is_small or verdict(trial) is not Verdict.VIOLATED:
+            return
+        if any(each.risk.is_costly for each in trial.plan.changes):
+            return
+        first = trials.obstacle(goal)
+        assert first is not None
+        assert first.scope is not None
+        for setting in trials.remedies(first.scope).safeguards():
+            # The mildest value first: a strict one would make the fix itself unnecessary, at a higher price.
+            for step in range(1, min(setting.steps, _MAX_CAUSES) + 1):
+                guarded = trials.run(_changes(more := (*values, (setting, step))))
+                if isinstance(guarded, Trial) and verdict(guarded) is Verdict.HOLDS:
+                    yield self._smallest(more, lambda each: verdict(each) is Verdict.HOLDS)[1]
+                    return
 
 
-def _harm(fix: Fix) -> tuple[int, int]:
-    return sum(after is not Verdict.HOLDS for _, _, after in fix.verdicts), len(fix.loses)
+def _rank(fix: Fix) -> tuple[object, ...]:
+    """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better."""
+    tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
+    returns = fix.lasting is not None and fix.lasting.verdict is Verdict.VIOLATED
+    return len(fix.worsens), tier, returns, len(fix.loses), fix.risk.level, len(fix.changes)

@@ -9,9 +9,12 @@ from pathlib import Path
 
 from gangproof._aliases import ignores_released_argument
 from gangproof.analysis.diagnosis import Diagnosis, diagnose
+from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Result, Verdict, verify
 from gangproof.analysis.verification.deadlocked import deadlocked, reconciled
-from gangproof.fixes import Fixes, find_fixes
+from gangproof.editing.source import Source
+from gangproof.fixes import Fixes
+from gangproof.fixes.search import fixes_of
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
@@ -68,6 +71,8 @@ class Review(Displayed):
     """The caveats of the input, the placements and all checks."""
     fixes: Fixes | None = None
     """Set by ``with_fixes``."""
+    lasting: tuple[Result, ...] = ()
+    """For each check that holds, whether it still does when more gangs of the same shapes arrive."""
 
     @property
     def decided(self) -> bool:
@@ -145,11 +150,15 @@ def build(
                 (*(each for check in checks for each in check.result.caveats), *placed.caveats, *subject.caveats)
             )
         ),
+        lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10),
     )
 
 
-def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False) -> Review:
-    """Return the review with verified fixes. ``quick`` looks for one fix of each violation, in small clusters only."""
+def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False, gangs: Sequence[str] = ()) -> Review:
+    """Return the review with verified fixes, also for those of ``gangs`` that only have to wait.
+
+    ``quick`` looks for one fix of each violation, in small clusters only.
+    """
     subject = review.subject
     if not isinstance(subject.question, Cluster) or not subject.inputs:
         return replace(review, fixes=Fixes())
@@ -160,7 +169,9 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False)
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
     try:
-        found = find_fixes(*subject.inputs, system=subject.system.value, time_limit=time_limit, quick=quick)
+        source = Source.read(subject.inputs, subject.system)
+        known = [each.result for each in review.checks if each.cluster == source.cluster]
+        found = fixes_of(source, time_limit=time_limit, quick=quick, gangs=gangs, known=known)
     except Exception as error:
         if not quick or os.environ.get("GANGPROOF_DEBUG"):
             raise

@@ -17,3 +17,7 @@ class Profile:
     """Whether ``policy`` models another system, and is only the closest one."""
     rules: str = ""
     """A subclass of ``Rules``: what proofs may assume about it. Without one, its verdicts are NOT CHECKED."""
+    remedies: str = ""
+    """A subclass of ``Remedies``: its own settings that may fix a problem, and the rules of its webhooks."""
+    arrivals: str = ""
+    """A subclass of ``Arrivals``: what the proofs about any number of future gangs may assume."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import unicodedata
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -77,6 +77,8 @@ class Collection:
         self.native: tuple[Field, Cluster] | None = None
         self.unreadable: dict[str, str] = {}
         """Why each skipped live object cannot be read, by name."""
+        self.members: dict[str, Sequence[Pod]] = {}
+        """The pods of each gang, once a cluster is read."""
         self.named_files: set[str] = set()
         self.taken_at: int | None = None
         """The time of the latest snapshot in the input."""

@@ -19,7 +19,17 @@ def resource_name(name: str, system: str = "kubernetes") -> str:
 
 
 def show(name: str, amount: int) -> str:
-    """Format an amount: cores and GPUs with up to three decimals, bytes in the largest whole unit."""
+    """Format an amount for people: like ``exact``, but a long number of bytes is cut to two decimals of Gi or Ti."""
+    text = exact(name, amount)
+    if (name in _BYTES or name.startswith("hugepages-")) and amount >= 2**30 and len(text.rstrip("TGMKi")) > 4:
+        suffix = "Ti" if amount >= 10 * 2**40 else "Gi"
+        whole, hundredths = divmod(amount * 100 // _UNITS[suffix], 100)
+        return f"{whole}.{hundredths:02}{suffix}"
+    return text
+
+
+def exact(name: str, amount: int) -> str:
+    """Format an amount as a quantity: cores and GPUs with up to three decimals, bytes in the largest whole unit."""
     if name == VCORE or name == "gpu" or name.endswith("/gpu"):
         sign, (whole, part) = "-" if amount < 0 else "", divmod(abs(amount), 1000)
         return f"{sign}{whole}" + (f".{part:03}".rstrip("0") if part else "")

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.api.review import Reviewed
-from gangproof.fixes.report import ProblemJson, fixes_json
+from gangproof.fixes import Fix, Fixes, Problem
+from gangproof.fixes.report import attachments, named, without_fix
 from gangproof.render.answers.lint import FINDING
 from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.render.answers.views import At, View, each, plain
@@ -26,8 +28,50 @@ def _dropped(check: Check) -> list[str]:
     return list(dict.fromkeys(caveat.text for caveat in check.result.caveats))
 
 
-def _fixes(review: Review) -> list[ProblemJson]:
-    return fixes_json(review.fixes) if review.fixes else []
+@dataclass(frozen=True, slots=True)
+class _NamedFix:
+    name: str
+    fix: Fix
+
+
+@dataclass(frozen=True, slots=True)
+class _NamedProblem:
+    problem: Problem
+    alternatives: tuple[_NamedFix, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Rejected:
+    """A candidate that does not resolve the problem, and why."""
+
+    change: str
+    reason: str
+
+
+def _problems(review: Review) -> list[_NamedProblem]:
+    return _named(review.fixes or Fixes())
+
+
+def _named(fixes: Fixes) -> list[_NamedProblem]:
+    problems = enumerate(fixes.problems, 1)
+    return [_NamedProblem(own, tuple(_NamedFix(*pair) for pair in named(i, own))) for i, own in problems]
+
+
+def _verdicts(own: _NamedFix) -> dict[str, str]:
+    return {question.value: after.value for question, _, after in own.fix.verdicts}
+
+
+def _steps(own: _NamedFix) -> list[str]:
+    files = attachments(own.name, own.fix)
+    return [step.by_hand or step.command(files[step.attachment] if step.attachment else "") for step in own.fix.steps]
+
+
+def _rejected(own: _NamedProblem) -> list[Rejected]:
+    return [Rejected(*pair) for pair in own.problem.rejected]
+
+
+def _why_none(own: _NamedProblem) -> str | None:
+    return None if own.alternatives else without_fix(own.problem)
 
 
 def _diagnoses(review: Review) -> list[Diagnosis]:
@@ -48,6 +92,29 @@ _COUNTEREXAMPLE = View(
     "summary in_snapshot",
     gangs=At("reasons", reasons_json),
     steps=each("steps", View("Step", "A step of a counterexample.", "event gangs nodes text")),
+)
+_LASTING = View(
+    "Lasting",
+    "Whether a verdict that holds still does when any number of gangs of the same shapes keep arriving.",
+    "question verdict summary",
+    violations=each("violations", _COUNTEREXAMPLE),
+)
+_FIX = View(
+    "Fix",
+    "A verified fix. name is the stem of its files, verdicts are those that it changes, and steps are its commands.",
+    "name fix.changes fix.gains fix.unblocks fix.loses fix.risk",
+    verdicts=_verdicts,
+    steps=_steps,
+    lasting=At("fix.lasting", _LASTING),
+)
+_PROBLEM = View(
+    "Problem",
+    "A violated check or a blocked gang, with its fixes. complete is false if the search ran out of time.",
+    "problem.gangs problem.complete",
+    check="problem.question",
+    alternatives=each("alternatives", _FIX),
+    why_none=_why_none,
+    rejected=_rejected,
 )
 _CHECK = View(
     "Check",
@@ -88,7 +155,8 @@ _REVIEW = View(
     "placed.dropped placed.refusals cautions subject.warnings",
     At(_snapshot, SNAPSHOT),
     checks=each("checks", _CHECK),
-    fixes=_fixes,
+    fixes=each(_problems, _PROBLEM),
+    lasting=each("lasting", _LASTING),
     not_checked=each("not_checked", _NOT_CHECKED),
     greedy=At("placed", _GREEDY),
     optimal=At("placed.solution", _BEST),
@@ -101,6 +169,11 @@ REVIEW = View(
     At("review", _REVIEW),
     At("changes", View("Changes", "", before=At("before", _REVIEW), changes=_changes)),
 )
+
+
+def fixes_json(fixes: Fixes) -> list[dict[str, Any]]:
+    """Return the JSON of each problem."""
+    return [plain(_PROBLEM(each)) for each in _named(fixes)]
 
 
 def review_json(review: Review) -> dict[str, Any]:

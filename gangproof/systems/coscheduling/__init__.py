@@ -2,4 +2,6 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("coscheduling", "kubernetes", is_stand_in=True)
+PROFILE = Profile(
+    "coscheduling", "kubernetes", is_stand_in=True, remedies="gangproof.systems.kubernetes.remedies:KubernetesRemedies"
+)

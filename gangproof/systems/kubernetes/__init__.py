@@ -2,4 +2,10 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("kubernetes", "kubernetes", rules="gangproof.systems.kubernetes.rules:KubernetesRules")
+PROFILE = Profile(
+    "kubernetes",
+    "kubernetes",
+    rules="gangproof.systems.kubernetes.rules:KubernetesRules",
+    remedies="gangproof.systems.kubernetes.remedies:KubernetesRemedies",
+    arrivals="gangproof.systems.kubernetes.arrivals:KubernetesArrivals",
+)

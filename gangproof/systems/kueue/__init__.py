@@ -2,4 +2,9 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("kueue", "kueue")
+PROFILE = Profile(
+    "kueue",
+    "kueue",
+    remedies="gangproof.systems.kueue.remedies:KueueRemedies",
+    arrivals="gangproof.systems.kueue.arrivals:KueueArrivals",
+)

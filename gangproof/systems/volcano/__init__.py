@@ -2,4 +2,10 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("volcano", "volcano", rules="gangproof.systems.volcano.rules:VolcanoRules")
+PROFILE = Profile(
+    "volcano",
+    "volcano",
+    rules="gangproof.systems.volcano.rules:VolcanoRules",
+    remedies="gangproof.systems.volcano.remedies:VolcanoRemedies",
+    arrivals="gangproof.systems.volcano.arrivals:VolcanoArrivals",
+)

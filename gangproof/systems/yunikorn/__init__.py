@@ -2,4 +2,10 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("yunikorn", "yunikorn-current", rules="gangproof.systems.yunikorn.rules:YuniKornRules")
+PROFILE = Profile(
+    "yunikorn",
+    "yunikorn-current",
+    rules="gangproof.systems.yunikorn.rules:YuniKornRules",
+    remedies="gangproof.systems.yunikorn.remedies:YuniKornRemedies",
+    arrivals="gangproof.systems.yunikorn.arrivals:YuniKornArrivals",
+)

@@ -169,6 +169,7 @@ class ClusterBuilder:
             self._note_taint_eviction(bound)
         status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime)
         self.record(field, source.created, source.number, status, left)
+        self.collection.members[gang.name] = pods
         return status
 
     def add_singly(self, pod: Pod, header: Application, hold: Reason | None = None) -> None:

@@ -7,25 +7,13 @@ from pathlib import Path
 
 import pytest
 import yaml
+from fix_objects import node, obj, pod
 
 from gangproof.cli import run
-from gangproof.fixes import find_fixes
-from gangproof.fixes.source import Source
+from gangproof.editing.source import Source
+from gangproof.fixes import Risk, find_fixes
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
-
-
-def obj(api, kind, name, **members):
-    return {"apiVersion": api, "kind": kind, **members, "metadata": {"name": name, **members.get("metadata", {})}}
-
-
-def node(cpu):
-    return obj("v1", "Node", "n1", status={"allocatable": {"cpu": str(cpu), "pods": "20"}})
-
-
-def pod(name, scheduler, metadata):
-    spec = {"schedulerName": scheduler, "containers": [{"name": "c", "resources": {"requests": {"cpu": "1"}}}]}
-    return obj("v1", "Pod", name, metadata=metadata, spec=spec)
 
 
 QUEUES = """partitions:
@@ -116,8 +104,13 @@ def apply_every_fix(source, tmp_path, capsys):
             after = review(copy)
             verdicts = {each["question"]: each["verdict"] for each in after["checks"]}
             assert fix["verdicts"].items() <= verdicts.items()
-            assert set(after["greedy"]["admitted"]) - set(before["greedy"]["admitted"]) == set(fix["gains"])
-            assert verdicts[problem["check"]] == "holds" if problem["check"] else problem["gangs"][0] in fix["gains"]
+            waiting = {each["gang"] for each in after["outlooks"] if each["outlook"] == "wait"}
+            assert set(fix["gains"]) <= set(after["greedy"]["admitted"])
+            assert set(fix["unblocks"]) <= waiting | set(after["greedy"]["admitted"])
+            if problem["check"]:
+                assert verdicts[problem["check"]] == "holds"
+            else:
+                assert problem["gangs"][0] in (*fix["gains"], *fix["unblocks"])
             changes += fix["changes"]
     return " ".join(changes)
 
@@ -128,7 +121,7 @@ def apply_every_fix(source, tmp_path, capsys):
 @pytest.mark.parametrize(
     ("objects", "settings"),
     [
-        (yunikorn, ["resources.max", "maxapplications", "Hard"]),
+        (yunikorn, ["resources.max", "maxapplications"]),
         (volcano, ["weight", "capacity", "node"]),
         (kueue, ["nominalQuota"]),
     ],
@@ -145,7 +138,8 @@ def test_every_fix_of_an_example_works(example, tmp_path, capsys):
 
 
 def test_the_change_is_the_smallest_and_keeps_the_rest_of_the_text(tmp_path):
-    (fix,) = find_fixes(written(tmp_path, yunikorn()), quick=True).problems[0].fixes
+    fixes = find_fixes(written(tmp_path, yunikorn())).problems[0].fixes
+    (fix,) = [each for each in fixes if each.risk is Risk.LIMIT]
     (patch,) = fix.patches
     # With five CPUs one of two gangs of three always completes.
     assert patch.operations == ({"op": "add", "path": "/data/queues.yaml", "value": QUEUES.replace("4", '"5"')},)

@@ -401,17 +401,16 @@ def test_regressions(tmp_path: Path, before: list, after: list, regressions: lis
 
 
 def test_reclaim_on_a_full_cluster_needs_enqueue_removed(tmp_path: Path) -> None:
-    (problem,) = find_fixes(
-        written(tmp_path / "cluster.json", [*VOLCANO, queue("b"), HOG, volcano_job("g", 2)])
-    ).problems
+    path = written(tmp_path / "cluster.json", [*VOLCANO, queue("b"), HOG, volcano_job("g", 2)])
+    (problem,) = find_fixes(path, gangs=["g"]).problems
     assert [fix.loses for fix in problem.fixes if "reclaim" in fix.changes[0]] == [("default/hog",)]
 
 
-def test_a_closed_queue_is_opened_by_hand(tmp_path: Path) -> None:
+def test_a_closed_queue_is_opened_by_a_command(tmp_path: Path) -> None:
     objects = [node(4), queue("a", "Closed"), volcano_group("g", 2, 2)]
     (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
     assert (problem.fixes[0].gains, problem.fixes[0].patches) == (("default/g",), ())
-    assert "--action open --name a" in problem.fixes[0].manual[0]
+    assert "action: OpenQueue" in problem.fixes[0].steps[0].attachment.content
 
 
 def test_pods_without_requests_get_the_backfill_action(tmp_path: Path) -> None:
@@ -441,7 +440,7 @@ def test_elastic_jobs_below_their_placeholder_minimum_are_not_called_deadlocked(
 
 def test_a_failed_automatic_search_for_fixes_keeps_the_review(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     found = review(written(tmp_path / "cluster.json", [node(1), pod_group("g", 2, 2)]))
-    monkeypatch.setattr("gangproof.fixes.search.remedies", lambda scope: {}["missing"])
+    monkeypatch.setattr("gangproof.remedies.base.Remedies.all", lambda self: {}["missing"])
     with pytest.raises(KeyError):
         with_fixes(found, quick=True)
     monkeypatch.delenv("GANGPROOF_DEBUG")

@@ -1,0 +1,120 @@
+"""Whether a verdict still holds when any number of gangs of the same shapes keep arriving.
+
+A shape is a batch gang of the snapshot, running or waiting, without its name. The question is about the cluster after
+its present work has finished. HOLDS has a proof that does not depend on the number of gangs. VIOLATED has a run of
+some copies, which comes from ``verify`` like any other.
+"""
+
+# float: seconds only
+from __future__ import annotations
+
+import pkgutil
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.arrivals import Arrivals
+from gangproof.analysis.verification import Question, Result, Verdict, verify
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.rules import Rules
+from gangproof.systems import PROFILES
+from reference.cluster import Cluster
+from reference.errors import sample
+
+_MAX_SHAPES: Final = 4
+"""How many shapes get copies in the search for a run."""
+_MAX_COPIES: Final = 12
+_MAX_STATES: Final = 2_000
+
+
+def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 5.0) -> tuple[Result, ...]:
+    """For each of the ``results`` that holds, decide whether it lasts. Each search may take ``time_limit`` seconds."""
+    holding = [each for each in results if each.verdict is Verdict.HOLDS]
+    if not holding:
+        return ()
+    prover = _Prover(cluster, time_limit)
+    return tuple(prover.answer(each) for each in holding)
+
+
+class _Prover:
+    def __init__(self, cluster: Cluster, seconds: float) -> None:
+        self._profile = PROFILES[cluster.system or "yunikorn"]
+        kind: type[Arrivals] = pkgutil.resolve_name(self._profile.arrivals) if self._profile.arrivals else Arrivals
+        self._arrivals, self._seconds = kind(replace(cluster, system=self._profile.name)), seconds
+        self._answers: dict[tuple[Question, tuple[tuple[str, int], ...]], Result] = {}
+
+    def answer(self, now: Result) -> Result:
+        question = now.question
+        if now.by_design:
+            return replace(now, caveats=())
+        if not self._arrivals.shapes:
+            return Result(question, Verdict.UNKNOWN, "the input has no batch gang whose shape could arrive again")
+        if question is Question.QUOTA and self._enforces_maxima():
+            return Result(question, Verdict.HOLDS, "the scheduler checks each pod against every maximum")
+        if proof := self._proof(question):
+            return Result(question, Verdict.HOLDS, proof)
+        for copies in self._candidates():
+            if (found := self._verified(question, copies)).verdict is Verdict.VIOLATED:
+                like = sample([f"{count} like {name}" for name, count in copies.items()])
+                first = replace(found.violations[0], in_snapshot=False)
+                return Result(
+                    question, Verdict.VIOLATED, f"when new gangs arrive ({like}), {first.summary}", violations=(first,)
+                )
+        return Result(question, Verdict.UNKNOWN, "no proof for any number of gangs was found, and no run against it")
+
+    def _proof(self, question: Question) -> str:
+        """Each proof needs the oracle's HOLDS for some copies, so that what it does not model is not overlooked."""
+        if question is Question.QUOTA or not self._arrivals.is_complete:
+            return ""
+        reason = self._no_deadlock(lone_gangs_too=question is not Question.DEADLOCK)
+        if question is Question.BELOW_MINIMUM and self._rules.evicts() and self._arrivals.may_evict():
+            return ""
+        if question is Question.NEVER_STARTS and self._arrivals.may_starve():
+            return ""
+        if not reason or self._verified(question, self._pairs).verdict is not Verdict.HOLDS:
+            return ""
+        if question is Question.DEADLOCK:
+            return reason
+        if question is Question.BELOW_MINIMUM:
+            return f"no such gang can evict another, and {reason}"
+        each_once = dict.fromkeys(self._arrivals.shapes, 1)
+        if len(each_once) > _MAX_SHAPES and self._verified(question, each_once).verdict is not Verdict.HOLDS:
+            return ""
+        return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
+
+    def _no_deadlock(self, lone_gangs_too: bool) -> str:
+        if self._verified(Question.DEADLOCK, self._pairs).by_design:
+            return "no gang is ever partly placed"
+        # A single gang of equal pods that fits the idle cluster completes wherever its first pods are.
+        is_mixed = any(len(each.definition.task_groups) > 1 for each in self._arrivals.shapes.values())
+        if self._arrivals.blocked_gangs(1 if lone_gangs_too and is_mixed else 2) == {}:
+            return "by counting, any number of partly placed gangs leave room for one of them to continue"
+        return ""
+
+    @cached_property
+    def _pairs(self) -> dict[str, int]:
+        return dict.fromkeys(list(self._arrivals.shapes)[:_MAX_SHAPES], 2)
+
+    def _candidates(self) -> Iterable[Mapping[str, int]]:
+        counted = self._arrivals.blocked_gangs(2)
+        if counted and sum(counted.values()) <= _MAX_COPIES:
+            yield counted
+        yield self._pairs
+
+    def _verified(self, question: Question, copies: Mapping[str, int]) -> Result:
+        key = question, tuple(copies.items())
+        if key not in self._answers:
+            cluster = self._arrivals.with_copies(copies)
+            found = verify(cluster, questions=[question], time_limit=self._seconds, max_states=_MAX_STATES)
+            self._answers[key] = found[question]
+        return self._answers[key]
+
+    @cached_property
+    def _rules(self) -> Rules:
+        rules: Rules = pkgutil.resolve_name(self._profile.rules)(Inventory(self._arrivals.with_copies(self._pairs)))
+        return rules
+
+    def _enforces_maxima(self) -> bool:
+        queues = self._arrivals.idle.queues
+        return all(self._rules.enforces(queue.name, name) for queue in queues for name in queue.maximum)

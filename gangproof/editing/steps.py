@@ -1,0 +1,97 @@
+"""The commands that apply a change to a running cluster."""
+
+from __future__ import annotations
+
+import enum
+import shlex
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any, Final
+
+from gangproof.editing.text import as_json, as_yaml
+from reference.manifests.core.objects import Object
+
+FILE: Final = "\0"
+"""In a word of a command, the path of the step's attachment. No real argument can contain this character."""
+INTO: Final = "\0>"
+"""The word that redirects a command's output."""
+
+
+class Phase(enum.IntEnum):
+    """The order of the steps of a fix. All workloads stop before any starts again, so that none overtakes another."""
+
+    CREATE = enum.auto()
+    PATCH = enum.auto()
+    RELOAD = enum.auto()
+    STOP = enum.auto()
+    WAIT = enum.auto()
+    START = enum.auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Attachment:
+    """A file that a command reads. Its suffix is not that of an input, as the fixes may be inside the input."""
+
+    suffix: str
+    content: str
+    about: str = ""
+    """Tells apart the files of different objects that have the same content."""
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """A command, or without ``words`` something to do by hand."""
+
+    phase: Phase
+    words: tuple[str, ...] = ()
+    attachment: Attachment | None = None
+    by_hand: str = ""
+
+    def command(self, file: str) -> str:
+        """Return the shell command, given the path of the attachment."""
+        return " ".join(">" if word == INTO else shlex.quote(word.replace(FILE, file)) for word in self.words)
+
+
+def kubectl(phase: Phase, *words: str, attachment: Attachment | None = None) -> Step:
+    """Return a step that runs kubectl."""
+    return Step(phase, ("kubectl", *words), attachment)
+
+
+def create(phase: Phase, manifest: dict[str, Any]) -> Step:
+    """Return the step that creates an object."""
+    return kubectl(phase, "create", "-f", FILE, attachment=Attachment(".manifest", as_yaml(manifest)))
+
+
+def merge(phase: Phase, obj: Object, patch: dict[str, Any]) -> Step:
+    """Return the step that applies a short merge patch."""
+    return kubectl(phase, "patch", *target(obj), "--type=merge", f"--patch={as_json(patch)}")
+
+
+def target(obj: Object) -> tuple[str, ...]:
+    """Return the arguments that name an object for kubectl."""
+    namespace = [f"--namespace={obj.namespace}"] if obj.display_name != obj.name else []
+    return (f"{obj.kind.lower()}{'.' * bool(obj.group)}{obj.group}/{obj.name}", *namespace)
+
+
+def operations(old: Any, new: Any, pointer: str = "") -> Iterator[dict[str, object]]:
+    """Yield a JSON patch (RFC 6902). It touches only what differs, because a snapshot leaves fields out."""
+    if old is new:
+        return
+    if isinstance(old, dict) and isinstance(new, dict):
+        for key in {**old, **new}:
+            below = f"{pointer}/{key.replace('~', '~0').replace('/', '~1')}"
+            if key not in new:
+                yield {"op": "remove", "path": below}
+            else:
+                yield from operations(old.get(key), new[key], below)
+    elif isinstance(old, list) and isinstance(new, list) and 0 < len(old) <= len(new) and isinstance(old[0], dict):
+        for i, each in enumerate(new):
+            if i < len(old):
+                below = f"{pointer}/{i}"  # an add at an index would insert
+                yield from (
+                    {**o, "op": "replace"} if o["path"] == below else o for o in operations(old[i], each, below)
+                )
+            else:
+                yield {"op": "add", "path": f"{pointer}/-", "value": each}
+    elif old != new:
+        yield {"op": "add", "path": pointer, "value": new}

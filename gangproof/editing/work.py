@@ -1,0 +1,137 @@
+"""The objects behind a gang, and what deleting or resubmitting them does."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Final
+
+from gangproof.editing.edits import Edit, delete, remove
+from gangproof.editing.source import Source
+from reference.errors import sample
+from reference.manifests import PlaceOf
+from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.pods import Pod
+from reference.manifests.yunikorn.labels import is_placeholder
+from reference.parsing.document import Field
+
+_GROUP_KINDS: Final = ("PodGroup", "CompositePodGroup", "Workload")
+_JOB_LABELS: Final = ("controller-uid", "batch.kubernetes.io/controller-uid")
+_SPARK_ROLES: Final = ("driver", "executor")
+
+
+@dataclass(frozen=True, slots=True)
+class Template:
+    """Where a workload states the spec and the metadata of some of its pods. Spark has both in one mapping."""
+
+    spec: Field
+    metadata: Field
+
+
+@dataclass(frozen=True, slots=True)
+class Work:
+    """The objects of one gang."""
+
+    gang: str
+    owners: tuple[Object, ...]
+    """What the user submitted: workloads, and pods without a controller in the input."""
+    dependents: tuple[Object, ...]
+    """What controllers made from them."""
+    group: Object | None
+    """Its PodGroup or Kueue Workload, which may be one of the dependents."""
+    pods: tuple[Pod, ...]
+
+    @property
+    def title(self) -> str:
+        """The owners in words."""
+        kinds = {each.kind for each in self.owners}
+        if len(kinds) == 1 and len(self.owners) > 1:
+            return f"gang {self.gang} ({kinds.pop()}s {sample([each.full_name for each in self.owners], 2)})"
+        return " and ".join(f"{each.kind} {each.full_name}" for each in self.owners[:3]) or self.gang
+
+    @property
+    def is_live(self) -> bool:
+        """Whether it exists in a cluster, so that most of its fields can no longer be changed."""
+        return bool(self.dependents) or any(is_stored(each.field) or each.status.value for each in self.owners)
+
+    @property
+    def running(self) -> int:
+        """The number of its bound pods, without placeholders."""
+        return sum(pod.is_bound and not is_placeholder(pod) for pod in self.pods)
+
+    def templates(self) -> list[Template]:
+        """Return the pod templates of the owners."""
+        return [template for owner in self.owners for template in _templates(owner)]
+
+    def deleted(self) -> list[Edit]:
+        """Return the effects of deleting the owners."""
+        return [delete(each.field) for each in (*self.owners, *self.dependents)]
+
+    def resubmitted(self) -> list[Edit]:
+        """Return the effects of deleting the owners and creating them again, after all other gangs."""
+        effects = [delete(each.field) for each in self.dependents]
+        for each in self.owners:
+            effects += [remove(each.field, "status"), remove(each.metadata, "creationTimestamp"), *generated(each)]
+        return effects
+
+
+def work_of(source: Source, gang: str) -> Work:
+    """Find the objects of a gang."""
+    pods = tuple(source.collection.members.get(gang, ()))
+    place = source.collection.notices.source(PlaceOf.GANG, gang)
+    defining = source.object_at(place) if place else None
+    group = defining if defining and defining.kind in _GROUP_KINDS else None
+    owners: dict[int, Object] = {}
+    dependents: dict[int, Object] = {}
+    for pod in pods:
+        own = None if pod.is_template else source.object_at(pod.source)
+        if pod.workload is not None and (workload := source.object_at(pod.workload.source.field)):
+            owners[workload.number] = workload
+        if own is not None:
+            (dependents if pod.workload or is_placeholder(pod) else owners)[own.number] = own
+    if defining is not None and not pods and group is None:
+        owners[defining.number] = defining
+    for each in list(owners.values()):
+        dependents |= {below.number: below for below in source.dependents(each)}
+    top = tuple(each for number, each in owners.items() if number not in dependents)
+    return Work(gang, top, tuple(dependents.values()), group, pods)
+
+
+def identity(source: Source, gang: str) -> tuple[str, ...]:
+    """Return a key that a gang keeps when it is resubmitted. Its name may be that of a generated PodGroup."""
+    pods = source.collection.members.get(gang, ())
+    workload = next((pod.workload for pod in pods if pod.workload), None)
+    if workload is not None:
+        return workload.source.kind, workload.full_name
+    return ("Pod", min(pod.full_name for pod in pods)) if pods else (gang,)
+
+
+def generated(obj: Object) -> list[Edit]:
+    """Return the removal of the fields that were set for one instance of an object, and must not be in the next."""
+    if obj.kind == "Pod":
+        return [remove(obj.spec, "nodeName")]
+    if (obj.group, obj.kind) == ("batch", "Job") and not obj.spec.mapping().get("manualSelector"):
+        labels = (remove(obj.spec, "template", "metadata", "labels", key) for key in _JOB_LABELS)
+        return [remove(obj.spec, "selector"), *labels]
+    return []
+
+
+def mappings(field: Field) -> Iterator[Field]:
+    """Yield every mapping in a value, outermost first, except those of a status."""
+    if isinstance(field.value, dict):
+        yield field
+        for key, each in field.members():
+            if key != "status":
+                yield from mappings(each)
+    elif isinstance(field.value, list):
+        for each in field.elements():
+            yield from mappings(each)
+
+
+def _templates(obj: Object) -> Iterator[Template]:
+    for each in mappings(obj.field):
+        spec = each.get("spec")
+        if spec is not None and isinstance(spec.value, dict) and "containers" in spec.value:
+            yield Template(spec, each.get("metadata") or each.child("metadata", {}))
+        elif obj.group == "sparkoperator.k8s.io" and each.path and each.path[-1] in _SPARK_ROLES:
+            yield Template(each, each)

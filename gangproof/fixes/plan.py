@@ -1,0 +1,116 @@
+"""Turns changes into the edits that the cluster undergoes and the commands that an operator runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+from typing import Any
+
+from gangproof.editing.edits import Addition, Edit, edited, value_at
+from gangproof.editing.source import Source
+from gangproof.editing.steps import FILE, INTO, Attachment, Phase, Step, kubectl, operations, target
+from gangproof.editing.text import as_json
+from gangproof.editing.work import Work, generated
+from gangproof.fixes.patches import ObjectPatch
+from gangproof.remedies.base import Remedies
+from gangproof.remedies.setting import Change
+from reference.manifests.core.objects import Object, is_stored
+from reference.parsing.pruning import REMOVED
+
+
+class Refused(Exception):
+    """The system's webhook accepts the patches in no order."""
+
+
+class Plan:
+    """Changes of ``source``, under the rules of its system."""
+
+    def __init__(self, source: Source, changes: Sequence[Change], rules: type[Remedies]) -> None:
+        self.changes, self._source, self._rules = tuple(changes), source, rules
+        self._own = [edit for each in changes for edit in each.edits]
+        self._resubmitted = list({work.title: work for each in changes for work in each.resubmits}.values())
+        self.additions: list[Addition] = [new for each in changes for new in each.additions]
+        effects = [edit for each in changes for edit in each.effects]
+        effects += [edit for work in self._resubmitted if work.is_live for edit in work.resubmitted()]
+        self.edits: list[Edit] = [*self._own, *effects]
+        """All that differs once the steps have taken effect."""
+
+    @cached_property
+    def _changed(self) -> dict[int, tuple[Object, Any]]:
+        """Each object that the operator edits, with its new value."""
+        return self._values(self._own)
+
+    def _values(self, edits: Sequence[Edit]) -> dict[int, tuple[Object, Any]]:
+        old = self._source.collection.documents
+        new = {before.document: after.value for before, after in zip(old, edited(old, edits), strict=True)}
+        objects = filter(None, map(self._source.object_of, edits))
+        return {each.number: (each, value_at(new[each.field.document], each.field.path)) for each in objects}
+
+    @cached_property
+    def _owners(self) -> dict[int, Object]:
+        found = (self._source.object_at(owner.field) for work in self._resubmitted for owner in work.owners)
+        return {each.number: each for each in found if each is not None}
+
+    @cached_property
+    def patches(self) -> tuple[ObjectPatch, ...]:
+        """The patches, in an order in which the webhook accepts each. Raises Refused."""
+        pending = [each for number, each in self._changed.items() if number not in self._owners]
+        own = (each for each in self._source.objects() if each.group == self._rules.api_group)
+        state = {(each.kind, each.display_name): each.field.value for each in own} if self._rules.api_group else {}
+        found = []
+        while pending:
+            for position, (obj, value) in enumerate(pending):
+                key = obj.kind, obj.display_name
+                # A rule that the object breaks already is not one of this installation's.
+                if key not in state or set(self._rules.refusals(state | {key: value}, key)) <= set(
+                    self._rules.refusals(state, key)
+                ):
+                    state |= {key: value} if key in state else {}
+                    found.append(ObjectPatch(target(obj), tuple(operations(obj.field.value, value))))
+                    del pending[position]
+                    break
+            else:
+                raise Refused
+        # A patch made from a snapshot's copy of a configuration would erase the values that the snapshot left out.
+        return () if any(REMOVED in str(each.operations) for each in found) else tuple(found)
+
+    def is_patched(self, change: Change) -> bool:
+        """Return whether patches alone make this change."""
+        objects = list(map(self._source.object_of, change.edits))
+        is_other = change.steps or change.additions or change.resubmits
+        return not is_other and bool(self.patches) and all(each and each.number not in self._owners for each in objects)
+
+    def steps(self) -> tuple[Step, ...]:
+        """Return what to do to the cluster, in order."""
+        found = [step for each in self.changes for step in each.steps]
+        for patch in self.patches:
+            file = Attachment(".jsonpatch", as_json(patch.operations, 2) + "\n", " ".join(patch.target))
+            found.append(
+                kubectl(Phase.PATCH, "patch", *patch.target, "--type=json", f"--patch-file={FILE}", attachment=file)
+            )
+        for each in self.changes:
+            objects = [self._source.object_of(edit) for edit in each.edits]
+            if not all(objects) or (not self.patches and any(o and o.number not in self._owners for o in objects)):
+                found.append(Step(Phase.PATCH, by_hand=each.text))
+        found += [step for work in self._resubmitted for step in self._resubmission(work)]
+        return tuple(sorted(dict.fromkeys(found), key=lambda each: each.phase))
+
+    def _resubmission(self, work: Work) -> Iterator[Step]:
+        """The new object is made from the live one, because a snapshot has no images or commands."""
+        owners = list(filter(None, (self._source.object_at(each.field) for each in work.owners)))
+        if not work.is_live:
+            yield Step(Phase.START, by_hand=f"submit {work.title} from the changed files")
+            return
+        if not all(is_stored(each.field) and not (each.kind == "Pod" and any(each.owners())) for each in owners):
+            texts = "; ".join(each.text for each in self.changes if any(w.title == work.title for w in each.resubmits))
+            yield Step(Phase.START, by_hand=texts)
+            return
+        values = self._values([*self._own, *(edit for each in owners for edit in generated(each))])
+        for each in owners:
+            changes = list(operations(each.field.value, values[each.number][1])) if each.number in values else []
+            file, saved = Attachment(".resubmit", as_json(changes, 2) + "\n", " ".join(target(each))), f"{FILE}.new"
+            patch = ("patch", *target(each), "--type=json", f"--patch-file={FILE}", "--dry-run=client", "--output=json")
+            yield kubectl(Phase.CREATE, *patch, INTO, saved, attachment=file)
+            yield kubectl(Phase.STOP, "delete", *target(each), "--cascade=foreground")
+            yield kubectl(Phase.START, "create", "-f", saved, attachment=file)
+        yield Step(Phase.WAIT, ("sleep", str(self._rules.seconds_to_forget)))

@@ -1,0 +1,73 @@
+"""The results of a search for fixes."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+
+from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.editing.steps import Step
+from gangproof.fixes.patches import ObjectPatch
+from gangproof.remedies.setting import Risk
+
+
+@dataclass(frozen=True, slots=True)
+class Fix:
+    """A verified change and its other effects. ``diff`` is empty if the input cannot be edited as text."""
+
+    changes: tuple[str, ...]
+    gains: tuple[str, ...]
+    """Gangs that start only after the change, with nothing else happening."""
+    loses: tuple[str, ...]
+    """Gangs that no longer start, that may no longer start later, or that lose pods."""
+    verdicts: tuple[tuple[Question, Verdict, Verdict], ...]
+    """The checks whose verdict changes, with the verdict before and after."""
+    diff: str
+    patches: tuple[ObjectPatch, ...]
+    manual: tuple[str, ...] = ()
+    """The changes that no patch of a live object can make."""
+    steps: tuple[Step, ...] = ()
+    """All that an operator does to the cluster, in order. The patches are among them."""
+    unblocks: tuple[str, ...] = ()
+    """Gangs that were blocked, and now start in whatever order the running work finishes."""
+    risk: Risk = Risk.LIMIT
+    """That of its riskiest part."""
+    lasting: Result | None = None
+    """Whether the problem stays resolved when more gangs of the same shapes arrive."""
+
+    @property
+    def worsens(self) -> tuple[Question, ...]:
+        """The checks whose verdict gets worse."""
+        return tuple(q for q, old, new in self.verdicts if Verdict.VIOLATED is new or Verdict.HOLDS is old)
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are alternatives, best first."""
+
+    question: Question | None
+    gangs: tuple[str, ...]
+    fixes: tuple[Fix, ...] = ()
+    complete: bool = False
+    """Whether the search ended within the time limit."""
+    queues: tuple[str, ...] = ()
+    unplaceable: tuple[str, ...] = ()
+    """Those of the gangs that have a pod which fits no node."""
+    has_placeholders: bool = False
+    """Whether those pods are YuniKorn placeholders, which a task group describes."""
+    rejected: tuple[tuple[str, str], ...] = ()
+    """The candidates that did not resolve it, each with the reason."""
+
+    @property
+    def name(self) -> str:
+        """The name of the check or of the gang."""
+        return self.question.value if self.question else self.gangs[0]
+
+
+@dataclass(frozen=True, slots=True)
+class Fixes:
+    """The result of a search. The paths in the diffs start at ``base``."""
+
+    problems: tuple[Problem, ...] = ()
+    base: Path = Path()
+    is_quick: bool = False

@@ -1,0 +1,219 @@
+"""Tries changes on a cluster, and describes those that resolve a problem."""
+
+from __future__ import annotations
+
+import pkgutil
+import re
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.lasting import lasting
+from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.editing.text import NotEditable
+from gangproof.fixes.forecast import Forecast, Prospect, as_changed
+from gangproof.fixes.patches import base_directory, patched_texts, unified_diff
+from gangproof.fixes.plan import Plan, Refused
+from gangproof.fixes.results import Fix
+from gangproof.remedies.base import Remedies
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Change
+from gangproof.systems import PROFILES
+from reference.cluster import Reason, ReasonCode
+from reference.errors import InputError, sample
+
+_MAX_CACHED: Final = 50_000
+"""The most nodes and pods to keep in the clusters of earlier trials."""
+
+
+class OutOfTime(Exception):
+    """The time of one problem is used up."""
+
+
+@dataclass(frozen=True, slots=True)
+class Goal:
+    """The checks that must hold after a fix, and a gang that must have at least ``prospect``.
+
+    The gangs that are ``to_start`` must be in no deadlock in any order of events.
+    """
+
+    questions: tuple[Question, ...] = ()
+    gang: str = ""
+    prospect: Prospect = Prospect.WAITS
+    to_start: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Obstacle:
+    """Why a cluster does not meet a goal. With ``scope``, further remedies may remove it."""
+
+    text: str
+    scope: Scope | None = None
+
+    @property
+    def signature(self) -> object:
+        """What tells it from another obstacle. A change of the amounts alone is no progress."""
+        if self.scope is None:
+            return None
+        own = frozenset((name, why.code, re.sub(r"[\d.]+", "", why)) for name, why in self.scope.causes.items())
+        return self.scope.question, own, self.scope.resources
+
+
+@dataclass(slots=True, eq=False)
+class Trial:
+    """The cluster after ``plan``."""
+
+    plan: Plan
+    after: Forecast
+    names: Mapping[str, str]
+    """The new name of each gang that is left."""
+    described: Fix | None = None
+    fixes: dict[Question | None, Fix | None] = field(default_factory=dict)
+    """``described`` for each problem, with whether it lasts."""
+
+
+def _violation(forecast: Forecast, result: Result) -> Obstacle:
+    causes = {name: Reason.of(why) for each in result.violations for name, why in each.reasons.items()}
+    return Obstacle(result.summary, Scope(forecast.source, result.question, causes, result.queues, result.resources))
+
+
+class Trials:
+    """The trials on one cluster. Related problems try the same changes, so the answers are kept."""
+
+    def __init__(self, before: Forecast, seconds: float) -> None:
+        self.before, self._seconds, self.deadline = before, seconds, 0.0
+        cluster = before.cluster
+        profile = PROFILES.get(cluster.system or "yunikorn")
+        self.remedies: type[Remedies] = (
+            pkgutil.resolve_name(profile.remedies) if profile and profile.remedies else Remedies
+        )
+        self.size = len(cluster.nodes) + len(cluster.running) + len(cluster.foreign) + len(cluster.applications)
+        self.base = base_directory([root.document.file for root in before.source.collection.documents])
+        self._tried: dict[tuple[str, ...], Trial | str] = {}
+
+    def run(self, changes: Sequence[Change]) -> Trial | str:
+        """Return the cluster after the changes, or why they cannot be made. Raises OutOfTime."""
+        key = tuple(sorted(each.text for each in changes))
+        if (known := self._tried.get(key)) is not None:
+            return known
+        if time.monotonic() >= self.deadline:
+            raise OutOfTime
+        found = self._run(changes)
+        if len(self._tried) * self.size < _MAX_CACHED:
+            self._tried[key] = found
+        return found
+
+    def _run(self, changes: Sequence[Change]) -> Trial | str:
+        before = self.before
+        plan = Plan(before.source, changes, self.remedies)
+        try:
+            _ = plan.patches
+            source = before.source.changed(plan.edits, plan.additions)
+        except (InputError, Refused):
+            return "the cluster would refuse it"
+        except NotEditable:
+            return "the input cannot be changed in this way"
+        after = Forecast(replace(source, cluster=as_changed(source.cluster)), self._seconds)
+        # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.
+        expected = before.cluster.gangs().keys() - {name for each in changes for name in each.deletes}
+        names, old, new = before.names_in(after, expected), before.cluster.on_hold(), after.cluster.on_hold()
+        is_regrouped = any(each.resubmits for each in changes)  # single pods may have become one gang
+        if len(names) < len(expected) and not is_regrouped:
+            return f"{sample(sorted(expected - names.keys()))} would be lost"
+        if held := [name for name, now in names.items() if now in new and name not in old]:
+            return f"{held[0]} would be refused: {new[names[held[0]]]}"
+        if {gang.definition.queue for name, gang in before.cluster.gangs().items() if name in names} - {
+            "",
+            *(q.name for q in after.cluster.queues),
+        }:
+            return "a queue would be lost"
+        return Trial(plan, after, names)
+
+    def obstacle(self, goal: Goal, trial: Trial | None = None) -> Obstacle | None:
+        """Return why the cluster after ``trial``, or the unchanged one, does not meet the goal."""
+        after = trial.after if trial else self.before
+        if goal.gang:
+            if (name := trial.names.get(goal.gang) if trial else goal.gang) is None:
+                return Obstacle(f"{goal.gang} would be deleted")
+            if after.prospect(name) > goal.prospect:
+                found = after.diagnoses[name]
+                return Obstacle(
+                    f"{goal.gang} stays pending: {found.reason}", Scope(after.source, None, {name: found.reason})
+                )
+        for question in goal.questions:
+            if (result := after.result(question)).verdict is Verdict.VIOLATED:
+                return _violation(after, result)
+            if result.verdict is not Verdict.HOLDS:
+                return Obstacle(f"'{question.title}' is then unknown: {result.summary}")
+        if trial and (names := {trial.names.get(name) for name in goal.to_start}):
+            if not names.isdisjoint((result := after.result(Question.DEADLOCK)).gangs):
+                return _violation(after, result)
+        return None
+
+    def fix(self, trial: Trial, question: Question | None) -> Fix | None:
+        """Describe a trial that resolves ``question``, or a gang's problem. None if the patched files disagree."""
+        if question not in trial.fixes:
+            if not trial.fixes:
+                trial.described = self._described(trial)
+                trial.fixes[question] = None
+            known = trial.described
+            trial.fixes[question] = known and replace(known, lasting=self._lasting(trial, question))
+        return trial.fixes[question]
+
+    def _lasting(self, trial: Trial, question: Question | None) -> Result | None:
+        """A gang's fix lasts if all gangs of these shapes start. They do not if a deadlock that it ends can return."""
+        question = question or Question.NEVER_STARTS
+        if question is Question.NEVER_STARTS and self.before.result(Question.DEADLOCK).verdict is Verdict.VIOLATED:
+            if (known := self.fix(trial, Question.DEADLOCK)) and known.lasting and known.lasting.violations:
+                return known.lasting
+        return next(iter(lasting(trial.after.cluster, [trial.after.result(question)], time_limit=self._seconds)), None)
+
+    def _described(self, trial: Trial) -> Fix | None:
+        before, after, plan = self.before, trial.after, trial.plan
+        texts = patched_texts(before.source.collection.documents, plan.edits, plan.additions)
+        try:
+            reloaded = before.source.reloaded(texts) if texts and self.is_small else None
+        except InputError:
+            return None
+        if reloaded is not None and replace(as_changed(reloaded), caveats=()) != replace(after.cluster, caveats=()):
+            return None
+        pairs = ((q, before.result(q).verdict, after.result(q).verdict) for q in Question)
+        verdicts = [
+            each for each in pairs if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
+        ]
+        old = {name: before.prospect(name) for name in trial.names}
+        new = {name: after.prospect(now) for name, now in trial.names.items()}
+        # A start in the scheduler's own order is no promise if a counterexample has the gang wait forever.
+        doubtful = {name for q in (Question.DEADLOCK, Question.NEVER_STARTS) for name in after.result(q).gangs}
+        better = [name for name, now in trial.names.items() if new[name] < old[name] and now not in doubtful]
+        old_names = {now: name for name, now in trial.names.items()}
+        loses = {name for name in old if new[name] > old[name]}
+        loses |= {old_names.get(name, name) for name in after.victims} - before.victims.keys()
+        loses |= {name for each in plan.changes for name in each.evicts if name in old and old[name] is Prospect.RUNS}
+        loses |= {name for each in plan.changes for name in each.deletes if name in self._with_pods}
+        regrouped = after.starting - old_names.keys() - doubtful
+        return Fix(
+            tuple(each.text for each in plan.changes),
+            tuple(sorted([*(name for name in better if trial.names[name] in after.starting), *regrouped])),
+            tuple(sorted(loses)),
+            tuple(verdicts),
+            unified_diff(texts, self.base),
+            plan.patches,
+            tuple(each.text for each in plan.changes if not plan.is_patched(each)),
+            plan.steps(),
+            tuple(sorted(name for name in better if new[name] is Prospect.WAITS)),
+            max((each.risk for each in plan.changes), key=lambda risk: risk.level),
+        )
+
+    @property
+    def is_small(self) -> bool:
+        """Whether trials are cheap enough to look for alternatives and for the exact smallest amounts."""
+        return self.size <= 200
+
+    @cached_property
+    def _with_pods(self) -> set[str]:
+        gangs = self.before.cluster.gangs().values()
+        is_idle = {each.name for each in gangs if each.hold and each.hold.code is ReasonCode.SUSPENDED}
+        return {each.name for each in gangs if each.definition.task_groups} - is_idle

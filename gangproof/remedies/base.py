@@ -1,0 +1,109 @@
+"""The remedies of a system, and the rules that its changes must follow."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Any
+
+from gangproof.analysis.verification.results import Question
+from gangproof.editing.edits import Edit
+from gangproof.remedies import namespaces, nodes, pods, workloads
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting, one_of
+from reference.cluster import Application, Node, ReasonCode, TaskGroup
+
+Objects = Mapping[tuple[str, str], Any]
+"""The values of a system's own objects, by kind and name."""
+_MAX_RESTARTS = 8
+
+
+class Remedies:
+    """What any Kubernetes cluster allows. A system overrides the methods that it has something to add to."""
+
+    api_group = ""
+    """The group of the objects that ``refusals`` is about."""
+    seconds_to_forget = 5
+    """How long the scheduler needs to give away what a deleted workload held, and to forget its name."""
+
+    def __init__(self, scope: Scope) -> None:
+        self.scope = scope
+
+    def all(self) -> Iterator[Remedy]:
+        """Yield the remedies that the problem's causes suggest. Some may be empty."""
+        scope, short = self.scope, self.short_groups
+        groups = [group for _, group in short]
+        yield from self.own()
+        yield list(nodes.back_in_service(scope))
+        if scope.is_about_starting:
+            for propose in (workloads.leaked_groups, workloads.references, workloads.releases, workloads.lower_minimum):
+                yield list(propose(scope))
+            yield list(nodes.labels(scope, groups))
+            yield list(pods.selectors(scope, short))
+            yield list(pods.tolerations(scope, short))
+            yield list(nodes.taints(scope, groups))
+            yield list(pods.smaller_pods(scope, short))
+            yield list(pods.rules_between_pods(scope))
+            yield list(namespaces.namespace_rules(scope))
+            short_of_pods = (scope.work(gang.name) for gang, _ in scope.with_cause(ReasonCode.SHORT_OF_PODS))
+            yield [one_of(scope.resubmit(each, "", Risk.WORKLOAD)) for each in short_of_pods if each.dependents]
+            yield list(workloads.blockers(scope))
+        if scope.question is not Question.QUOTA:
+            yield self.with_restarts(list(workloads.whole_gangs(scope)))
+        if scope.question is None:
+            yield [each for name, each in self.restarts.items() if name not in scope.causes]
+        limits = [*self.limits(), *namespaces.namespace_quotas(scope)]
+        yield limits
+        if more := list(nodes.more_nodes(scope, self.groups_to_place(), self.join)):
+            yield [*more, *limits]
+
+    def own(self) -> Iterator[Remedy]:
+        """Yield the system's own remedies, except for higher limits."""
+        return iter(())
+
+    def limits(self) -> Iterator[Setting]:
+        """Yield the upper limits of the gangs' queues. Children come first, as they must not exceed their parents."""
+        return iter(())
+
+    def safeguards(self) -> Iterator[Setting]:
+        """Yield settings that may keep a resolved problem from returning."""
+        return iter(())
+
+    def groups_to_place(self) -> list[TaskGroup]:
+        """Return the pods that new nodes are for. Against evictions, those are the pods that evict."""
+        scope = self.scope
+        gangs = scope.cluster.applications if scope.question is Question.BELOW_MINIMUM else scope.gangs
+        return [group for gang in gangs for group in self.as_placed(gang)]
+
+    def as_placed(self, gang: Application) -> Sequence[TaskGroup]:
+        """Return a gang's task groups with the constraints that they have when they reach the nodes."""
+        return gang.task_groups
+
+    @cached_property
+    def short_groups(self) -> list[tuple[Application, TaskGroup]]:
+        """The task groups that are too large for the nodes that they may use."""
+        return list(nodes.short_groups(self.scope, self.as_placed))
+
+    def join(self, model: Node, names: Sequence[str]) -> tuple[str, Sequence[Edit]]:
+        """Return the words and edits that put copies of a node into its topology. Usually their labels do that."""
+        return "", ()
+
+    def restart(self, gang: str) -> Change | None:
+        """Return the change that makes a gang release what it holds and wait again."""
+        work = self.scope.work(gang)
+        return self.scope.resubmit(work, "", Risk.WORKLOAD) if work.owners else None
+
+    @cached_property
+    def restarts(self) -> dict[str, Setting]:
+        """A restart of each gang that holds a part of what it needs, oldest first."""
+        holders = [each.name for each in self.scope.holders if each.hold is None][:_MAX_RESTARTS]
+        return {name: one_of(change) for name in reversed(holders) if (change := self.restart(name))}
+
+    def with_restarts(self, settings: Sequence[Setting]) -> Remedy:
+        """Add the restarts to settings that affect only the gangs that are admitted afterwards."""
+        return [*settings, *self.restarts.values()] if settings else []
+
+    @staticmethod
+    def refusals(objects: Objects, key: tuple[str, str]) -> Iterator[str]:
+        """Yield the name of each rule for which the system's webhook refuses the object ``key`` among ``objects``."""
+        return iter(())

@@ -1,0 +1,53 @@
+"""Remedies for the limits of a namespace: ResourceQuota, LimitRange and ElasticQuota."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from gangproof.editing.edits import remove
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Risk, Setting, number, quantity, switch
+from reference.cluster import ReasonCode
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import section
+from reference.manifests.quantity import base_name
+
+_LIMITS_PER_REQUEST = 8
+"""Limits are not in the cluster model. The search lowers this guess to what is needed."""
+
+
+def namespace_quotas(scope: Scope) -> Iterator[Setting]:
+    """Yield the quotas of the gangs' namespaces."""
+    namespaces = {gang.namespace for gang in scope.gangs}
+    for quota in (each for each in scope.index.of(CORE, "ResourceQuota") if each.namespace in namespaces):
+        hard = section(quota.spec, "hard")
+        for key, each in hard.members():
+            plain = key.removeprefix("requests.").removeprefix("limits.").removeprefix("count/")
+            name = base_name(plain)
+            if need := scope.need.amount(name) * (_LIMITS_PER_REQUEST if key.startswith("limits.") else 1):
+                # Other schedulers' pods count too, and so do YuniKorn's placeholders.
+                old, what = amount_of(each, plain), f"{key} in ResourceQuota {quota.full_name}"
+                most = old + need + 2 * scope.demand.amount(name)
+                yield from number(what, old, old + 2 * need, most, quantity(hard, key, name), name)
+    for quota in (
+        each for each in scope.index.of("scheduling.x-k8s.io", "ElasticQuota") if each.namespace in namespaces
+    ):
+        for key in ("min", "max"):
+            yield from scope.all_raised(f"spec.{key} of ElasticQuota {quota.full_name}", section(quota.spec, key))
+
+
+def namespace_rules(scope: Scope) -> Iterator[Setting]:
+    """Yield the removal of each rule for which the API server rejects the pods."""
+    causes = [why.details for _, why in scope.with_cause(ReasonCode.REJECTED) if "resource" in why.details]
+    for quota in scope.index.of(CORE, "ResourceQuota"):
+        for key in dict.fromkeys(str(each["resource"]) for each in causes if each.get("quota") == quota.full_name):
+            text = f"remove {key} from ResourceQuota {quota.full_name}, as the pods do not state it"
+            yield switch(text, Risk.LIMIT, remove(quota.spec, "hard", key))
+    for limits in scope.index.of(CORE, "LimitRange"):
+        names = {base_name(str(each["resource"])) for each in causes if each.get("name") == limits.full_name}
+        for rule in limits.spec.list_of("limits"):
+            for bound in ("max", "min", "maxLimitRequestRatio"):
+                for key in (key for key in section(rule, bound).mapping() if base_name(key) in names):
+                    text = f"remove the {bound} of {key} from LimitRange {limits.full_name}"
+                    yield switch(text, Risk.LIMIT, remove(rule, bound, key))

@@ -1,0 +1,113 @@
+"""A setting that the search may change, and what the change risks."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+
+from gangproof.editing.edits import Addition, Edit, assign
+from gangproof.editing.steps import Step
+from gangproof.editing.work import Work
+from reference.cluster import MEMORY, VCORE
+from reference.manifests.quantity import is_gpu
+from reference.parsing.document import Field
+from reference.schedulers.amounts import exact, show
+
+
+class Risk(enum.Enum):
+    """What an operator risks with a change, least first. The values are part of the JSON output."""
+
+    CAUSE = "removes_cause"
+    LIMIT = "changes_limit"
+    WORKLOAD = "changes_workload"
+    SCHEDULER = "changes_scheduler"
+    EVICTION = "evicts_work"
+    GUARANTEE = "lowers_guarantee"
+    NODES = "adds_nodes"
+
+    @property
+    def level(self) -> int:
+        """Its position in this list."""
+        return list(Risk).index(self)
+
+    @property
+    def is_costly(self) -> bool:
+        """Whether it costs someone work, a promise or money."""
+        return self.level >= Risk.EVICTION.level
+
+
+@dataclass(frozen=True, slots=True)
+class Change:
+    """One setting at one value. ``text`` names each object that it changes."""
+
+    text: str
+    risk: Risk
+    edits: tuple[Edit, ...] = ()
+    """What the operator changes. These become patches, unless their object is resubmitted."""
+    additions: tuple[Addition, ...] = ()
+    steps: tuple[Step, ...] = ()
+    """What else the operator must do."""
+    effects: tuple[Edit, ...] = ()
+    """What the steps and the cluster's controllers then change."""
+    resubmits: tuple[Work, ...] = ()
+    deletes: tuple[str, ...] = ()
+    """The gangs that are gone afterwards."""
+    evicts: tuple[str, ...] = ()
+    """The gangs that lose running pods."""
+
+
+@dataclass(frozen=True, slots=True)
+class Setting:
+    """``at(n)`` is the change of size ``n``, from 1 to ``steps``. ``guess`` is the size that the cause suggests."""
+
+    steps: int
+    at: Callable[[int], Change]
+    guess: int = 1
+
+
+Remedy = Sequence[Setting]
+"""Settings that may have to change together, such as the maxima of a queue and of its parent. The first is the idea."""
+
+
+def one_of(*changes: Change) -> Setting:
+    """Return a setting with these other values, the smallest change first."""
+    return Setting(len(changes), lambda step: changes[step - 1])
+
+
+def switch(text: str, risk: Risk, *edits: Edit) -> Setting:
+    """Return a setting with a single other value."""
+    return one_of(Change(text, risk, edits))
+
+
+def number(
+    what: str, old: int, guess: int, limit: int, write: Callable[[str, int], Change], resource: str = ""
+) -> Iterator[Setting]:
+    """Yield a setting that moves from ``old`` to ``limit`` in whole cores, GPUs, Gi or units, unless they are equal.
+
+    ``write`` makes the change from its text and the new value.
+    """
+    unit = 1000 if resource == VCORE or is_gpu(resource) else 2**30 if resource in (MEMORY, "ephemeral-storage") else 1
+
+    def values(end: int) -> range:
+        if limit > old:
+            return range(old // unit + 1, -(-end // unit) + 1)
+        return range(-(-old // unit) - 1, end // unit - 1, -1)
+
+    def at(step: int) -> Change:
+        new, verb = values(limit)[step - 1] * unit, "raise" if limit > old else "lower"
+        return write(f"{verb} {what} from {show(resource, old)} to {exact(resource, new)}", new)
+
+    if limit != old:
+        steps = len(values(limit))
+        yield Setting(steps, at, min(len(values(guess)), steps) if guess != old else 0)
+
+
+def quantity(mapping: Field, key: str, resource: str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], Change]:
+    """Return a ``write`` for ``number`` that sets a Kubernetes quantity."""
+    return lambda text, amount: Change(text, risk, (assign(mapping, key, exact(resource, amount)),))
+
+
+def integer(mapping: Field, keys: Sequence[str] | str, risk: Risk = Risk.LIMIT) -> Callable[[str, int], Change]:
+    """Return a ``write`` for ``number`` that sets a plain number."""
+    return lambda text, value: Change(text, risk, (assign(mapping, keys, value),))

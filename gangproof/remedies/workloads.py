@@ -1,0 +1,183 @@
+"""Remedies for gangs that no scheduler considers, and for gangs that block others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from functools import partial
+from typing import Any, Final
+
+from gangproof.editing.edits import Edit, assign, delete, remove
+from gangproof.editing.steps import Phase, Step, create, kubectl, target
+from gangproof.editing.work import Work, mappings
+from gangproof.remedies.pods import closest
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Change, Risk, Setting, number, one_of, switch
+from reference.cluster import GangState, ReasonCode
+from reference.cluster.status import Lifetime
+from reference.manifests.core.objects import Object
+from reference.manifests.core.pods import SCHEDULER_NAMES
+from reference.manifests.core.templates import text_at
+from reference.parsing.document import Field
+
+_MINIMUM_KEYS: Final = (
+    "minMember", "minAvailable", "minCount", "scheduling.volcano.sh/group-min-member",
+    "kueue.x-k8s.io/pod-group-total-count",
+)  # fmt: skip
+_MAX_BLOCKERS: Final = 8
+
+
+def creation(scope: Scope, text: str, manifest: dict[str, Any], effects: Sequence[Edit] = ()) -> Setting:
+    """Return the setting that creates a missing object."""
+    addition, step = scope.source.addition(manifest), create(Phase.CREATE, manifest)
+    return one_of(Change(text, Risk.CAUSE, (), (addition,), (step,), tuple(effects)))
+
+
+def renamed(work: Work, keys: Sequence[str], old: str, new: str) -> list[Edit]:
+    """Return the edits that replace a name wherever the workload states it under one of ``keys``."""
+    found = (each for owner in work.owners for each in mappings(owner.field))
+    return [assign(each, key, new) for each in found for key in keys if each.mapping().get(key) == old]
+
+
+def missing_names(scope: Scope, kind: str) -> list[str]:
+    """Return the objects of one kind that the gangs refer to in vain."""
+    causes = (why for _, why in scope.with_cause(ReasonCode.MISSING_OBJECT) if why.startswith(f"{kind} "))
+    return list(dict.fromkeys(str(why.details["name"]) for why in causes if "name" in why.details))
+
+
+def references(scope: Scope) -> Iterator[Setting]:
+    """Yield the PriorityClasses to create and the scheduler names to correct."""
+    for name in missing_names(scope, "PriorityClass"):
+        manifest = {"apiVersion": "scheduling.k8s.io/v1", "kind": "PriorityClass", "metadata": {"name": name}}
+        yield creation(scope, f"create PriorityClass {name} with the value 0", {**manifest, "value": 0})
+    for gang, why in scope.with_cause(ReasonCode.MISSING_OBJECT):
+        work, old = scope.work(gang.name), str(why.details.get("name"))
+        new = closest(old.replace("kube-", "default-"), SCHEDULER_NAMES)
+        if edits := renamed(work, ["schedulerName"], old, new):
+            yield one_of(scope.resubmit(work, f"set schedulerName of {work.title} to {new}", Risk.CAUSE, edits))
+
+
+def releases(scope: Scope) -> Iterator[Setting]:
+    """Yield the workloads to resume and the scheduling gates to remove."""
+    for gang, _ in scope.with_cause(ReasonCode.SUSPENDED):
+        work = scope.work(gang.name)
+        stated = (m for each in work.owners for m in mappings(each.spec) if m.mapping().get("suspend") is True)
+        if edits := [assign(each, "suspend", False) for each in stated]:
+            yield switch(f"resume {work.title}", Risk.CAUSE, *edits)
+    for gang, why in scope.with_cause(ReasonCode.GATED):
+        work, gate = scope.work(gang.name), why.details.get("gate")
+        pods = [each.spec for each in work.dependents if each.kind == "Pod"]
+        edits = []
+        for spec in pods or [each.spec for each in work.templates()]:
+            gates = spec.list_of("schedulingGates")
+            if len(kept := [each.value for each in gates if text_at(each, "name") != gate]) < len(gates):
+                edits.append(assign(spec, "schedulingGates", kept) if kept else remove(spec, "schedulingGates"))
+        if edits:
+            text = f"remove the scheduling gate {gate} from the pods of {work.title}, which bypasses its controller"
+            yield switch(text, Risk.WORKLOAD, *edits)
+
+
+def minimum_fields(work: Work) -> tuple[Object | None, list[tuple[Field, str]]]:
+    """Return the fields that state a gang's minimum, and the object to patch if the workload does not have them."""
+
+    def inside(objects: Sequence[Object]) -> list[tuple[Field, str]]:
+        found = [(m, key) for o in objects for m in mappings(o.field) for key in _MINIMUM_KEYS if key in m.mapping()]
+        return [each for each in found if str(each[0].mapping()[each[1]]).isdecimal()]
+
+    if (own := inside(work.owners)) or work.group is None or work.group in work.dependents:
+        return None, own
+    return work.group, inside([work.group])
+
+
+def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) -> Change:
+    """Return the change that sets a gang's minimum. A role's own minimum stays, unless it is higher."""
+    group, fields = minimum_fields(work)
+    depth = min(len(mapping.path) for mapping, _ in fields) if len(work.owners) == 1 or group else None
+    edits = [
+        assign(mapping, key, str(value) if isinstance(mapping.mapping()[key], str) else value)
+        for mapping, key in fields
+        if depth in (None, len(mapping.path)) or int(str(mapping.mapping()[key])) > value
+    ]
+    if group is None:
+        return scope.resubmit(work, text, risk, edits)
+    if group.group == "scheduling.k8s.io":  # its spec is immutable
+        return recreated(f"{text}, by creating it and its pods again", risk, edits)
+    return Change(text, risk, tuple(edits))
+
+
+def recreated(text: str, risk: Risk, edits: Sequence[Edit]) -> Change:
+    """Return a change that no command of ours can make."""
+    return Change(text, risk, steps=(Step(Phase.START, by_hand=text),), effects=tuple(edits))
+
+
+def _minimum_name(work: Work) -> str:
+    group, fields = minimum_fields(work)
+    return f"{fields[0][1]} of {f'{group.kind} {group.full_name}' if group else work.title}" if fields else ""
+
+
+def lower_minimum(scope: Scope) -> Iterator[Setting]:
+    """Yield a minimum that the pods can reach, and parallel pod management for a StatefulSet."""
+    for gang, why in scope.with_cause(ReasonCode.SHORT_OF_PODS):
+        work, old = scope.work(gang.name), scope.statuses[gang.name].minimum
+        sets = [each for each in work.owners if each.kind == "StatefulSet"]
+        if edits := [
+            assign(s.spec, "podManagementPolicy", "Parallel")
+            for s in sets
+            if text_at(s.spec, "podManagementPolicy") != "Parallel"
+        ]:
+            yield one_of(
+                scope.resubmit(work, f"set podManagementPolicy of {work.title} to Parallel", Risk.CAUSE, edits)
+            )
+        elif (what := _minimum_name(work)) and (most := int(why.details.get("limit", why.details.get("available", 0)))):
+            # Pods that are merely missing may be needed, so a lower minimum is then only the owner's choice.
+            risk = Risk.CAUSE if "limit" in why.details else Risk.WORKLOAD
+            if most < old:
+                text = f"lower {what} from {old} to {most}"
+                yield one_of(with_minimum(scope, work, risk, text, most))
+
+
+def whole_gangs(scope: Scope) -> Iterator[Setting]:
+    """Yield a minimum that covers all pods, for each gang that may start with a part of them."""
+    for gang in scope.with_rivals:
+        old, size = scope.statuses[gang.name].minimum, sum(group.most for group in gang.task_groups)
+        if old < size and scope.statuses[gang.name].state is not GangState.RUNNING:
+            if what := _minimum_name(work := scope.work(gang.name)):
+                yield from number(what, old, size, size, partial(with_minimum, scope, work, Risk.CAUSE))
+
+
+def leaked_groups(scope: Scope) -> Iterator[Setting]:
+    """Yield the PodGroups and Workloads that hold quota for pods that nothing is going to create."""
+    for gang in scope.statuses.values():
+        is_empty = gang.state is GangState.SHORT_OF_PODS and not gang.definition.task_groups
+        is_suspended = gang.hold is not None and gang.hold.code is ReasonCode.SUSPENDED
+        if (is_empty and (gang.holds_quota or gang.name in scope.causes)) or (is_suspended and gang.holds_quota):
+            work = scope.work(gang.name)
+            if (group := work.group) and not any(pod.is_active and not pod.is_template for pod in work.pods):
+                yield one_of(
+                    Change(
+                        f"delete {group.kind} {group.full_name}, which has no pods",
+                        Risk.CAUSE,
+                        steps=(kubectl(Phase.STOP, "delete", *target(group)),),
+                        effects=(delete(group.field),),
+                        deletes=(gang.name,),
+                    )
+                )
+
+
+def blockers(scope: Scope) -> Iterator[Setting]:
+    """Yield the deletion of other gangs that hold resources and do not finish."""
+    bound = scope.cluster.pods_by_gang()
+    lasting = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
+    others = {each.name: each for each in scope.holders}
+    others |= {name: each for name, each in scope.statuses.items() if each.lifetime in lasting and name in bound}
+    queues = {gang.queue for gang in scope.gangs}
+    names = sorted(
+        others.keys() - scope.causes.keys(), key=lambda name: (others[name].definition.queue not in queues, name)
+    )
+    for name in names[:_MAX_BLOCKERS]:
+        work = scope.work(name)
+        own = [*work.owners, *([work.group] if work.group and work.group not in work.dependents else [])]
+        if work.owners:
+            steps = tuple(kubectl(Phase.STOP, "delete", *target(each), "--cascade=foreground") for each in own)
+            effects = (*work.deleted(), *(delete(each.field) for each in own))
+            risk = Risk.EVICTION if work.running else Risk.WORKLOAD
+            yield one_of(Change(f"delete {work.title}", risk, steps=steps, effects=effects, deletes=(name,)))

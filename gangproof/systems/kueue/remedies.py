@@ -1,0 +1,447 @@
+"""Remedies for Kueue."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+from typing import Any, Final
+
+from gangproof.analysis.verification.results import Question
+from gangproof.editing.edits import END, Edit, assign, delete, remove
+from gangproof.editing.steps import Phase, Step, create, kubectl, merge, target
+from gangproof.editing.text import as_yaml
+from gangproof.editing.work import mappings
+from gangproof.remedies.base import Remedies
+from gangproof.remedies.nodes import slots
+from gangproof.remedies.pods import blocking_taints, closest, intended, toleration
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting, number, one_of, quantity, switch
+from gangproof.remedies.workloads import creation, missing_names, renamed
+from gangproof.systems.kueue import admission_rules
+from reference.cluster import MEMORY, VCORE, Application, Node, ReasonCode, TaskGroup
+from reference.cluster.settings.kueue import KueueSettings, ResourceFlavor
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.templates import section, text_at
+from reference.manifests.kueue.gangs import PRIORITY_CLASS, WORKLOAD_CLASS
+from reference.manifests.kueue.management import QUEUE_NAME
+from reference.manifests.kueue.queues import GROUP
+from reference.manifests.quantity import base_name
+from reference.parsing.document import Field, embedded_yaml
+from reference.schedulers.amounts import exact, resource_name
+
+_CONFIG_KEY: Final = "controller_manager_config.yaml"
+_MANAGER: Final = "deployment/kueue-controller-manager"
+_REQUIRED: Final = "kueue.x-k8s.io/podset-required-topology"
+_PREFERRED: Final = "kueue.x-k8s.io/podset-preferred-topology"
+
+
+class KueueRemedies(Remedies):
+    """Changes of ClusterQueues, LocalQueues, ResourceFlavors, Workloads and Kueue's Configuration."""
+
+    api_group = GROUP
+    seconds_to_forget = 12  # kube-scheduler backs off for up to 10 s
+    refusals = staticmethod(admission_rules.refusals)
+
+    def own(self) -> Iterator[Remedy]:
+        """Yield the remedies of each cause."""
+        scope = self.scope
+        if scope.question is not Question.QUOTA:
+            yield self.with_restarts(list(self.safeguards())) if self._may_overfill else []
+        yield self.with_restarts(list(self._quotas_within_nodes()))
+        if not scope.is_about_starting:
+            return
+        yield from map(
+            list, (self._stop_policies(), self._inactive(), self._requested_queues(), self._missing_objects())
+        )
+        yield from map(list, (self._namespace_selectors(), self._uncovered(), self._topologies()))
+        yield self.with_restarts(list(self._flavor_tolerations()))
+        yield self.with_restarts(list(self._flavor_labels()))
+        for path, default, value, risk in (
+            ("queueingStrategy", "BestEffortFIFO", "BestEffortFIFO", Risk.LIMIT),
+            ("preemption.reclaimWithinCohort", "Never", "Any", Risk.EVICTION),
+            ("preemption.withinClusterQueue", "Never", "LowerPriority", Risk.EVICTION),
+        ):
+            keys = path.split(".")
+            yield [
+                switch(f"set {path} of ClusterQueue {each.name} to {value}", risk, assign(each.spec, keys, value))
+                for each in self._cluster_queues
+                if (text_at(each.spec, *keys) or default) != value
+            ]
+        yield list(self._lending_limits())
+
+    @property
+    def _may_overfill(self) -> bool:
+        scope = self.scope
+        return scope.question in (Question.DEADLOCK, Question.BELOW_MINIMUM) or len(scope.holders) > 1
+
+    @property
+    def _settings(self) -> KueueSettings:
+        return self.scope.cluster.settings.kueue or KueueSettings()
+
+    @cached_property
+    def _api(self) -> str:
+        known = self.scope.index.of(GROUP, "ClusterQueue", "LocalQueue")
+        return (text_at(known[0].field, "apiVersion") if known else "") or f"{GROUP}/v1beta2"
+
+    @cached_property
+    def _cluster_queues(self) -> list[Object]:
+        fields = (self.scope.field(each) for each in self.scope.queues if each.is_leaf)
+        found = (self.scope.source.object_at(each) for each in fields if each is not None)
+        return [each for each in found if each is not None and each.kind == "ClusterQueue"]
+
+    def _flavors(self, gang: Application) -> list[ResourceFlavor]:
+        specs = (each for each in self._settings.queues if each.name == gang.queue)
+        names = {quota.flavor for spec in specs for group in spec.resource_groups for quota in group.flavors}
+        return [each for each in self._settings.flavors if each.name in names]
+
+    def as_placed(self, gang: Application) -> Sequence[TaskGroup]:
+        """Add to each task group the labels and tolerations of the first flavor that it can take."""
+
+        def flavored(group: TaskGroup) -> TaskGroup:
+            own = dict(group.constraints.node_selector)
+            fitting = [f for f in self._flavors(gang) if all(own.get(k, v) == v for k, v in f.node_labels)]
+            options = [
+                replace(
+                    group,
+                    constraints=replace(
+                        group.constraints,
+                        node_selector=tuple(sorted({**own, **dict(each.node_labels)}.items())),
+                        tolerations=(*group.constraints.tolerations, *each.tolerations),
+                    ),
+                )
+                for each in fitting
+            ]
+            nodes = self.scope.cluster.nodes
+            return next((o for o in options if not any(n.admits(o.constraints) for n in nodes)), (*options, group)[0])
+
+        return [flavored(each) for each in gang.task_groups]
+
+    def limits(self) -> Iterator[Setting]:
+        """Yield the quotas and borrowing limits of the gangs' own ClusterQueues."""
+        for queue in self._cluster_queues:
+            for flavor, each in _quotas(queue):
+                key = text_at(each, "name")
+                for field in ("nominalQuota", "borrowingLimit"):
+                    if (stated := each.get(field)) is not None:
+                        what = f"the {field} for {key} in flavor {flavor} of ClusterQueue {queue.name}"
+                        yield from self.scope.raised(what, each, field, base_name(key), amount_of(stated, key))
+
+    def _lending_limits(self) -> Iterator[Setting]:
+        cohorts = {text_at(q.spec, key) for q in self._cluster_queues for key in ("cohortName", "cohort")} - {""}
+        for queue in self.scope.index.of(GROUP, "ClusterQueue"):
+            if (
+                queue not in self._cluster_queues
+                and {text_at(queue.spec, k) for k in ("cohortName", "cohort")} & cohorts
+            ):
+                for flavor, each in _quotas(queue):
+                    key, lent, nominal = text_at(each, "name"), each.get("lendingLimit"), each.get("nominalQuota")
+                    if lent and nominal:
+                        what, most = (
+                            f"the lendingLimit for {key} in flavor {flavor} of ClusterQueue {queue.name}",
+                            amount_of(nominal, key),
+                        )
+                        write = quantity(each, "lendingLimit", base_name(key), Risk.GUARANTEE)
+                        yield from number(what, amount_of(lent, key), most, most, write, base_name(key))
+
+    def _quotas_within_nodes(self) -> Iterator[Setting]:
+        """Kueue admits by quota alone, so a quota above the nodes admits more than can run."""
+        flavors = {each.name: each for each in self._settings.flavors}
+        for queue in self._cluster_queues:
+            for flavor, each in _quotas(queue):
+                key, name = text_at(each, "name"), base_name(text_at(each, "name"))
+                labels = dict(flavors[flavor].node_labels).items() if flavor in flavors else {}.items()
+                nodes = (n for n in self.scope.cluster.nodes if n.schedulable and labels <= n.labels.items())
+                offered, old = sum(n.available.amount(name) for n in nodes), each.get("nominalQuota")
+                if old and 0 < offered < amount_of(old, key) and self.scope.demand.amount(name) > offered:
+                    what = f"the nominalQuota for {key} in flavor {flavor} of ClusterQueue {queue.name}"
+                    write = quantity(each, "nominalQuota", name)
+                    yield one_of(write(f"lower {what} to {exact(name, offered)}, which its nodes offer", offered))
+
+    def safeguards(self) -> Iterator[Setting]:
+        """Yield the admission of one Workload at a time. Kueue reads its Configuration only when it starts."""
+        wanted: dict[str, Any] = {"timeout": "10m", "blockAdmission": True}
+        text = "turn on waitForPodsReady with blockAdmission in"
+        for each in self.scope.index.of(CORE, "ConfigMap"):
+            stated = section(each.field, "data").get(_CONFIG_KEY)
+            if stated is not None and "config.kueue.x-k8s.io" in stated.string():
+                config = embedded_yaml(stated)[0]
+                if text_at(config, "apiVersion").endswith("/v1beta1"):
+                    wanted["enable"] = True
+                old = section(config, "waitForPodsReady").mapping()
+                new = {
+                    key: value
+                    for key, value in wanted.items()
+                    if old.get(key) is None or (value is True and not old[key])
+                }
+                if edits := tuple(assign(config, ("waitForPodsReady", key), value) for key, value in new.items()):
+                    steps = (
+                        kubectl(Phase.RELOAD, "rollout", verb, _MANAGER, f"--namespace={each.namespace}")
+                        for verb in ("restart", "status")
+                    )
+                    yield one_of(
+                        Change(
+                            f"{text} ConfigMap {each.full_name}, and restart Kueue",
+                            Risk.SCHEDULER,
+                            edits,
+                            steps=tuple(steps),
+                        )
+                    )
+                return
+        stock = {"apiVersion": "config.kueue.x-k8s.io/v1beta2", "kind": "Configuration", "waitForPodsReady": wanted}
+        manifest: dict[str, Any] = {
+            "apiVersion": "v1",
+            "kind": "ConfigMap",
+            "metadata": {"name": "kueue-manager-config", "namespace": "kueue-system"},
+            "data": {_CONFIG_KEY: as_yaml(stock)},
+        }
+        text += " Kueue's Configuration, and restart Kueue"
+        yield one_of(
+            Change(
+                text, Risk.SCHEDULER, (), (self.scope.source.addition(manifest),), (Step(Phase.RELOAD, by_hand=text),)
+            )
+        )
+
+    def restart(self, gang: str) -> Change | None:
+        """Requeue a Workload. A lower quota or a changed flavor does not reach one that is admitted."""
+        work = self.scope.work(gang)
+        workload = work.group
+        if workload is None or workload.status.get("admission") is None or any(o.kind == "Pod" for o in work.owners):
+            return None
+        effects = [remove(workload.field, "status"), *(delete(o.field) for o in work.dependents if o.kind == "Pod")]
+        for owner in work.owners:
+            effects += [
+                remove(owner.field, "status"),
+                *(assign(m, "suspend", True) for m in mappings(owner.spec) if "suspend" in m.mapping()),
+            ]
+        templates, pod_sets = work.templates(), workload.spec.list_of("podSets")
+        for template, pod_set in zip(templates, pod_sets, strict=True) if len(templates) == len(pod_sets) == 1 else ():
+            for key in ("nodeSelector", "tolerations"):  # Kueue takes back what the flavor added
+                value = section(pod_set, "template", "spec").mapping().get(key)
+                effects.append(assign(template.spec, key, value) if value else remove(template.spec, key))
+        steps = (
+            merge(Phase.STOP, workload, {"spec": {"active": False}}),
+            kubectl(Phase.WAIT, "wait", *target(workload), "--for=condition=QuotaReserved=False", "--timeout=10m"),
+            Step(Phase.WAIT, ("sleep", str(self.seconds_to_forget))),
+            merge(Phase.START, workload, {"spec": {"active": True}}),
+        )
+        text = f"requeue Workload {workload.full_name}"
+        return Change(text, Risk.WORKLOAD, steps=steps, effects=tuple(effects), evicts=(gang,) * bool(work.running))
+
+    def _stop_policies(self) -> Iterator[Setting]:
+        namespaces, names = {gang.namespace for gang in self.scope.gangs}, {q.name for q in self._cluster_queues}
+        local = (
+            q
+            for q in self.scope.index.of(GROUP, "LocalQueue")
+            if q.namespace in namespaces and text_at(q.spec, "clusterQueue") in names
+        )
+        for each in (*self._cluster_queues, *local):
+            if text_at(each.spec, "stopPolicy") not in ("", "None"):
+                text = f"set stopPolicy of {each.kind} {each.display_name} to None"
+                yield one_of(
+                    Change(text, Risk.CAUSE, (assign(each.spec, "stopPolicy", "None"),), effects=(_activated(each),))
+                )
+
+    def _inactive(self) -> Iterator[Setting]:
+        for gang, _ in self.scope.with_cause(ReasonCode.SUSPENDED):
+            if (own := self.scope.work(gang.name).group) and own.spec.mapping().get("active") is False:
+                effects = () if own.status.get("admission") else (remove(own.field, "status"),)
+                yield one_of(
+                    Change(
+                        f"activate Workload {own.full_name}",
+                        Risk.CAUSE,
+                        (assign(own.spec, "active", True),),
+                        effects=effects,
+                    )
+                )
+
+    def _requested_queues(self) -> Iterator[Setting]:
+        """The labels of a suspended job may be changed, and Kueue passes them on to its Workload."""
+        index = self.scope.index
+        for gang, why in self.scope.with_cause(ReasonCode.MISSING_QUEUE):
+            work, old = self.scope.work(gang.name), str(why.details.get("queue", ""))
+            known = [each.name for each in index.in_namespace(GROUP, "LocalQueue", gang.namespace)]
+            if old in known or not work.owners or not (new := (intended if old else closest)(old, known)):
+                continue
+            edits = tuple(assign(each.metadata, ("labels", QUEUE_NAME), new) for each in work.owners)
+            effects = (assign(work.group.spec, "queueName", new),) if work.group else ()
+            yield one_of(
+                Change(f"set the label {QUEUE_NAME} of {work.title} to {new}", Risk.CAUSE, edits, effects=effects)
+            )
+        classes = [each.name for each in index.of(GROUP, WORKLOAD_CLASS)]
+        for gang, why in self.scope.with_cause(ReasonCode.MISSING_OBJECT):
+            work, old = self.scope.work(gang.name), str(why.details.get("name", ""))
+            if (new := intended(old, classes)) and (changed := renamed(work, [PRIORITY_CLASS], old, new)):
+                yield one_of(
+                    self.scope.resubmit(
+                        work, f"set the label {PRIORITY_CLASS} of {work.title} to {new}", Risk.CAUSE, changed
+                    )
+                )
+
+    def _missing_objects(self) -> Iterator[Setting]:
+        scope, index = self.scope, self.scope.index
+
+        def new(kind: str, name: str, namespace: str = "", **members: object) -> dict[str, Any]:
+            metadata = {"name": name, **({"namespace": namespace} if namespace else {})}
+            return {"apiVersion": self._api, "kind": kind, "metadata": metadata, **members}
+
+        queues = [each.name for each in index.of(GROUP, "ClusterQueue")]
+        asked = {
+            (gang.namespace, str(why.details["queue"])): why for gang, why in scope.with_cause(ReasonCode.MISSING_QUEUE)
+        }
+        for (namespace, name), why in asked.items() if queues else ():
+            target_queue = closest(name, queues)
+            if why.startswith("LocalQueue "):
+                manifest = new("LocalQueue", name, namespace, spec={"clusterQueue": target_queue})
+                yield creation(scope, f"create LocalQueue {namespace}/{name} for ClusterQueue {target_queue}", manifest)
+            for local in index.in_namespace(GROUP, "LocalQueue", namespace) if why.startswith("ClusterQueue ") else ():
+                if text_at(local.spec, "clusterQueue") == name:  # the field is immutable
+                    manifest = new("LocalQueue", local.name, namespace, spec={"clusterQueue": target_queue})
+                    steps = (kubectl(Phase.CREATE, "delete", *target(local)), create(Phase.CREATE, manifest))
+                    text = f"recreate LocalQueue {local.full_name} for ClusterQueue {target_queue}"
+                    yield one_of(
+                        Change(
+                            text, Risk.CAUSE, steps=steps, effects=(assign(local.spec, "clusterQueue", target_queue),)
+                        )
+                    )
+        for name in missing_names(scope, WORKLOAD_CLASS):
+            yield creation(
+                scope, f"create {WORKLOAD_CLASS} {name} with the value 0", new(WORKLOAD_CLASS, name, value=0)
+            )
+        missing: dict[tuple[str, str], list[Edit]] = {}
+        for queue in (
+            self._cluster_queues if any(scope.with_cause(ReasonCode.MISSING_OBJECT, ReasonCode.QUEUE_CLOSED)) else ()
+        ):
+            for name in dict.fromkeys(flavor for flavor, _ in _quotas(queue)):
+                if (flavor := index.find(GROUP, "ResourceFlavor", name)) is None:
+                    missing.setdefault(("ResourceFlavor", name), []).append(_activated(queue))
+                elif (topology := text_at(flavor.spec, "topologyName")) and not index.find(GROUP, "Topology", topology):
+                    missing.setdefault(("Topology", topology), []).append(_activated(queue))
+        for (kind, name), effects in missing.items():
+            levels = [*self._requested_levels(), "kubernetes.io/hostname"]
+            spec = {"levels": [{"nodeLabel": each} for each in dict.fromkeys(levels)]} if kind == "Topology" else {}
+            yield creation(scope, f"create {kind} {name}", new(kind, name, spec=spec), effects)
+
+    def _requested_levels(self) -> list[str]:
+        templates = (each for gang in self.scope.gangs for each in self.scope.work(gang.name).templates())
+        return [
+            text
+            for t in templates
+            for key in (_REQUIRED, _PREFERRED)
+            if (text := text_at(t.metadata, "annotations", key))
+        ]
+
+    def _namespace_selectors(self) -> Iterator[Setting]:
+        refused = {gang.namespace for gang, _ in self.scope.with_cause(ReasonCode.REJECTED)}
+        for queue in self._cluster_queues if refused else ():
+            if (stated := queue.spec.get("namespaceSelector")) is None:
+                yield switch(
+                    f"set namespaceSelector of ClusterQueue {queue.name} to {{}}",
+                    Risk.CAUSE,
+                    assign(queue.spec, "namespaceSelector", {}),
+                )
+            elif stated.value:
+                wanted = section(stated, "matchLabels").string_map()
+                for space in filter(None, (self.scope.index.find(CORE, "Namespace", name) for name in sorted(refused))):
+                    if (
+                        wanted
+                        and wanted.keys().isdisjoint(space.labels().raw)
+                        and "kubernetes.io/metadata.name" not in wanted
+                    ):
+                        shown = ", ".join(f"{key}={value}" for key, value in wanted.items())
+                        edits = (assign(space.metadata, ("labels", key), value) for key, value in wanted.items())
+                        yield switch(f"label namespace {space.name} with {shown}", Risk.CAUSE, *edits)
+                text = f"set namespaceSelector of ClusterQueue {queue.name} to {{}}, which admits every namespace"
+                yield switch(text, Risk.LIMIT, assign(queue.spec, "namespaceSelector", {}))
+
+    def _uncovered(self) -> Iterator[Setting]:
+        """Cover each resource that the gangs request, with as much as the nodes of each flavor offer."""
+        flavors = {each.name: dict(each.node_labels).items() for each in self._settings.flavors}
+        for queue in self._cluster_queues:
+            groups = queue.spec.list_of("resourceGroups")
+            covered = {base_name(each.string()) for group in groups for each in group.list_of("coveredResources")}
+            own = (gang for gang in self.scope.gangs if gang.queue.rpartition(".")[2] == queue.name.replace(".", "_"))
+            asked = {name for gang in own for g in gang.task_groups for name, n in g.min_resource.items() if n}
+            for name in sorted(asked - covered) if groups else ():
+                if name.startswith(self._settings.excluded_prefixes):
+                    continue
+                group = next(
+                    (
+                        g
+                        for g in groups
+                        if {VCORE, MEMORY} & {base_name(r.string()) for r in g.list_of("coveredResources")}
+                    ),
+                    groups[0],
+                )
+                edits = [assign(group, ("coveredResources", END), resource_name(name))]
+                for flavor in group.list_of("flavors"):
+                    labels = flavors.get(text_at(flavor, "name"), {}.items())
+                    offered = sum(
+                        n.available.amount(name) for n in self.scope.cluster.nodes if labels <= n.labels.items()
+                    )
+                    quota = {"name": resource_name(name), "nominalQuota": exact(name, offered)}
+                    edits.append(assign(flavor, ("resources", END), quota))
+                text = (
+                    f"cover {resource_name(name)} in ClusterQueue {queue.name}, with as much quota as its nodes offer"
+                )
+                yield switch(text, Risk.CAUSE, *edits)
+
+    def _flavor_change(self, flavor: str, text: str, *edits: tuple[tuple[str, ...], object]) -> Iterator[Setting]:
+        """The labels and tolerations of a flavor with a topology are immutable."""
+        obj = self.scope.index.find(GROUP, "ResourceFlavor", flavor)
+        if obj is not None and not text_at(obj.spec, "topologyName"):
+            yield switch(text, Risk.CAUSE, *(assign(obj.spec, keys, value) for keys, value in edits))
+
+    def _flavor_tolerations(self) -> Iterator[Setting]:
+        nodes = self.scope.cluster.nodes
+        found = {
+            (flavor.name, taint): None
+            for gang, group in self.short_groups
+            for flavor in self._flavors(gang)
+            for taint in (*blocking_taints([n for n in nodes if _is_of(n, flavor)], group), *flavor.node_taints)
+        }
+        for name, taint in found:
+            text = f"let ResourceFlavor {name} tolerate the taint {taint.key}"
+            yield from self._flavor_change(name, text, (("tolerations", END), toleration(taint)))
+
+    def _flavor_labels(self) -> Iterator[Setting]:
+        nodes, seen = self.scope.cluster.nodes, set[tuple[str, str]]()
+        for gang, group in self.short_groups:
+            for flavor in self._flavors(gang):
+                for key, old in flavor.node_labels:
+                    values = [n.labels[key] for n in nodes if key in n.labels and slots(n, group)]
+                    if values and not any(n.labels.get(key) == old for n in nodes) and (flavor.name, key) not in seen:
+                        seen.add((flavor.name, key))
+                        new = closest(old, values)
+                        text = f"set the node label {key} of ResourceFlavor {flavor.name} to {new}"
+                        yield from self._flavor_change(flavor.name, text, (("nodeLabels", key), new))
+
+    def _topologies(self) -> Iterator[Setting]:
+        for gang, _ in self.scope.with_cause(ReasonCode.NO_TOPOLOGY_DOMAIN):
+            work, edits = self.scope.work(gang.name), list[Edit]()
+            for each in work.templates():
+                if level := text_at(each.metadata, "annotations", _REQUIRED):
+                    edits += [
+                        remove(each.metadata, "annotations", _REQUIRED),
+                        assign(each.metadata, ("annotations", _PREFERRED), level),
+                    ]
+            if edits:
+                yield one_of(
+                    self.scope.resubmit(
+                        work, f"make the required topology of {work.title} a preferred one", Risk.WORKLOAD, edits
+                    )
+                )
+
+
+def _quotas(queue: Object) -> Iterator[tuple[str, Field]]:
+    """Yield the entry of each resource in each flavor, with the flavor's name."""
+    flavors = (each for group in queue.spec.list_of("resourceGroups") for each in group.list_of("flavors"))
+    return ((text_at(flavor, "name"), each) for flavor in flavors for each in flavor.list_of("resources"))
+
+
+def _activated(queue: Object) -> Edit:
+    return remove(queue.field, "status", "conditions")
+
+
+def _is_of(node: Node, flavor: ResourceFlavor) -> bool:
+    return dict(flavor.node_labels).items() <= node.labels.items()

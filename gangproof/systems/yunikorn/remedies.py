@@ -1,0 +1,376 @@
+"""Remedies for YuniKorn. The loader applies the admission controller's rules to a changed queues.yaml."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import re
+from collections.abc import Iterator
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from gangproof.analysis.verification.results import Question
+from gangproof.editing.edits import END, Edit, assign, remove
+from gangproof.editing.steps import Phase, Step, create, kubectl
+from gangproof.editing.text import as_json
+from gangproof.editing.work import Work
+from gangproof.remedies.base import Remedies
+from gangproof.remedies.pods import intended, task_groups
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
+from gangproof.remedies.workloads import renamed
+from reference.cluster import NOBODY, Application, GangStyle, Queue, ReasonCode, Resources
+from reference.manifests.core.amounts import kubernetes_resources, largest
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.requests import effective_request
+from reference.manifests.core.templates import at, section, text_at
+from reference.manifests.quantity import is_gpu
+from reference.manifests.yunikorn.labels import (
+    DOMAIN,
+    POLICY,
+    TASK_GROUPS,
+    is_placeholder,
+    queue_label,
+    task_group_name,
+)
+from reference.parsing.document import Field, ManifestError, embedded_yaml
+from reference.schedulers.amounts import exact, resource_name
+
+_NAMESPACE_QUOTA: Final = DOMAIN + "namespace.quota"
+_NAMESPACE_APPLICATIONS: Final = DOMAIN + "namespace.maxApps"
+_GROUP_NAME: Final = DOMAIN + "task-group-name"
+_PAUSE_IMAGE: Final = "registry.k8s.io/pause:3.7"
+"""The image of YuniKorn's own placeholders."""
+
+
+class YuniKornRemedies(Remedies):
+    """Changes of queues.yaml, of namespace annotations and of task groups."""
+
+    seconds_to_forget = 35
+
+    def own(self) -> Iterator[Remedy]:
+        """Yield corrections first, then the settings that limit concurrency and preemption."""
+        scope = self.scope
+        if scope.question is Question.QUOTA:
+            yield list(self._guarantees())
+            return
+        yield list(self._task_groups())
+        yield list(self._missing_task_groups())
+        if scope.is_about_starting:
+            yield list(self._requested_queues())
+            yield list(self._missing_queues())
+            yield list(self._refusals())
+            failed = scope.with_cause(ReasonCode.REJECTED, ReasonCode.PLACEHOLDER_TIMEOUT)
+            works = (scope.work(gang.name) for gang, _ in failed)
+            yield [one_of(scope.resubmit(each, "", Risk.CAUSE)) for each in works if each.is_live and each.owners]
+        if len(scope.gangs) > 1 or scope.question is not Question.NEVER_STARTS:
+            yield self.with_restarts(list(self.safeguards()))
+        if scope.question is Question.BELOW_MINIMUM:
+            preemption, styles = list(self._no_preemption()), list(self._hard_styles())
+            yield from (
+                preemption,
+                styles,
+                [*preemption, *styles],
+                [*preemption, *self.with_restarts(list(self.safeguards()))],
+            )
+
+    def safeguards(self) -> Iterator[Setting]:
+        """Yield a limit on concurrent applications, in the lowest queue that has all the gangs."""
+        scope = self.scope
+        gangs = [each for each in (*scope.gangs, *(g.definition for g in scope.holders)) if each.queue]
+        shared = [q for q in scope.queues if all(f"{gang.queue}.".startswith(f"{q.name}.") for gang in gangs)]
+        top = next((each for each in shared if scope.field(each) is not None), None)
+        if top is not None and gangs:
+            names = scope.cluster.running_applications(top.name) | {app.counts_as for app in scope.cluster.applications}
+            most = min(len(names) + 1, top.max_applications or len(names) + 1)
+            if most > 1:
+                yield Setting(most - 1, partial(self._fewer_applications, top, most), most - 1)
+
+    def _fewer_applications(self, top: Queue, most: int, step: int) -> Change:
+        """YuniKorn requires a limit on every queue below one that has it."""
+        limit = most - step
+        fields = [self.scope.field(each) for each in top.walk() if (each.max_applications or most) > limit]
+        edits = (assign(field, _count_key(field), limit) for field in fields if field is not None)
+        below = " and of the queues below it" if top.children else ""
+        return Change(f"set maxapplications of queue {top.name}{below} to {limit}", Risk.SCHEDULER, tuple(edits))
+
+    def limits(self) -> Iterator[Setting]:
+        """Yield the limits of users, groups, queues and namespaces."""
+        scope = self.scope
+        yield from self._namespace_limits()
+        for queue in scope.queues:
+            if (field := scope.field(queue)) is None:
+                continue
+            of = f"of queue {queue.name}"
+            for limit in field.list_of("limits"):
+                who = ", ".join(each.string() for key in ("users", "groups") for each in limit.list_of(key))
+                yield from scope.all_raised(f"the limit for {who} {of}", section(limit, "maxresources"))
+                yield from self._more_applications(f"for {who} {of}", limit)
+            yield from self._more_applications(of, field)
+            yield from scope.all_raised(f"resources.max {of}", section(field, "resources", "max"))
+            yield from scope.all_raised(f"the childtemplate {of}", section(field, "childtemplate", "resources", "max"))
+            if (dumped := field.get("maxResource")) is not None and "." in queue.name:
+                for name, old in queue.maximum.items():
+                    most, write = max(scope.demand.amount(name), old), partial(_dumped_amount, dumped, name)
+                    yield from number(f"{name} in resources.max {of}", old, most, most, write, name)
+        if scope.is_about_starting:  # a rejected application has failed, whatever the limit is afterwards
+            for gang, _ in scope.with_cause(ReasonCode.REJECTED):
+                if (work := scope.work(gang.name)).is_live and work.owners:
+                    yield one_of(scope.resubmit(work, "", Risk.LIMIT))
+
+    def _more_applications(self, of: str, field: Field) -> Iterator[Setting]:
+        gangs = len(self.scope.statuses)
+        if isinstance(old := field.mapping().get(key := _count_key(field)), int) and 0 < old < gangs:
+            yield from number(f"maxapplications {of}", old, gangs, gangs, integer(field, key))
+
+    def _namespace_limits(self) -> Iterator[Setting]:
+        scope = self.scope
+        for name, gang in {gang.namespace: gang for gang in scope.gangs}.items():
+            if (space := scope.index.find(CORE, "Namespace", name)) is None:
+                continue
+            settings: list[Setting] = []
+            if (annotation := space.annotations().first(_NAMESPACE_QUOTA)) is not None:
+                with contextlib.suppress(ManifestError):  # YuniKorn ignores a quota that it cannot read
+                    for stated in embedded_yaml(annotation):
+                        settings += scope.all_raised(f"the annotation {_NAMESPACE_QUOTA} of namespace {name}", stated)
+            if (count := space.annotations().raw.get(_NAMESPACE_APPLICATIONS, "")).isdecimal():
+                what, most = f"the annotation {_NAMESPACE_APPLICATIONS} of namespace {name}", len(scope.statuses)
+                write = partial(_annotation, space.metadata, _NAMESPACE_APPLICATIONS)
+                settings += number(what, int(count), most, most, write) if most > int(count) else ()
+            yield from (replace(each, at=partial(self._with_reload, gang, each)) for each in settings)
+
+    def _with_reload(self, gang: Application, setting: Setting, step: int) -> Change:
+        """The annotations of a namespace reach its queue only with the next new application."""
+        change, work = setting.at(step), self.scope.work(gang.name)
+        if not work.is_live:
+            return change
+        name = f"gangproof-reload-{hashlib.sha256(change.text.encode()).hexdigest()[:8]}"
+        asked = next(filter(None, map(queue_label, work.pods)), None)
+        tiny = {"cpu": "1m", "memory": "8Mi"}
+        container = {"name": "pause", "image": _PAUSE_IMAGE, "resources": {"requests": tiny, "limits": tiny}}
+        labels = {"applicationId": name, **({"queue": asked.string()} if asked else {})}
+        pod = {
+            "apiVersion": "v1",
+            "kind": "Pod",
+            "metadata": {"name": name, "namespace": gang.namespace, "labels": labels},
+            "spec": {"schedulerName": "yunikorn", "restartPolicy": "Never", "containers": [container]},
+        }
+        steps = (
+            create(Phase.RELOAD, pod),
+            Step(Phase.RELOAD, ("sleep", "5")),
+            kubectl(Phase.RELOAD, "delete", f"pod/{name}", f"--namespace={gang.namespace}"),
+        )
+        return replace(change, text=f"{change.text}, and start any new application there to apply it", steps=steps)
+
+    def _task_groups(self) -> Iterator[Setting]:
+        """Make each task group describe its pods: their number, their requests and their nodes."""
+        for gang in self.scope.with_rivals:
+            work = self.scope.work(gang.name)
+            real = [pod for pod in work.pods if not is_placeholder(pod)]
+            if not any(pod.is_waiting for pod in real):
+                continue
+            stated = task_groups(work)
+            names = list(dict.fromkeys(text_at(each, "name") for each in stated))
+            unnamed = [pod for pod in real if task_group_name(pod) not in names]
+            if len(names) == 1 and len(unnamed) == len(real):
+                edits = [assign(each.metadata, ("annotations", _GROUP_NAME), names[0]) for each in work.templates()]
+                text = f"set the annotation {_GROUP_NAME} of the pods of {work.title} to {names[0]}"
+                yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, edits))
+                continue
+            for name in names:
+                own = [pod for pod in real if task_group_name(pod) == name]
+                entries = [each for each in stated if text_at(each, "name") == name]
+                for key, value, shown in _corrections(entries[0], own) if own else ():
+                    edits = [assign(each, key, value) if value else remove(each, key) for each in entries]
+                    text = f"set {key} of task group {name} of {work.title} to {shown}"
+                    yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, edits))
+
+    def _missing_task_groups(self) -> Iterator[Setting]:
+        """Turn on gang scheduling for the workloads that run pod by pod."""
+        for each in self.scope.index.of(CORE, "ConfigMap"):
+            if text_at(each.field, "data", key := "service.disableGangScheduling").lower() == "true":
+                text = f"remove {key} from ConfigMap {each.full_name}, and restart the scheduler"
+                restart = ("rollout", "restart", "deployment/yunikorn-scheduler", f"--namespace={each.namespace}")
+                yield one_of(
+                    Change(
+                        text, Risk.CAUSE, (remove(each.field, "data", key),), steps=(kubectl(Phase.RELOAD, *restart),)
+                    )
+                )
+        if self.scope.question is Question.NEVER_STARTS:
+            return
+        works = {work.title: work for work in (self.scope.work(gang.name) for gang in self.scope.gangs)}
+        for work in works.values():
+            if not any(TASK_GROUPS in pod.annotations for pod in work.pods) and (edits := list(_as_gang(work))):
+                yield one_of(self.scope.resubmit(work, f"turn on gang scheduling for {work.title}", Risk.CAUSE, edits))
+
+    def _asked(self, gang: Application) -> str:
+        label = next(filter(None, map(queue_label, self.scope.work(gang.name).pods)), None)
+        return label.string() if label else ""
+
+    def _requested_queues(self) -> Iterator[Setting]:
+        """Yield the leaf that a gang probably means, if it names a parent or makes a slip."""
+        leaves = [each.name for each in self.scope.cluster.queues.leaves() if self.scope.field(each) is not None]
+        for gang, _ in self.scope.with_cause(ReasonCode.MISSING_QUEUE) if leaves else ():
+            work, old = self.scope.work(gang.name), self._asked(gang)
+            by_name = {each.rpartition(".")[2]: each for each in leaves}
+            alike = by_name.get(intended(old.rpartition(".")[2], list(by_name)))
+            new = next((each for each in leaves if each.startswith(f"{old}.")), alike)
+            if new and (edits := renamed(work, ("queue", DOMAIN + "queue"), old, new)):
+                yield one_of(self.scope.resubmit(work, f"move {work.title} to queue {new}", Risk.CAUSE, edits))
+
+    def _missing_queues(self) -> Iterator[Setting]:
+        tree = self.scope.cluster.queues
+        for gang, why in self.scope.with_cause(ReasonCode.MISSING_QUEUE):
+            name = self._asked(gang).lower() or str(why.details.get("queue", ""))
+            above, _, last = (name if name.startswith("root.") else f"root.{name}").rpartition(".")
+            parent = tree.find(above)
+            if (
+                parent
+                and not parent.is_leaf
+                and not tree.find(f"{above}.{last}")
+                and (field := self.scope.field(parent))
+            ):
+                leaf = {
+                    "name": last,
+                    **({"maxapplications": parent.max_applications} if parent.max_applications else {}),
+                }
+                edit = assign(field, ("queues", END), leaf)
+                yield one_of(self._for_rejected(gang, Change(f"create queue {above}.{last}", Risk.CAUSE, (edit,))))
+
+    def _refusals(self) -> Iterator[Setting]:
+        """Yield the access and the sort policy for which a queue rejects a gang."""
+        for gang, why in self.scope.with_cause(ReasonCode.REJECTED):
+            queue = self.scope.cluster.queues.find(str(why.details.get("queue", gang.queue)))
+            if queue is None or (field := self.scope.field(queue)) is None:
+                continue
+            if user := why.details.get("user"):
+                users, space, groups = text_at(field, "submitacl").partition(" ")
+                acl = "*" if user == NOBODY.name else f"{users}{',' * bool(users)}{user}{space}{groups}"
+                text, edit = f"set submitacl of queue {queue.name} to '{acl}'", assign(field, "submitacl", acl)
+            elif queue.sort_policy.value == "fair":
+                text = f"set application.sort.policy of queue {queue.name} to fifo"
+                edit = assign(field, ("properties", "application.sort.policy"), "fifo")
+            else:
+                continue
+            yield one_of(self._for_rejected(gang, Change(text, Risk.CAUSE, (edit,))))
+
+    def _for_rejected(self, gang: Application, change: Change) -> Change:
+        """A rejected application has failed, and YuniKorn does not look at its pods again."""
+        if not (work := self.scope.work(gang.name)).is_live or not work.owners:
+            return change
+        return replace(change, text=f"{change.text}, and submit {work.title} again", resubmits=(work,))
+
+    def _hard_styles(self) -> Iterator[Setting]:
+        for gang in (each for each in self.scope.with_rivals if each.style is GangStyle.SOFT):
+            work, edits = self.scope.work(gang.name), []
+            for each in work.templates() if not work.running else ():
+                if at(each.metadata, "annotations", TASK_GROUPS):
+                    others = re.sub(
+                        r"gangSchedulingStyle=\S*", "", text_at(each.metadata, "annotations", POLICY)
+                    ).split()
+                    edits.append(
+                        assign(each.metadata, ("annotations", POLICY), " ".join([*others, "gangSchedulingStyle=Hard"]))
+                    )
+            if edits:
+                yield one_of(
+                    self.scope.resubmit(work, f"set gangSchedulingStyle=Hard in {work.title}", Risk.WORKLOAD, edits)
+                )
+
+    def _no_preemption(self) -> Iterator[Setting]:
+        """Protect the victims' queues, or else all queues."""
+        scope, keys = self.scope, ("properties", "preemption.policy")
+        if not any(queue.guaranteed for queue in scope.cluster.queues):
+            return
+        victims = {gang.queue for gang in scope.with_rivals}
+        for queue in (
+            scope.cluster.queues.root,
+            *(each for each in scope.cluster.queues.leaves() if each.name in victims),
+        ):
+            if (field := scope.field(queue)) is not None and text_at(field, *keys) != "disabled":
+                yield switch(
+                    f"set {keys[1]} of queue {queue.name} to disabled", Risk.SCHEDULER, assign(field, keys, "disabled")
+                )
+
+    def _guarantees(self) -> Iterator[Setting]:
+        """Parents come first, so that the search takes them back first and their children may follow."""
+        for queue in reversed(self.scope.queues):
+            if queue.guaranteed and (field := self.scope.field(queue)) is not None:
+                stated = section(field, "resources", "guaranteed")
+                yield from self.scope.all_lowered(f"the guarantee of queue {queue.name}", stated)
+
+
+def _count_key(queue: Field) -> str:
+    return "maxRunningApps" if "queuename" in queue.mapping() else "maxapplications"
+
+
+def _dumped_amount(mapping: Field, name: str, text: str, amount: int) -> Change:
+    return Change(text, Risk.LIMIT, (assign(mapping, name, amount // 1000 if is_gpu(name) else amount),))
+
+
+def _annotation(metadata: Field, key: str, text: str, value: int) -> Change:
+    return Change(text, Risk.LIMIT, (assign(metadata, ("annotations", key), str(value)),))
+
+
+def _quantities(request: Resources) -> dict[str, str]:
+    return {resource_name(name): exact(name, amount) for name, amount in request.items() if amount}
+
+
+def _own_tolerations(pod: Pod) -> list[object]:
+    """The API server adds the tolerations of node states to placeholders too."""
+    stated = pod.spec.list_of("tolerations")
+    return [each.value for each in stated if not text_at(each, "key").startswith("node.kubernetes.io/")]
+
+
+def _corrections(group: Field, pods: list[Pod]) -> Iterator[tuple[str, object, str]]:
+    """Yield each field in which a task group differs from its pods, with the right value and its description."""
+    first = pods[0]
+    sets = [each for each in first.workload.pod_sets if each.name in {p.role for p in pods}] if first.workload else []
+    count = max(sum(pod.count for pod in pods), sum(each.count for each in sets))
+    stated = int(str(group.mapping().get("minMember", 0)))
+    # More pods may follow those of an unknown controller, and a Spark driver adds its own.
+    is_final = bool(sets) and first.workload is not None and first.workload.source.group != "sparkoperator.k8s.io"
+    if stated < count or (stated > count and is_final):
+        yield "minMember", count, f"{count}, the number of its pods"
+    request = effective_request(first.spec)
+    for pod in pods[1:]:
+        request = largest(request, effective_request(pod.spec))
+    if _quantities(request) != _quantities(kubernetes_resources(group.get("minResource"))) and not request.is_zero():
+        shown = ", ".join(f"{key} {value}" for key, value in _quantities(request).items())
+        yield "minResource", _quantities(request), f"the request of its pods ({shown})"
+    wanted = {key: first.spec.mapping().get(key) for key in ("nodeSelector", "affinity")}
+    for key, value in {**wanted, "tolerations": _own_tolerations(first)}.items():
+        if (value or None) != (group.mapping().get(key) or None):
+            yield key, value, "that of its pods"
+
+
+def _as_gang(work: Work) -> Iterator[Edit]:
+    """Yield the edits that give a workload a task group for each of its pod sets."""
+    workload = work.pods[0].workload if work.pods else None
+    if workload is None or len(work.owners) != 1:
+        return
+    if (owner := work.owners[0]).group == "sparkoperator.k8s.io":
+        yield assign(owner.spec, "batchScheduler", "yunikorn")
+        return
+    sets = {each.template.path: each for each in workload.pod_sets if each.count}
+    templates = [each for each in work.templates() if each.spec.path[:-1] in sets]
+    if len(templates) != len(sets):
+        return
+    groups = [
+        {
+            "name": (own := sets[each.spec.path[:-1]]).name,
+            "minMember": own.count,
+            "minResource": _quantities(effective_request(section(own.template, "spec"))),
+            **{
+                key: each.spec.mapping()[key]
+                for key in ("nodeSelector", "tolerations", "affinity")
+                if each.spec.get(key)
+            },
+        }
+        for each in templates
+    ]
+    for each, group in zip(templates, groups, strict=True):
+        yield assign(each.metadata, ("annotations", TASK_GROUPS), as_json(groups))
+        yield assign(each.metadata, ("annotations", _GROUP_NAME), group["name"])
+        if not at(each.metadata, "labels", "applicationId"):
+            yield assign(each.metadata, ("labels", "applicationId"), owner.name)
