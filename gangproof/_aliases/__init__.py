@@ -25,7 +25,7 @@ _HERE: Final = Path(__file__).parent
 _PACKAGES: Final = {
     name: str(_HERE.parents[1] / name) for name in ("gangproof", "model", "reference", "solver_placement", "specs")
 }
-_SPELLINGS: Final = {"KNOWS": "SUPPORTED_FEATURES", "Neighbours": "InterPodConstraints"}
+_SPELLINGS: Final = {"KNOWS": "SUPPORTED_FEATURES", "Neighbours": "InterPodConstraints", "Books": "PartitionState"}
 
 
 @functools.cache
@@ -152,3 +152,13 @@ def ignores_released_argument(name: str, position: int) -> Callable[[F], F]:
         return cast(F, call)
 
     return decorate
+
+
+def renamed_attribute(old: str, new: str) -> Any:
+    """Return a property that keeps the old name of an attribute or a method."""
+
+    def get(owner: object) -> object:
+        _warn(f"{type(owner).__name__}.{old}", new)
+        return getattr(owner, new)
+
+    return property(get, doc=f"Deprecated: use ``{new}``.")

@@ -23,12 +23,12 @@ from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.enabled import Environment, enabled_events
 from reference.schedulers.yunikorn.events import Event, EventName, Outcome, Record
 from reference.schedulers.yunikorn.invariants import broken_invariants
-from reference.schedulers.yunikorn.partition_state import Books, NotEnabledError, require
+from reference.schedulers.yunikorn.partition_state import NotEnabledError, PartitionState, require
 from reference.schedulers.yunikorn.reasons import why_rejected
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
 
 
-class Core(Books):
+class Core(PartitionState):
     """The scheduler core. Each event method changes the state atomically and returns a ``Record``.
 
     An event that cannot happen raises NotEnabledError. Only the cluster's applications can be submitted, and its

@@ -15,12 +15,12 @@ from collections.abc import Iterable, Iterator
 from reference.cluster import SortPolicy
 from reference.schedulers.yunikorn.events import Event, EventName
 from reference.schedulers.yunikorn.options import Gate
-from reference.schedulers.yunikorn.partition_state import Books
+from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import QueueState, Shortage
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, TrackedApplication
 
 
-def next_decision(core: Books) -> Event | None:
+def next_decision(core: PartitionState) -> Event | None:
     """Return the next decision, or None if nothing can be placed."""
     for leaf in core.queues.leaves():
         for app in leaf.placing:
@@ -36,7 +36,7 @@ def next_decision(core: Books) -> Event | None:
     return None
 
 
-def all_decisions(core: Books) -> Iterator[Event]:
+def all_decisions(core: PartitionState) -> Iterator[Event]:
     """Yield every decision that policy, gate, quotas and nodes allow. ``next_decision`` is one of them."""
     for leaf in core.queues.in_order():
         for app in leaf.reserving:
@@ -50,14 +50,14 @@ def all_decisions(core: Books) -> Iterator[Event]:
             yield from real_allocations(core, app)
 
 
-def is_in_turn(core: Books, app: TrackedApplication) -> bool:
+def is_in_turn(core: PartitionState, app: TrackedApplication) -> bool:
     """Return whether its leaf's sort policy lets ``app`` allocate a placeholder now."""
     if not app.is_reserving or app.state is not ApplicationState.ACCEPTED or app.being_killed:
         return False
     return ahead_of(core, app) is None
 
 
-def ahead_of(core: Books, app: TrackedApplication) -> TrackedApplication | None:
+def ahead_of(core: PartitionState, app: TrackedApplication) -> TrackedApplication | None:
     """Return the application that ``app`` has to wait for, or None."""
     leaf = core.queues.leaf(app.leaf)
     if core.policy(leaf) is SortPolicy.FAIR:
@@ -68,21 +68,21 @@ def ahead_of(core: Books, app: TrackedApplication) -> TrackedApplication | None:
     return None if first is app else first
 
 
-def _in_progress(core: Books, leaf: QueueState) -> TrackedApplication | None:
+def _in_progress(core: PartitionState, leaf: QueueState) -> TrackedApplication | None:
     """Return the application that has begun and must finish before another begins."""
     if core.policy(leaf) is SortPolicy.STATE_AWARE:
         return leaf.started[0] if leaf.started else None
     return next((app for app in leaf.started if app.is_reserving), None)
 
 
-def _head(core: Books, leaf: QueueState) -> TrackedApplication | None:
+def _head(core: PartitionState, leaf: QueueState) -> TrackedApplication | None:
     """Return the first application in line."""
     if core.policy(leaf) is SortPolicy.STATE_AWARE:
         return next((app for app in leaf.reserving if app.state is ApplicationState.ACCEPTED), None)
     return leaf.reserving[0] if leaf.reserving else None
 
 
-def stopped_by_gate(core: Books, app: TrackedApplication) -> Shortage | None:
+def stopped_by_gate(core: PartitionState, app: TrackedApplication) -> Shortage | None:
     """Y8: return the quota that keeps ``app`` from starting, or None."""
     if app.begun or core.options.gate is Gate.NONE:
         return None
@@ -90,12 +90,12 @@ def stopped_by_gate(core: Books, app: TrackedApplication) -> Shortage | None:
     return core.queues.shortage(app.leaf, app.ask, with_owed=with_owed)
 
 
-def _too_many(core: Books, app: TrackedApplication) -> bool:
+def _too_many(core: PartitionState, app: TrackedApplication) -> bool:
     """Return whether maxapplications of a queue on its path keeps ``app`` from starting."""
     return not core.queues.is_counted(app) and core.queues.full_of_applications(app.leaf) is not None
 
 
-def _next_placeholder(core: Books, leaf: QueueState) -> Event | None:
+def _next_placeholder(core: PartitionState, leaf: QueueState) -> Event | None:
     """Return the next placeholder allocation of a leaf."""
     if core.policy(leaf) is SortPolicy.FAIR:
         by_share = sorted(leaf.reserving, key=lambda app: (core.queues.share_of(app.held()), app.order))
@@ -119,7 +119,7 @@ def _found(events: Iterable[Event | None]) -> Iterator[Event]:
     return (event for event in events if event is not None)
 
 
-def placeholder_allocation(core: Books, app: TrackedApplication) -> Event | None:
+def placeholder_allocation(core: PartitionState, app: TrackedApplication) -> Event | None:
     """Return the first placeholder allocation of ``app`` that fits, or None. Its turn is not checked."""
     if app.state is not ApplicationState.ACCEPTED or not app.is_reserving or app.being_killed:
         return None
@@ -133,7 +133,7 @@ def placeholder_allocation(core: Books, app: TrackedApplication) -> Event | None
     return None
 
 
-def replacements(core: Books, app: TrackedApplication) -> Iterator[Event]:
+def replacements(core: PartitionState, app: TrackedApplication) -> Iterator[Event]:
     """Y16: yield the possible pairs of a real ask and a node with an unmarked placeholder of its group."""
     if not app.may_place_reals:
         return
@@ -142,7 +142,7 @@ def replacements(core: Books, app: TrackedApplication) -> Iterator[Event]:
             yield Event(EventName.START_REPLACEMENT, app.name, ask.task_group, node, ask.key)
 
 
-def real_allocations(core: Books, app: TrackedApplication) -> Iterator[Event]:
+def real_allocations(core: PartitionState, app: TrackedApplication) -> Iterator[Event]:
     """Y16: yield the normal allocations of real asks whose group has no unmarked placeholder left."""
     if not app.may_place_reals:
         return

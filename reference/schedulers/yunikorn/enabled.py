@@ -12,7 +12,7 @@ from dataclasses import dataclass
 
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.events import Event, EventName
-from reference.schedulers.yunikorn.partition_state import Books
+from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 
@@ -41,7 +41,7 @@ class Environment:
     resubmit: bool = False
 
 
-def enabled_events(core: Books, environment: Environment) -> list[Event]:
+def enabled_events(core: PartitionState, environment: Environment) -> list[Event]:
     """Return all possible events, sorted by ``EventName``, application, group, node and key."""
     events = [*_untimed(core, environment)]
     in_flight = any(event.name in (EventName.CONFIRM_RELEASE, EventName.CONFIRM_ASK_RELEASE) for event in events)
@@ -54,7 +54,7 @@ def enabled_events(core: Books, environment: Environment) -> list[Event]:
     )
 
 
-def _untimed(core: Books, environment: Environment) -> Iterator[Event]:
+def _untimed(core: PartitionState, environment: Environment) -> Iterator[Event]:
     for application in core.cluster.applications:
         app = core.applications.get(application.name)
         if app is None or (environment.resubmit and app.state is ApplicationState.COMPLETED):
@@ -93,7 +93,7 @@ def _from_shim(app: TrackedApplication, environment: Environment) -> Iterator[Ev
         yield Event(EventName.FINISH_POD, app.name, pod.task_group, pod.node, pod.key)
 
 
-def _timed(core: Books) -> Iterator[Event]:
+def _timed(core: PartitionState) -> Iterator[Event]:
     for app in core.applications.values():
         if app.may_time_out:
             yield Event(EventName.PLACEHOLDER_TIMEOUT, app.name)

@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Iterator
 
 from reference.cluster import PODS, Resources, SortPolicy, total
-from reference.schedulers.yunikorn.partition_state import Books
+from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 
-def broken_invariants(core: Books) -> list[str]:
+def broken_invariants(core: PartitionState) -> list[str]:
     """Return one line for each violated invariant, in a fixed order."""
     found = [*_queues(core), *_nodes(core), *_released_once(core), *_in_line(core)]
     for app in (*core.earlier, *core.applications.values()):
@@ -18,7 +18,7 @@ def broken_invariants(core: Books) -> list[str]:
     return found
 
 
-def _queues(core: Books) -> Iterator[str]:
+def _queues(core: PartitionState) -> Iterator[str]:
     """Usage, owed amounts and application counts match the pods, and no maximum is exceeded."""
     totals = {app: (app.held(), app.owed()) for app in core.applications.values()}
     for name, state in core.queues.states.items():
@@ -40,7 +40,7 @@ def _queues(core: Books) -> Iterator[str]:
             yield f"queue {name}: {begun} applications have begun, maxapplications {most}"
 
 
-def _nodes(core: Books) -> Iterator[str]:
+def _nodes(core: PartitionState) -> Iterator[str]:
     """Free resources match the pods, and only recovered pods overcommit a node."""
     recovered = any(app.recovered for app in core.applications.values())
     for node in core.cluster.nodes:
@@ -54,7 +54,7 @@ def _nodes(core: Books) -> Iterator[str]:
                 yield f"node {node.name}: {resource} over capacity by {-free}"
 
 
-def _released_once(core: Books) -> Iterator[str]:
+def _released_once(core: PartitionState) -> Iterator[str]:
     """A placeholder is released once, and is then gone."""
     held = {key for app in core.applications.values() for key in app.placeholders}
     for key, times in core.times_released.items():
@@ -64,7 +64,7 @@ def _released_once(core: Books) -> Iterator[str]:
             yield f"placeholder #{key} is released, and still held"
 
 
-def _in_line(core: Books) -> Iterator[str]:
+def _in_line(core: PartitionState) -> Iterator[str]:
     """Y7: except under fair, at most one application of a leaf holds part of its gang."""
     for leaf in core.queues.leaves():
         apps = [app for app in core.applications.values() if app.leaf == leaf.name]

@@ -23,7 +23,7 @@ def require(condition: bool, message: str) -> None:
         raise NotEnabledError(message)
 
 
-class Books:
+class PartitionState:
     """The state, and the updates that several events share."""
 
     def __init__(self, cluster: Cluster, options: Options | None = None) -> None:

@@ -9,12 +9,12 @@ from reference.cluster.reasons import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn import cycle
-from reference.schedulers.yunikorn.partition_state import Books
+from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
 
-def why_rejected(core: Books, application: Application) -> Reason | None:
+def why_rejected(core: PartitionState, application: Application) -> Reason | None:
     """Return the rule that refuses ``application`` at submission, or None."""
     leaf = core.queues.leaf(application.queue)
     if application.is_gang and core.options.reject_fair and core.policy(leaf) is SortPolicy.FAIR:
@@ -26,13 +26,13 @@ def why_rejected(core: Books, application: Application) -> Reason | None:
     return None
 
 
-def why_timed_out(core: Books, app: TrackedApplication) -> Reason:
+def why_timed_out(core: PartitionState, app: TrackedApplication) -> Reason:
     """Return how far a gang came and what stopped it. Call it before the timer fires."""
     bound, members, cause = len(app.placeholders), app.application.members, _why_no_placeholder(core, app)
     return timed_out(cause, f"placeholder timeout: {bound} of {members} reserved; {cause}", bound, members)
 
 
-def why_pending(core: Books, app: TrackedApplication) -> Reason:
+def why_pending(core: PartitionState, app: TrackedApplication) -> Reason:
     """Return why a live application cannot proceed."""
     if app.state is ApplicationState.NEW:
         return Reason("it has requested no placeholders")
@@ -54,7 +54,7 @@ def why_pending(core: Books, app: TrackedApplication) -> Reason:
     return reworded(cause, f"{reserved}{cause}")
 
 
-def _why_no_placeholder(core: Books, app: TrackedApplication) -> Reason:
+def _why_no_placeholder(core: PartitionState, app: TrackedApplication) -> Reason:
     ask = next(iter((app.placeholder_asks or app.real_asks).values()), None)
     if ask is None:
         return Reason("no placeholder ask is pending")

@@ -10,7 +10,7 @@ import pytest
 from yunikorn_walk import Parameters, parameters, walk
 
 from reference.schedulers.yunikorn import Core, cycle
-from reference.schedulers.yunikorn.partition_state import Books
+from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import Queues as CoreQueues
 from reference.schedulers.yunikorn.state import Allocation, ApplicationState, TrackedApplication
 from specs._support.walking import Divergence
@@ -53,13 +53,13 @@ def only_the_leaf_has_a_quota(patch: pytest.MonkeyPatch) -> None:
 
 
 def confirmed_placeholder_stays(patch: pytest.MonkeyPatch) -> None:
-    def drop(self: Books, app: TrackedApplication, pod: Allocation) -> None:
+    def drop(self: PartitionState, app: TrackedApplication, pod: Allocation) -> None:
         dropped(self, app, pod)
         if pod.placeholder:
             app.placeholders[pod.key] = pod
 
-    dropped = Books._drop
-    patch.setattr(Books, "_drop", drop)
+    dropped = PartitionState._drop
+    patch.setattr(PartitionState, "_drop", drop)
 
 
 def queue_is_not_told_of_a_release(patch: pytest.MonkeyPatch) -> None:

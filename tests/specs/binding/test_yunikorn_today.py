@@ -15,7 +15,7 @@ from hypothesis import strategies as st
 from model.language import Machine
 from reference.schedulers.yunikorn.current import releases, timers
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from specs._support.loading import build_spec
 from specs._support.walking import Divergence
 from specs.yunikorn import Edition
@@ -86,22 +86,22 @@ def test_every_step_of_the_core_is_in_the_spec(scope: int, repaired: bool, seed:
 
 
 def no_event_after_the_last_placeholder(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(releases, "_after_last_placeholder", lambda books, app: None)
+    monkeypatch.setattr(releases, "_after_last_placeholder", lambda partition, app: None)
 
 
 def pending_is_not_counted_at_the_timeout(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Books, "forget_ask", lambda self, app, key: None)
+    monkeypatch.setattr(PartitionState, "forget_ask", lambda self, app, key: None)
 
 
 def placeholders_are_not_marked_at_the_end(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(timers, "_release_free", lambda books, app, why: None)
+    monkeypatch.setattr(timers, "_release_free", lambda partition, app, why: None)
 
 
 def queues_keep_what_is_released(monkeypatch: pytest.MonkeyPatch) -> None:
-    def give_back(self: Books, app: Application, request: Request) -> None:
+    def give_back(self: PartitionState, app: Application, request: Request) -> None:
         self.take_off(request)
 
-    monkeypatch.setattr(Books, "give_back", give_back)
+    monkeypatch.setattr(PartitionState, "give_back", give_back)
 
 
 @pytest.mark.parametrize(

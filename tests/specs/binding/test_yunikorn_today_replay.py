@@ -174,7 +174,7 @@ def test_a_fault_of_the_spec_is_found(name: str) -> None:
 
 
 def gives_nothing_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(cycle, "try_placeholder", lambda books: None)
+    monkeypatch.setattr(cycle, "try_placeholder", lambda partition: None)
 
 
 @pytest.mark.parametrize(

@@ -7,11 +7,11 @@ pkg/scheduler/partition.go (UpdateAllocation).
 from __future__ import annotations
 
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 
-def add_allocation(books: Books, app: Application, request: Request, replaces: bool = False) -> None:
+def add_allocation(partition: PartitionState, app: Application, request: Request, replaces: bool = False) -> None:
     """Add ``request`` to its application and update the state. The caller has updated the node and queues.
 
     An application starts Running with its last placeholder, or with any real pod except the first replacement. One that
@@ -19,66 +19,66 @@ def add_allocation(books: Books, app: Application, request: Request, replaces: b
     """
     if request.placeholder:
         if app.allocated_placeholder.is_zero():
-            _start_placeholder_timer(books, app)
-        books.hold(app, request)
+            _start_placeholder_timer(partition, app)
+        partition.hold(app, request)
         if (app.allocated_placeholder - app.placeholder_ask).is_zero():
-            books.handle(app, ApplicationEvent.RUN)
+            partition.handle(app, ApplicationEvent.RUN)
         return
     first = replaces and app.allocated.is_zero() and app.state is not ApplicationState.COMPLETING
-    if not first or (books.options.repaired and app.state is ApplicationState.ACCEPTED):
-        books.handle(app, ApplicationEvent.RUN)
-    books.hold(app, request)
+    if not first or (partition.options.repaired and app.state is ApplicationState.ACCEPTED):
+        partition.handle(app, ApplicationEvent.RUN)
+    partition.hold(app, request)
 
 
-def _start_placeholder_timer(books: Books, app: Application) -> None:
+def _start_placeholder_timer(partition: PartitionState, app: Application) -> None:
     """Start the timer at the first placeholder of an Accepted application, or with ``repaired`` a Running one."""
     starts = app.state is ApplicationState.ACCEPTED or (
-        books.options.repaired and app.state is ApplicationState.RUNNING
+        partition.options.repaired and app.state is ApplicationState.RUNNING
     )
     if app.placeholder_timer is None and starts and app.timeout_ms > 0:
-        app.placeholder_timer = books.now + app.timeout_ms
+        app.placeholder_timer = partition.now + app.timeout_ms
 
 
-def allocate(books: Books, app: Application, request: Request, node: str) -> None:
+def allocate(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Allocate a pending ask on ``node``. An Accepted application now counts against maxapplications."""
-    books.put_on(node, request)
+    partition.put_on(node, request)
     app.queue.increase(request.resources)
     request.allocated = True
-    books.stop_pending(app, request)
-    add_allocation(books, app, request)
+    partition.stop_pending(app, request)
+    add_allocation(partition, app, request)
     if app.state is ApplicationState.ACCEPTED:
         app.queue.set_allocating(app.id)
 
 
-def recover(books: Books, app: Application, request: Request, node: str) -> None:
+def recover(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Add a pod that is already bound, ignoring quotas. A New application becomes Accepted."""
     app.queue.increase(request.resources)
-    books.put_on(node, request)
+    partition.put_on(node, request)
     request.allocated = True
-    books.new_request(app, request)
+    partition.new_request(app, request)
     if app.state is ApplicationState.NEW:
-        books.handle(app, ApplicationEvent.RUN)
-    add_allocation(books, app, request)
+        partition.handle(app, ApplicationEvent.RUN)
+    add_allocation(partition, app, request)
 
 
-def place(books: Books, app: Application, request: Request, node: str) -> None:
+def place(partition: PartitionState, app: Application, request: Request, node: str) -> None:
     """Allocate an ask on the node that the shim chose, ignoring quotas. It must no longer be pending."""
     app.queue.increase(request.resources)
-    books.put_on(node, request)
+    partition.put_on(node, request)
     request.allocated = True
-    add_allocation(books, app, request)
+    add_allocation(partition, app, request)
 
 
-def park(books: Books, app: Application, request: Request, placeholder: Request, node: str) -> None:
+def park(partition: PartitionState, app: Application, request: Request, placeholder: Request, node: str) -> None:
     """Link a real ask to ``placeholder``, which must not be released or preempted, until its release is confirmed.
 
     If ``node`` is not the placeholder's, the ask holds it from now on. The queue and user do not count it yet.
     """
     request.allocated = True
-    books.stop_pending(app, request)
+    partition.stop_pending(app, request)
     if node == placeholder.node:
         request.node = node
     else:
-        books.put_on(node, request)
+        partition.put_on(node, request)
     request.link, placeholder.link = placeholder, request
     placeholder.mark_released()

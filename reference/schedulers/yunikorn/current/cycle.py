@@ -15,7 +15,7 @@ from reference.cluster import Resources, SortPolicy
 from reference.schedulers.yunikorn.current.allocate import allocate, park
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.messages import AllocationResponse, TerminationType
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.preemption import can_preempt, try_preemption
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import (
@@ -29,64 +29,68 @@ from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, first_node, fits, may_start, passes, user_room
 from reference.schedulers.yunikorn.current.states import ApplicationState
 
-OfLeaf = Callable[[Books, QueueState], Result | None]
+OfLeaf = Callable[[PartitionState, QueueState], Result | None]
 
 
-def try_reserved(books: Books) -> Result | None:
+def try_reserved(partition: PartitionState) -> Result | None:
     """Allocate an ask that has reserved a node."""
-    return _announced(books, _first(books, books.root, reserved_allocation)) if books.node_reservations else None
+    return (
+        _announced(partition, _first(partition, partition.root, reserved_allocation))
+        if partition.node_reservations
+        else None
+    )
 
 
-def try_placeholder(books: Books) -> Result | None:
+def try_placeholder(partition: PartitionState) -> Result | None:
     """Start replacing a placeholder, and ask the shim to release it."""
-    result = _first(books, books.root, _replacement)
+    result = _first(partition, partition.root, _replacement)
     if result is not None and result.request.link is not None:
         why = f"replaced by {result.request.key}"
-        books.ask_for([result.request.link], TerminationType.PLACEHOLDER_REPLACED, why)
+        partition.ask_for([result.request.link], TerminationType.PLACEHOLDER_REPLACED, why)
     return result
 
 
-def try_normal(books: Books) -> Result | None:
+def try_normal(partition: PartitionState) -> Result | None:
     """Allocate an ask that waits for no placeholder. If it only reserves a node, return None."""
-    reconsider(books)
-    return _announced(books, _first(books, books.root, _allocation))
+    reconsider(partition)
+    return _announced(partition, _first(partition, partition.root, _allocation))
 
 
-def try_ask(books: Books, request: Request, node: str = "") -> Result | None:
+def try_ask(partition: PartitionState, request: Request, node: str = "") -> Result | None:
     """Allocate one ask out of turn, on ``node`` or on the best node. Every limit applies."""
-    app = books.applications[request.application]
-    if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
+    app = partition.applications[request.application]
+    if app.state is ApplicationState.ACCEPTED and not may_start(partition, app):
         return None
-    if app.can_replace(request) or not fits(request, user_room(books, app), app.queue.head_room()):
+    if app.can_replace(request) or not fits(request, user_room(partition, app), app.queue.head_room()):
         return None
-    chosen = node or first_node(books, request)
-    if chosen is None or not can_take(books, request, chosen):
+    chosen = node or first_node(partition, request)
+    if chosen is None or not can_take(partition, request, chosen):
         return None
-    allocate(books, app, request, chosen)
-    return _announced(books, Result(ResultType.ALLOCATED, request, chosen))
+    allocate(partition, app, request, chosen)
+    return _announced(partition, Result(ResultType.ALLOCATED, request, chosen))
 
 
-def _announced(books: Books, result: Result | None) -> Result | None:
+def _announced(partition: PartitionState, result: Result | None) -> Result | None:
     if result is None:
         return None
     request = result.request
-    app = books.applications[request.application]
+    app = partition.applications[request.application]
     if result.type is ResultType.RESERVED:
-        books.reserve(app, request, result.node)
+        partition.reserve(app, request, result.node)
         if app.state is ApplicationState.ACCEPTED:
             app.queue.set_allocating(app.id)  # a reservation alone counts against maxapplications
         return None
-    books.unreserve(app, request.key)
-    books.tell(AllocationResponse(new=(request.message(),)))
+    partition.unreserve(app, request.key)
+    partition.tell(AllocationResponse(new=(request.message(),)))
     return result
 
 
-def _first(books: Books, queue: QueueState, of_leaf: OfLeaf) -> Result | None:
+def _first(partition: PartitionState, queue: QueueState, of_leaf: OfLeaf) -> Result | None:
     """Return the first result of any leaf, visiting children in sorted order."""
     if queue.is_leaf:
-        return of_leaf(books, queue)
+        return of_leaf(partition, queue)
     for child in queue.sorted_children():
-        result = _first(books, child, of_leaf)
+        result = _first(partition, child, of_leaf)
         if result is not None:
             return result
     return None
@@ -95,66 +99,66 @@ def _first(books: Books, queue: QueueState, of_leaf: OfLeaf) -> Result | None:
 # --- the normal path ---
 
 
-def _allocation(books: Books, leaf: QueueState) -> Result | None:
+def _allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     # An application that was tried in vain is skipped until something is released.
-    if leaf.epoch != books.epoch:
+    if leaf.epoch != partition.epoch:
         leaf.untried.become(leaf.waiting)
-        leaf.epoch = books.epoch
+        leaf.epoch = partition.epoch
     if leaf.untried.first() is None:
         return None
     room, fair = leaf.head_room(), leaf.config.sort_policy is SortPolicy.FAIR
     for app in leaf.by_fairness(leaf.untried) if fair else iter(leaf.untried.first, None):
-        result = _of_application(books, app, room)
+        result = _of_application(partition, app, room)
         if result is not None:
             return result
         leaf.untried.discard(app)
     return None
 
 
-def _of_application(books: Books, app: Application, room: Resources | None) -> Result | None:
-    if app.state is ApplicationState.ACCEPTED and not may_start(books, app):
+def _of_application(partition: PartitionState, app: Application, room: Resources | None) -> Result | None:
+    if app.state is ApplicationState.ACCEPTED and not may_start(partition, app):
         return None
-    limit = user_room(books, app)
-    preempts = can_preempt(books, app.queue)
+    limit = user_room(partition, app)
+    preempts = can_preempt(partition, app.queue)
     tried: object = None
     allowed = has_quota = False
     for request in app.waiting:
         kind, result = (request.kind, request.key in app.reservations), None
-        if kind != tried or books.predicates is not None:  # otherwise it fails like the previous ask
+        if kind != tried or partition.predicates is not None:  # otherwise it fails like the previous ask
             tried = kind
             allowed, has_quota = not app.can_replace(request) and fits(request, limit), fits(request, room)
             if allowed and has_quota:
-                result = (required_node if request.required_node else _on_some_node)(books, app, request)
+                result = (required_node if request.required_node else _on_some_node)(partition, app, request)
         if result is None and allowed and preempts:
-            result = try_preemption(books, app.queue, request, nodes_tried=has_quota)
+            result = try_preemption(partition, app.queue, request, nodes_tried=has_quota)
         if result is not None:
             return result
     return None
 
 
-def _on_some_node(books: Books, app: Application, request: Request) -> Result | None:
-    node = first_node(books, request)
+def _on_some_node(partition: PartitionState, app: Application, request: Request) -> Result | None:
+    node = first_node(partition, request)
     if node is not None:
         reserved = request.key in app.reservations
-        allocate(books, app, request, node)
+        allocate(partition, app, request, node)
         return Result(ResultType.ALLOCATED_RESERVED if reserved else ResultType.ALLOCATED, request, node)
-    kept = candidate(books, app, request)
+    kept = candidate(partition, app, request)
     return None if kept is None else Result(ResultType.RESERVED, request, kept)
 
 
 # --- replacement ---
 
 
-def _replacement(books: Books, leaf: QueueState) -> Result | None:
+def _replacement(partition: PartitionState, leaf: QueueState) -> Result | None:
     apps = leaf.replacing
     for app in leaf.by_fairness(apps) if leaf.config.sort_policy is SortPolicy.FAIR else list(apps):
-        result = _of_placeholders(books, app)
+        result = _of_placeholders(partition, app)
         if result is not None:
             return result
     return None
 
 
-def _of_placeholders(books: Books, app: Application) -> Result | None:
+def _of_placeholders(partition: PartitionState, app: Application) -> Result | None:
     """Park the first real ask that can replace a placeholder of its group on the same node.
 
     If none can, the first such pair uses another node. A placeholder that is too small is released as timed out.
@@ -171,17 +175,17 @@ def _of_placeholders(books: Books, app: Application) -> Result | None:
             if any(amount < 0 for amount in (placeholder.resources - request.resources).values()):
                 placeholder.mark_released()
                 why = "cancel placeholder: resource incompatible"
-                books.ask_for([placeholder], TerminationType.TIMEOUT, why)
+                partition.ask_for([placeholder], TerminationType.TIMEOUT, why)
                 continue
             pair = pair or (request, placeholder)
-            if passes(books, request, placeholder.node, replaces=True):
-                park(books, app, request, placeholder, placeholder.node)
+            if passes(partition, request, placeholder.node, replaces=True):
+                park(partition, app, request, placeholder, placeholder.node)
                 return Result(ResultType.REPLACED, request, placeholder.node)
     if pair is None:
         return None
     request, placeholder = pair
-    node = next((n for n in choices(books, request) if n != placeholder.node), None)
+    node = next((n for n in choices(partition, request) if n != placeholder.node), None)
     if node is None:
         return None
-    park(books, app, request, placeholder, node)
+    park(partition, app, request, placeholder, node)
     return Result(ResultType.REPLACED, request, node)

@@ -11,17 +11,17 @@ from collections.abc import Iterator, Mapping
 
 from reference.cluster import Resources, total
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import TERMINATED, ApplicationState
 
 
-def broken_invariants(books: Books) -> list[str]:
+def broken_invariants(partition: PartitionState) -> list[str]:
     """Return one line for each violated invariant."""
-    return [*_of_applications(books), *_of_nodes(books), *_of_queues(books), *_of_users(books)]
+    return [*_of_applications(partition), *_of_nodes(partition), *_of_queues(partition), *_of_users(partition)]
 
 
-def _of_applications(books: Books) -> Iterator[str]:
-    for app in books.applications.values():
+def _of_applications(partition: PartitionState) -> Iterator[str]:
+    for app in partition.applications.values():
         yield from (f"{app.id}: {problem}" for problem in _of_application(app))
 
 
@@ -55,34 +55,36 @@ def _of_application(app: Application) -> Iterator[str]:
             yield f"{group}: {data}"
 
 
-def _of_nodes(books: Books) -> Iterator[str]:
-    if set(books.on_node) != set(books.nodes.index):
+def _of_nodes(partition: PartitionState) -> Iterator[str]:
+    if set(partition.on_node) != set(partition.nodes.index):
         yield "nodes differ from those that have allocations"
-    expected: dict[str, set[tuple[str, str]]] = {name: set() for name in books.nodes.index}
-    for app in books.applications.values():
+    expected: dict[str, set[tuple[str, str]]] = {name: set() for name in partition.nodes.index}
+    for app in partition.applications.values():
         for request in app.allocations.values():
             expected.setdefault(request.node, set()).add(request.id)
         for real in app.parked():
             if real.link is not None and real.node != real.link.node:
                 expected.setdefault(real.node, set()).add(real.id)
     for name, keys in expected.items():
-        found = set(books.on_node.get(name, {}))
+        found = set(partition.on_node.get(name, {}))
         if found != keys:
             yield f"{name}: has {sorted(found)}, expected {sorted(keys)}"
-    for name in books.nodes.index:
-        node = books.nodes.nodes[books.nodes.index[name]]
-        free = node.available - node.counted(books.used_on(name))
-        if {n: a for n, a in free.items() if a} != {n: a for n, a in books.nodes.free(name).items() if a}:
-            yield f"{name}: {dict(books.nodes.free(name))} free, what is on it leaves {dict(free)}"
-    kept = {(app.id, key): node for app in books.applications.values() for key, node in app.reservations.items()}
-    same = {id_: node for node, asks in books.node_reservations.items() for id_ in asks}
+    for name in partition.nodes.index:
+        node = partition.nodes.nodes[partition.nodes.index[name]]
+        free = node.available - node.counted(partition.used_on(name))
+        if {n: a for n, a in free.items() if a} != {n: a for n, a in partition.nodes.free(name).items() if a}:
+            yield f"{name}: {dict(partition.nodes.free(name))} free, what is on it leaves {dict(free)}"
+    kept = {(app.id, key): node for app in partition.applications.values() for key, node in app.reservations.items()}
+    same = {id_: node for node, asks in partition.node_reservations.items() for id_ in asks}
     if kept != same:
         yield f"reservations of applications {kept}, of nodes {same}"
 
 
-def _of_queues(books: Books) -> Iterator[str]:
-    for name, queue in books.queues.items():
-        below = [a for a in books.applications.values() if a.queue.name == name or a.queue.name.startswith(name + ".")]
+def _of_queues(partition: PartitionState) -> Iterator[str]:
+    for name, queue in partition.queues.items():
+        below = [
+            a for a in partition.applications.values() if a.queue.name == name or a.queue.name.startswith(name + ".")
+        ]
         held = [r for app in below for r in app.allocations.values()]
         yield from _same(f"{name}: allocated", queue.allocated, held)
         yield from _same(f"{name}: pending", queue.pending, [r for app in below for r in app.waiting])
@@ -95,11 +97,11 @@ def _of_queues(books: Books) -> Iterator[str]:
             yield f"{name}: {queue.running} applications counted as running, {running} run"
 
 
-def _of_users(books: Books) -> Iterator[str]:
+def _of_users(partition: PartitionState) -> Iterator[str]:
     held: dict[str, list[Request]] = {}
-    for app in books.applications.values():
+    for app in partition.applications.values():
         held.setdefault(app.user, []).extend(app.allocations.values())
-    for user, tracker in books.users.users.items():
+    for user, tracker in partition.users.users.items():
         yield from _same(f"user {user}", tracker.usage.get("root", Resources()), held.get(user, []))
 
 

@@ -21,7 +21,7 @@ from reference.schedulers.yunikorn.current.messages import (
     RejectedApplication,
     TerminationType,
 )
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.result import Result
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
@@ -29,7 +29,7 @@ from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.reasons import exceeded
 
 
-class Partition(Books):
+class Partition(PartitionState):
     """The events of a partition. Messages for the shim collect in ``outbox``."""
 
     # --- nodes ---

@@ -55,7 +55,7 @@ class PartitionOptions:
     resource_weights: tuple[tuple[str, int], ...] = DEFAULT_WEIGHTS
 
 
-class Books:
+class PartitionState:
     """The state, and the updates that several events share. ``now`` is the virtual clock in milliseconds."""
 
     def __init__(self, queues: Iterable[QueueConfig], options: PartitionOptions | None = None) -> None:

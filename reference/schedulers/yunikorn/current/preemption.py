@@ -17,7 +17,7 @@ from typing import Final
 from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.yunikorn import PreemptionPolicy
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_TIMEOUT_MS, cancel_if_stale
 from reference.schedulers.yunikorn.current.result import Result, ResultType
@@ -27,9 +27,9 @@ RETRY_MS: Final = 15_000
 _ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
 
 
-def can_preempt(books: Books, leaf: QueueState) -> bool:
+def can_preempt(partition: PartitionState, leaf: QueueState) -> bool:
     """Return whether any ask of ``leaf`` can ever preempt."""
-    return books.options.preemption and any(queue.config.guaranteed for queue in leaf.path())
+    return partition.options.preemption and any(queue.config.guaranteed for queue in leaf.path())
 
 
 def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
@@ -42,20 +42,20 @@ def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
     return max(earliest + (ask.preemption_checked - earliest) % RETRY_MS, ask.preemption_checked + RETRY_MS)
 
 
-def try_preemption(books: Books, leaf: QueueState, ask: Request, nodes_tried: bool) -> Result | None:
+def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, nodes_tried: bool) -> Result | None:
     """Evict victims for ``ask`` if an attempt is due. The result reserves the node for it."""
-    if next_attempt(leaf, ask, books.now) != books.now:
+    if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
-    ask.preemption_checked = books.now
-    own_node = books.applications[ask.application].reservations.get(ask.key)
-    key, state = (leaf, ask.shape, ask.priority, own_node), (books.epoch, books.nodes.changes)
-    known = books.failed_preemptions.get(key)
-    plan = known[1] if known and known[0] == state else _Search(books, leaf, ask).plan(nodes_tried)
+    ask.preemption_checked = partition.now
+    own_node = partition.applications[ask.application].reservations.get(ask.key)
+    key, state = (leaf, ask.shape, ask.priority, own_node), (partition.epoch, partition.nodes.changes)
+    known = partition.failed_preemptions.get(key)
+    plan = known[1] if known and known[0] == state else _Search(partition, leaf, ask).plan(nodes_tried)
     if isinstance(plan, Obstacle):
         ask.obstacle = plan
-        books.failed_preemptions[key] = state, plan
+        partition.failed_preemptions[key] = state, plan
         return None
-    books.evict(plan.victims, ask)
+    partition.evict(plan.victims, ask)
     return Result(ResultType.RESERVED, ask, plan.node)
 
 
@@ -106,20 +106,20 @@ class _Guarantees:
 class _Search:
     """One attempt of one ask."""
 
-    def __init__(self, books: Books, leaf: QueueState, ask: Request) -> None:
-        self._books, self._leaf, self._ask = books, leaf, ask
+    def __init__(self, partition: PartitionState, leaf: QueueState, ask: Request) -> None:
+        self._books, self._leaf, self._ask = partition, leaf, ask
         self._priorities: dict[QueueState, int] = {}
 
     @cached_property
     def _ceilings(self) -> dict[QueueState, float]:
         """The leaves that may lose pods. The search stays below the first fence or full queue above the ask."""
-        books, leaf, ask = self._books, self._leaf, self._ask
+        partition, leaf, ask = self._books, self._leaf, self._ask
         priority = ask.priority
         for fence in leaf.path():
             priority = self._priorities[fence] = fence.shifted(priority)
             projected = fence.allocated + ask.resources
             full = not projected.fits_in_limit(fence.max_set() or NOTHING)
-            full = full or not projected.fits_in_limit(books.root.config.maximum or NOTHING)
+            full = full or not projected.fits_in_limit(partition.root.config.maximum or NOTHING)
             if full or fence.config.preemption_policy is PreemptionPolicy.FENCE:
                 break
         return dict(self._victim_leaves(fence, priority, fenced=False))
@@ -199,13 +199,17 @@ class _Search:
 
     def _node_plans(self, nodes_tried: bool) -> Iterator[_Plan]:
         """Yield a plan for each node that can make room, by number of victims and then by name."""
-        books, ask = self._books, self._ask
+        partition, ask = self._books, self._ask
         usable = [
-            node for node in books.nodes.admitting(ask.resources, ask.constraints) if not is_kept(books, ask, node)
+            node
+            for node in partition.nodes.admitting(ask.resources, ask.constraints)
+            if not is_kept(partition, ask, node)
         ]
         for node in () if nodes_tried else usable:
-            if not books.nodes.lacking(node, ask.resources):
-                yield _Plan(node, [], 0 if any(map(self._is_eligible, books.on_node[node].values())) else _NO_VICTIMS)
+            if not partition.nodes.lacking(node, ask.resources):
+                yield _Plan(
+                    node, [], 0 if any(map(self._is_eligible, partition.on_node[node].values())) else _NO_VICTIMS
+                )
         larger: list[_Plan] = []
         for plan in filter(None, map(self._plan_on, usable)):
             if len(plan.victims) == 1:

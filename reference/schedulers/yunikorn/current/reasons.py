@@ -10,7 +10,7 @@ from reference.cluster.reasons import Reason, ReasonCode
 from reference.errors import sample
 from reference.framework.reasons import reworded
 from reference.schedulers.yunikorn.current.application import Application, Obstacle, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.preemption import can_preempt
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.room import passes
@@ -19,7 +19,7 @@ from reference.schedulers.yunikorn.queues import Shortage
 from reference.schedulers.yunikorn.reasons import exceeded, pod_of, why_no_node, why_no_quota
 
 
-def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
+def why_waiting(partition: PartitionState, app: Application, ask: Request) -> Reason:
     """Return what stops ``ask``: maxapplications, a user limit, a quota, or the nodes."""
     if app.state is ApplicationState.ACCEPTED:
         for queue in reversed(app.queue.path()):
@@ -27,29 +27,29 @@ def why_waiting(books: Books, app: Application, ask: Request) -> Reason:
                 text = f"cannot start: queue {queue.name} has reached maxapplications"
                 return Reason(text, ReasonCode.MAX_APPLICATIONS, queue=queue.name)
     group = ask.task_group
-    if limited := _why_limited(books, app, ask, group):
+    if limited := _why_limited(partition, app, ask, group):
         return limited
-    reason = _why_no_room(books, app, ask, group)
-    obstacle = _obstacle(books, app, ask)
+    reason = _why_no_room(partition, app, ask, group)
+    obstacle = _obstacle(partition, app, ask)
     if obstacle is None:
         return reason
     return reworded(reason, f"{reason}; {obstacle.value}", preemption=obstacle.name.lower())
 
 
-def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Reason:
+def _why_no_room(partition: PartitionState, app: Application, ask: Request, group: str) -> Reason:
     *queues, root = app.queue.path()
-    if quota := _why_no_quota(books, app, ask, group, queues):
+    if quota := _why_no_quota(partition, app, ask, group, queues):
         return quota
-    nodes = books.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
+    nodes = partition.nodes.why_none(ask.resources, ask.constraints, ask.neighbours)
     # The root's maximum is the sum of the nodes, so the nodes give the better reason.
     if None not in nodes:
-        return why_no_node(group, nodes, **books.nodes.scarcest(ask.resources, ask.constraints))
-    if quota := _why_no_quota(books, app, ask, group, [root]):
+        return why_no_node(group, nodes, **partition.nodes.scarcest(ask.resources, ask.constraints))
+    if quota := _why_no_quota(partition, app, ask, group, [root]):
         return quota
     holders = {
         other.application
-        for node, asks in books.node_reservations.items()
-        if not books.nodes.lacking(node, ask.resources) and passes(books, ask, node)
+        for node, asks in partition.node_reservations.items()
+        if not partition.nodes.lacking(node, ask.resources) and passes(partition, ask, node)
         for other in asks.values()
     }
     if not holders:
@@ -59,14 +59,14 @@ def _why_no_room(books: Books, app: Application, ask: Request, group: str) -> Re
 
 
 def _why_no_quota(
-    books: Books, app: Application, ask: Request, group: str, queues: Iterable[QueueState]
+    partition: PartitionState, app: Application, ask: Request, group: str, queues: Iterable[QueueState]
 ) -> Reason | None:
     for queue in queues:
         for name, limit in (queue.config.maximum or {}).items():
             asked = ask.resources.amount(name)
             needed = queue.allocated.amount(name) + asked
             if asked and needed > limit:
-                reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked), books.nodes.system)
+                reason = why_no_quota(group, Shortage(queue.name, name, needed, limit, asked), partition.nodes.system)
                 others = (other for below in queue.walk() for other in below.waiting if other is not app)
                 held = +Counter({other.id: other.allocated_placeholder.amount(name) for other in others})
                 if needed - held.total() > limit:
@@ -77,21 +77,23 @@ def _why_no_quota(
     return None
 
 
-def _obstacle(books: Books, app: Application, ask: Request) -> Obstacle | None:
+def _obstacle(partition: PartitionState, app: Application, ask: Request) -> Obstacle | None:
     """Return why preemption does not help, or None if no other queue has a pod to lose."""
     if ask.triggered_preemption:
         return Obstacle.ALREADY_PREEMPTED
-    if (books.root.allocated - app.queue.allocated).is_zero():
+    if (partition.root.allocated - app.queue.allocated).is_zero():
         return None
-    if not books.options.preemption:
+    if not partition.options.preemption:
         return Obstacle.DISABLED
-    if not can_preempt(books, app.queue):
+    if not can_preempt(partition, app.queue):
         return Obstacle.NO_GUARANTEE
     return ask.obstacle if ask.can_preempt else Obstacle.NEVER
 
 
-def _why_limited(books: Books, app: Application, ask: Request, group: str) -> Reason | None:
-    for who, queue, limit, tracker in books.users.limits_on(books.path_names(app), app.id, app.user, app.groups):
+def _why_limited(partition: PartitionState, app: Application, ask: Request, group: str) -> Reason | None:
+    for who, queue, limit, tracker in partition.users.limits_on(
+        partition.path_names(app), app.id, app.user, app.groups
+    ):
         running = tracker.running.get(queue, set())
         if app.state is ApplicationState.ACCEPTED and app.id not in running and 0 < limit.applications <= len(running):
             text = f"cannot start: {who} has reached maxapplications {limit.applications} in queue {queue}"
@@ -101,5 +103,5 @@ def _why_limited(books: Books, app: Application, ask: Request, group: str) -> Re
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
                 opening = f"one more {pod_of(group)} exceeds the limit of {who} in"
-                return exceeded(opening, shortage, ReasonCode.USER_LIMIT, books.nodes.system)
+                return exceeded(opening, shortage, ReasonCode.USER_LIMIT, partition.nodes.system)
     return None

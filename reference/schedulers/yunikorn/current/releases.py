@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from reference.schedulers.yunikorn.current.allocate import add_allocation
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.messages import AllocationRelease, AllocationResponse, TerminationType
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 _NOT_ECHOED = (TerminationType.TIMEOUT, TerminationType.PREEMPTED_BY_SCHEDULER)
@@ -31,44 +31,44 @@ class Removed:
     confirmed: tuple[Request, ...] = ()
 
 
-def release(books: Books, message: AllocationRelease) -> Removed:
+def release(partition: PartitionState, message: AllocationRelease) -> Removed:
     """Handle a release from the shim. An unknown application is ignored.
 
     The pod's ask is removed too, except after a timeout. Releases that the core asked for are not echoed.
     """
-    app = books.applications.get(message.application)
+    app = partition.applications.get(message.application)
     if app is None:
         return Removed()
     if not message.key:
-        gone = _remove_all(books, app)
+        gone = _remove_all(partition, app)
         if message.type is not TerminationType.TIMEOUT:
-            remove_asks(books, app)
-        return _notify(books, Removed(() if message.type in _NOT_ECHOED else tuple(gone)))
+            remove_asks(partition, app)
+        return _notify(partition, Removed(() if message.type in _NOT_ECHOED else tuple(gone)))
     replaces = message.type is TerminationType.PLACEHOLDER_REPLACED
-    request = _remove(books, app, message.key, message.type)
+    request = _remove(partition, app, message.key, message.type)
     removed = Removed()
     if request is not None:
         real = request.link if replaces else None
         if real is not None:
-            _put_in_place(books, app, request, real)
+            _put_in_place(partition, app, request, real)
             removed = Removed(confirmed=(real,))
         else:
-            books.give_back(app, request)
+            partition.give_back(app, request)
             removed = Removed(() if message.type in _NOT_ECHOED else (request,))
     if message.type is not TerminationType.TIMEOUT:
-        remove_asks(books, app, message.key)
-    return _notify(books, removed)
+        remove_asks(partition, app, message.key)
+    return _notify(partition, removed)
 
 
-def _notify(books: Books, removed: Removed) -> Removed:
+def _notify(partition: PartitionState, removed: Removed) -> Removed:
     """Notify the shim of the releases and of the confirmed real pods."""
-    books.ask_for(removed.released, TerminationType.STOPPED_BY_RM, "removed")
+    partition.ask_for(removed.released, TerminationType.STOPPED_BY_RM, "removed")
     for real in removed.confirmed:
-        books.tell(AllocationResponse(new=(real.message(),)))
+        partition.tell(AllocationResponse(new=(real.message(),)))
     return removed
 
 
-def _remove(books: Books, app: Application, key: str, why: TerminationType) -> Request | None:
+def _remove(partition: PartitionState, app: Application, key: str, why: TerminationType) -> Request | None:
     """Remove an allocation from its application and user. The caller updates the node and queues."""
     request = app.allocations.get(key)
     if request is None:
@@ -80,25 +80,25 @@ def _remove(books: Books, app: Application, key: str, why: TerminationType) -> R
             data.replaced += 1
         else:
             data.timed_out += 1
-            books.unpark(app, request)
-        books.drop_sums(app, request)
+            partition.unpark(app, request)
+        partition.drop_sums(app, request)
         if app.allocated_placeholder.is_zero():
             app.placeholder_timer = None
-            event = _after_last_placeholder(books, app)
+            event = _after_last_placeholder(partition, app)
             ended = event in (ApplicationEvent.COMPLETE, ApplicationEvent.FAIL)
     else:
-        books.drop_sums(app, request)
-        if _is_done(books, app):
+        partition.drop_sums(app, request)
+        if _is_done(partition, app):
             ended, event = True, ApplicationEvent.COMPLETE
-    books.drop_usage(app, request.resources, ended)
+    partition.drop_usage(app, request.resources, ended)
     if event is not None:
-        books.handle(app, event)
+        partition.handle(app, event)
     del app.allocations[key]
     app.queue.index(app)
     return request
 
 
-def _after_last_placeholder(books: Books, app: Application) -> ApplicationEvent | None:
+def _after_last_placeholder(partition: PartitionState, app: Application) -> ApplicationEvent | None:
     """Return the event that removing the last placeholder raises, if any."""
     if app.state is ApplicationState.FAILING:
         return ApplicationEvent.FAIL
@@ -106,102 +106,102 @@ def _after_last_placeholder(books: Books, app: Application) -> ApplicationEvent 
         return ApplicationEvent.RUN
     completing = app.state is ApplicationState.COMPLETING
     parked = bool(app.parked())
-    if parked and (completing or books.options.repaired):
+    if parked and (completing or partition.options.repaired):
         return None
     if (completing and app.state_timer is None) or app.is_idle():
         return ApplicationEvent.COMPLETE
     return None
 
 
-def _is_done(books: Books, app: Application) -> bool:
+def _is_done(partition: PartitionState, app: Application) -> bool:
     """Return whether the application is idle and, with ``repaired``, has no parked pod."""
-    return app.is_idle() and not (books.options.repaired and app.parked())
+    return app.is_idle() and not (partition.options.repaired and app.parked())
 
 
-def _put_in_place(books: Books, app: Application, placeholder: Request, real: Request) -> None:
+def _put_in_place(partition: PartitionState, app: Application, placeholder: Request, real: Request) -> None:
     """Put ``real`` in the place of the removed ``placeholder``, and free the difference."""
     placeholder.link = real.link = None
-    add_allocation(books, app, real, replaces=True)
+    add_allocation(partition, app, real, replaces=True)
     spare = placeholder.resources - real.resources
     if not spare.is_zero():
         app.queue.decrease(spare)
-        books.epoch += 1
+        partition.epoch += 1
     if real.node == placeholder.node:
-        books.swap(placeholder, real)
+        partition.swap(placeholder, real)
     else:
-        books.take_off(placeholder)
+        partition.take_off(placeholder)
     if placeholder.preempted:  # defensive: a replaced placeholder is never preempted
         app.queue.change_preempting(placeholder.resources * -1)
 
 
-def remove_asks(books: Books, app: Application, key: str = "") -> None:
+def remove_asks(partition: PartitionState, app: Application, key: str = "") -> None:
     """Remove one ask, or all for an empty key. An application with nothing left completes."""
     if not app.requests:
         return
     if key:
         request = app.requests.get(key)
-        if books.options.repaired and request is not None and request.placeholder and not request.allocated:
+        if partition.options.repaired and request is not None and request.placeholder and not request.allocated:
             app.data_of(request.task_group).timed_out += 1
-        books.forget_ask(app, key)
+        partition.forget_ask(app, key)
     else:
-        books.forget_asks(app)
+        partition.forget_asks(app)
     ends = app.state not in (ApplicationState.FAILING, ApplicationState.COMPLETING)
-    if ends and _is_done(books, app) and not app.placeholders():
-        books.handle(app, ApplicationEvent.COMPLETE)
+    if ends and _is_done(partition, app) and not app.placeholders():
+        partition.handle(app, ApplicationEvent.COMPLETE)
 
 
-def _remove_all(books: Books, app: Application) -> list[Request]:
+def _remove_all(partition: PartitionState, app: Application) -> list[Request]:
     """RemoveAllAllocations. Unlike upstream, it deducts the user's usage even if asks are pending."""
     gone = list(app.allocations.values())
     for request in gone:
         if request.placeholder:
             app.data_of(request.task_group).timed_out += 1
-        books.drop(app, request, ended=True)
+        partition.drop(app, request, ended=True)
     if app.pending.is_zero():
-        books.handle(app, ApplicationEvent.COMPLETE)
+        partition.handle(app, ApplicationEvent.COMPLETE)
     app.placeholder_timer = app.state_timer = None
     return gone
 
 
-def remove_application(books: Books, name: str) -> tuple[Request, ...]:
+def remove_application(partition: PartitionState, name: str) -> tuple[Request, ...]:
     """Delete an application, if it exists, and return its allocations."""
-    app = books.applications.get(name)
+    app = partition.applications.get(name)
     if app is None:
         return ()
-    remove_asks(books, app)
-    gone = _remove_all(books, app)
-    books.leave(app)
+    remove_asks(partition, app)
+    gone = _remove_all(partition, app)
+    partition.leave(app)
     return tuple(gone)
 
 
-def remove_node(books: Books, node: str) -> Removed:
+def remove_node(partition: PartitionState, node: str) -> Removed:
     """Remove a node, if it exists, and release its allocations.
 
     A placeholder whose real pod is parked elsewhere is replaced at once. A real pod that is parked on the node becomes
     pending again, and its placeholder stays released.
     """
-    if node not in books.nodes.index:
+    if node not in partition.nodes.index:
         return Removed()
-    for request in list(books.node_reservations.get(node, {}).values()):
-        books.unreserve(books.applications[request.application], request.key)
-    capacity = books.nodes.remove(node).capacity
+    for request in list(partition.node_reservations.get(node, {}).values()):
+        partition.unreserve(partition.applications[request.application], request.key)
+    capacity = partition.nodes.remove(node).capacity
     released: list[Request] = []
     confirmed: list[Request] = []
-    on_it = books.on_node.pop(node)
+    on_it = partition.on_node.pop(node)
     for request in list(on_it.values()):
-        app = books.applications[request.application]
+        app = partition.applications[request.application]
         other = request.link
         if other is not None and not request.placeholder:
-            books.unpark(app, other)
+            partition.unpark(app, other)
             continue
         if other is not None and other.node != node:
-            _remove(books, app, request.key, TerminationType.PLACEHOLDER_REPLACED)
-            _put_in_place(books, app, request, other)
+            _remove(partition, app, request.key, TerminationType.PLACEHOLDER_REPLACED)
+            _put_in_place(partition, app, request, other)
             confirmed.append(other)
         else:
-            books.unpark(app, request)
-            _remove(books, app, request.key, TerminationType.UNKNOWN)
-            books.give_back(app, request)
+            partition.unpark(app, request)
+            _remove(partition, app, request.key, TerminationType.UNKNOWN)
+            partition.give_back(app, request)
         released.append(request)
-    books.change_total(capacity, -1)
-    return _notify(books, Removed(tuple(released), tuple(confirmed)))
+    partition.change_total(capacity, -1)
+    return _notify(partition, Removed(tuple(released), tuple(confirmed)))

@@ -12,7 +12,7 @@ from typing import Final
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current.allocate import allocate
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.result import Result, ResultType
 from reference.schedulers.yunikorn.current.room import choices, fits, is_kept, may_start, passes, user_room
@@ -23,124 +23,124 @@ RESERVATION_TIMEOUT_MS: Final = 2 * 60 * 60 * 1000
 """Upstream's timeout is 60 minutes, and it is applied twice."""
 
 
-def candidate(books: Books, app: Application, request: Request) -> str | None:
+def candidate(partition: PartitionState, app: Application, request: Request) -> str | None:
     """Return the node to reserve for an ask that fits nowhere now, or None."""
-    if request.key in app.reservations or books.now - request.created <= RESERVATION_DELAY_MS:
+    if request.key in app.reservations or partition.now - request.created <= RESERVATION_DELAY_MS:
         return None
-    best = books.nodes.best_to_reserve(request.resources)
+    best = partition.nodes.best_to_reserve(request.resources)
     # Upstream runs the predicates on the best node only.
-    if best is not None and not passes(books, request, best):
-        books.refused.setdefault(request.shape, (request, best, set()))[2].add(app)
+    if best is not None and not passes(partition, request, best):
+        partition.refused.setdefault(request.shape, (request, best, set()))[2].add(app)
         return None
     return best
 
 
-def reconsider(books: Books) -> None:
+def reconsider(partition: PartitionState) -> None:
     """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
-    for shape, (request, node, apps) in list(books.refused.items()):
-        best = books.nodes.best_to_reserve(request.resources)
+    for shape, (request, node, apps) in list(partition.refused.items()):
+        best = partition.nodes.best_to_reserve(request.resources)
         if best == node:
             continue
-        if best is not None and not passes(books, request, best):
-            books.refused[shape] = request, best, apps
+        if best is not None and not passes(partition, request, best):
+            partition.refused[shape] = request, best, apps
             continue
-        del books.refused[shape]
+        del partition.refused[shape]
         for app in apps:
             if app.pends:
                 app.queue.untried.add(app)
 
 
-def cancel_if_stale(books: Books, node: str, preemptor: Request) -> None:
+def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) -> None:
     """Cancel the reservation of an ask that has waited for hours and has a lower priority than ``preemptor``."""
-    for other in list(books.node_reservations[node].values()):
-        stale = books.now - other.created > RESERVATION_TIMEOUT_MS + RESERVATION_DELAY_MS
+    for other in list(partition.node_reservations[node].values()):
+        stale = partition.now - other.created > RESERVATION_TIMEOUT_MS + RESERVATION_DELAY_MS
         if stale and other.priority < preemptor.priority and not (other.required_node or other.triggered_preemption):
-            books.unreserve(books.applications[other.application], other.key)
+            partition.unreserve(partition.applications[other.application], other.key)
 
 
-def required_node(books: Books, app: Application, request: Request) -> Result | None:
+def required_node(partition: PartitionState, app: Application, request: Request) -> Result | None:
     """Allocate an ask on its required node, or reserve that node. Reservations of other asks there are cancelled."""
     node = request.required_node
-    if node not in books.nodes.index:
+    if node not in partition.nodes.index:
         return None
-    for other in list(books.node_reservations.get(node, {}).values()):
+    for other in list(partition.node_reservations.get(node, {}).values()):
         if not other.required_node:
-            books.unreserve(books.applications[other.application], other.key)
-    if can_take(books, request, node):
+            partition.unreserve(partition.applications[other.application], other.key)
+    if can_take(partition, request, node):
         reserved = request.key in app.reservations
-        allocate(books, app, request, node)
+        allocate(partition, app, request, node)
         return Result(ResultType.ALLOCATED_RESERVED if reserved else ResultType.ALLOCATED, request, node)
-    if request.key in app.reservations or not request.resources.fits_in(books.nodes.capacity(node)):
+    if request.key in app.reservations or not request.resources.fits_in(partition.nodes.capacity(node)):
         return None
     return Result(ResultType.RESERVED, request, node)
 
 
-def can_take(books: Books, request: Request, node: str) -> bool:
+def can_take(partition: PartitionState, request: Request, node: str) -> bool:
     """Return whether ``node`` can take ``request`` now."""
     return (
-        not is_kept(books, request, node)
-        and books.nodes.fits(node, request.resources, request.constraints)
-        and passes(books, request, node)
+        not is_kept(partition, request, node)
+        and partition.nodes.fits(node, request.resources, request.constraints)
+        and passes(partition, request, node)
     )
 
 
-def reserved_allocation(books: Books, leaf: QueueState) -> Result | None:
+def reserved_allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     """Allocate an ask of this leaf that has a reservation, on the reserved node or another one."""
-    if leaf.reserved_epoch != books.epoch:
+    if leaf.reserved_epoch != partition.epoch:
         leaf.untried_reserved = {leaf.applications[name] for name in leaf.reserved}
-        leaf.reserved_epoch = books.epoch
+        leaf.reserved_epoch = partition.epoch
     room = leaf.head_room() if leaf.untried_reserved else None
     for app in sorted(leaf.untried_reserved, key=lambda app: app.order):
-        if app.state is not ApplicationState.ACCEPTED or may_start(books, app):
-            result = _of_application(books, app, room)
+        if app.state is not ApplicationState.ACCEPTED or may_start(partition, app):
+            result = _of_application(partition, app, room)
             if result is not None:
                 return result
         leaf.untried_reserved.discard(app)
     return None
 
 
-def _of_application(books: Books, app: Application, room: Resources | None) -> Result | None:
-    limit = user_room(books, app)
+def _of_application(partition: PartitionState, app: Application, room: Resources | None) -> Result | None:
+    limit = user_room(partition, app)
     for key, node in list(app.reservations.items()):
         request = app.requests[key]
         if not fits(request, limit, room):
-            if books.now - request.reserved_since > RESERVATION_TIMEOUT_MS:
-                books.unreserve(app, key)
+            if partition.now - request.reserved_since > RESERVATION_TIMEOUT_MS:
+                partition.unreserve(app, key)
             continue
-        if request.required_node and books.nodes.lacking(node, request.resources):
+        if request.required_node and partition.nodes.lacking(node, request.resources):
             if not request.triggered_preemption:
-                preempt_for_required_node(books, request, node)
+                preempt_for_required_node(partition, request, node)
             continue
-        if can_take(books, request, node):
-            return _take(books, app, request, node)
+        if can_take(partition, request, node):
+            return _take(partition, app, request, node)
     tried: set[int] = set()
     for key, node in list(app.reservations.items()):
         request = app.requests[key]
-        if request.shape in tried and books.predicates is None:
+        if request.shape in tried and partition.predicates is None:
             continue
         tried.add(request.shape)
         if not request.required_node and fits(request, limit, room):
-            other = next((n for n in choices(books, request) if n != node), None)
+            other = next((n for n in choices(partition, request) if n != node), None)
             if other is not None:
-                return _take(books, app, request, other)
+                return _take(partition, app, request, other)
     return None
 
 
-def _take(books: Books, app: Application, request: Request, node: str) -> Result:
-    allocate(books, app, request, node)
+def _take(partition: PartitionState, app: Application, request: Request, node: str) -> Result:
+    allocate(partition, app, request, node)
     return Result(ResultType.ALLOCATED_RESERVED, request, node)
 
 
-def preempt_for_required_node(books: Books, request: Request, node: str) -> list[Request]:
+def preempt_for_required_node(partition: PartitionState, request: Request, node: str) -> list[Request]:
     """Evict and return victims on ``node``, or none if they would not make room.
 
     Originators go last, and pods that opt out before them. Then the lowest priority goes first, then the youngest.
     """
     possible = [
         other
-        for other in books.on_node[node].values()
+        for other in partition.on_node[node].values()
         if other.allocated
-        and other.key in books.applications[other.application].allocations
+        and other.key in partition.applications[other.application].allocations
         and not (other.required_node or other.preempted or other.released)
         and other.priority <= request.priority
         and any(name in request.resources for name in other.resources)
@@ -154,7 +154,7 @@ def preempt_for_required_node(books: Books, request: Request, node: str) -> list
             break
         freed = freed + other.resources
         victims.append(other)
-    if not victims or not request.resources.fits_in(freed + Resources(books.nodes.free(node))):
+    if not victims or not request.resources.fits_in(freed + Resources(partition.nodes.free(node))):
         return []
-    books.evict(victims, request)
+    partition.evict(victims, request)
     return victims

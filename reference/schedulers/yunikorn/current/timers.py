@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from reference.cluster import GangStyle
 from reference.schedulers.yunikorn.current.application import DEFAULT_TIMEOUT_MS, Application, Request
 from reference.schedulers.yunikorn.current.messages import AddApplication, TerminationType
-from reference.schedulers.yunikorn.current.partition_state import Books
+from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.states import ApplicationEvent, ApplicationState
 
 
@@ -21,37 +21,37 @@ def timeout_of(message: AddApplication, now: int) -> int:
     return timeout if message.created is None else max(timeout - (now - message.created), 1)
 
 
-def next_due(books: Books) -> int | None:
+def next_due(partition: PartitionState) -> int | None:
     """Return when the next timer fires, or None."""
-    return min((due for due, _, _ in _timers(books)), default=None)
+    return min((due for due, _, _ in _timers(partition)), default=None)
 
 
-def first(books: Books) -> tuple[int, Application] | None:
+def first(partition: PartitionState) -> tuple[int, Application] | None:
     """Return the next timer's time and application. Ties go to the earlier arrival."""
-    found = min(_timers(books), key=lambda timer: timer[:2], default=None)
+    found = min(_timers(partition), key=lambda timer: timer[:2], default=None)
     return None if found is None else (found[0], found[2])
 
 
-def _timers(books: Books) -> Iterator[tuple[int, int, Application]]:
-    for app in (*books.applications.values(), *books.ended):
+def _timers(partition: PartitionState) -> Iterator[tuple[int, int, Application]]:
+    for app in (*partition.applications.values(), *partition.ended):
         if app.placeholder_timer is not None:
             yield app.placeholder_timer, app.arrival, app
         if app.state_timer is not None:
             yield app.state_timer.due, app.arrival, app
 
 
-def fire_due(books: Books) -> None:
+def fire_due(partition: PartitionState) -> None:
     """Fire all due timers, by time and then by arrival."""
-    while (due := first(books)) is not None and due[0] <= books.now:
+    while (due := first(partition)) is not None and due[0] <= partition.now:
         when, app = due
         if app.placeholder_timer == when:
-            placeholder_timeout(books, app)
+            placeholder_timeout(partition, app)
         else:
-            state_timeout(books, app)
-        books.settle()
+            state_timeout(partition, app)
+        partition.settle()
 
 
-def placeholder_timeout(books: Books, app: Application) -> None:
+def placeholder_timeout(partition: PartitionState, app: Application) -> None:
     """Handle a placeholder timeout.
 
     A Running or Completing application only loses its unreleased placeholders. Any other resumes (Soft) or fails
@@ -60,13 +60,13 @@ def placeholder_timeout(books: Books, app: Application) -> None:
     """
     app.placeholder_timer = None
     runs = app.state in (ApplicationState.RUNNING, ApplicationState.COMPLETING)
-    repaired = books.options.repaired
+    repaired = partition.options.repaired
     started = repaired and (app.allocated_placeholder.is_zero() or not app.allocated.is_zero() or bool(app.parked()))
     if started or (runs and not app.allocated_placeholder.is_zero()):
-        _release_free(books, app, "releasing allocated placeholders on placeholder timeout")
+        _release_free(partition, app, "releasing allocated placeholders on placeholder timeout")
         return
     hard = app.style is GangStyle.HARD
-    books.handle(app, ApplicationEvent.FAIL if hard else ApplicationEvent.RESUME, "ResourceReservationTimeout")
+    partition.handle(app, ApplicationEvent.FAIL if hard else ApplicationEvent.RESUME, "ResourceReservationTimeout")
     app.given_up = True
     keeps_reals = repaired and not hard
     taken = [r for r in app.allocations.values() if r.placeholder or not repaired]
@@ -77,36 +77,36 @@ def placeholder_timeout(books: Books, app: Application) -> None:
         # Upstream counts every pending ask, and panics on a real ask of a group without placeholders.
         if request.task_group in app.placeholder_data and (request.placeholder or not repaired):
             app.data_of(request.task_group).timed_out += 1
-    _drop_asks(books, app, [r for r in app.requests.values() if r.placeholder or not keeps_reals])
+    _drop_asks(partition, app, [r for r in app.requests.values() if r.placeholder or not keeps_reals])
     why = "releasing {} placeholders on placeholder timeout"
-    books.ask_for(allocated, TerminationType.TIMEOUT, why.format("allocated"))
-    books.ask_for(pending, TerminationType.TIMEOUT, why.format("pending"))
+    partition.ask_for(allocated, TerminationType.TIMEOUT, why.format("allocated"))
+    partition.ask_for(pending, TerminationType.TIMEOUT, why.format("pending"))
 
 
-def _drop_asks(books: Books, app: Application, requests: list[Request]) -> None:
+def _drop_asks(partition: PartitionState, app: Application, requests: list[Request]) -> None:
     """removeAsksInternal. It may complete an application that has nothing left."""
     for request in requests:
-        books.forget_ask(app, request.key)
+        partition.forget_ask(app, request.key)
     stays = app.state in (ApplicationState.FAILING, ApplicationState.COMPLETING)
     if requests and app.is_idle() and not stays and not app.placeholders():
-        books.handle(app, ApplicationEvent.COMPLETE)
+        partition.handle(app, ApplicationEvent.COMPLETE)
 
 
-def _release_free(books: Books, app: Application, why: str) -> None:
+def _release_free(partition: PartitionState, app: Application, why: str) -> None:
     """Release the placeholders that are neither released nor preempted yet."""
     free = [ph for ph in app.placeholders() if not ph.released and ph.mark_released()]
-    books.ask_for(free, TerminationType.TIMEOUT, why)
+    partition.ask_for(free, TerminationType.TIMEOUT, why)
 
 
-def state_timeout(books: Books, app: Application) -> None:
+def state_timeout(partition: PartitionState, app: Application) -> None:
     """Fire the state timer. A Completing application first releases its placeholders, and completes with the last."""
     timer = app.state_timer
     if timer is None:
         return
     if app.state is ApplicationState.COMPLETING and not app.allocated_placeholder.is_zero():
-        _release_free(books, app, "releasing placeholders on app complete")
+        _release_free(partition, app, "releasing placeholders on app complete")
         app.state_timer = None
         return
-    books.handle(app, timer.event)
+    partition.handle(app, timer.event)
     if app.state is ApplicationState.EXPIRED:
-        books.ended.remove(app)
+        partition.ended.remove(app)
