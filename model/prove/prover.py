@@ -162,7 +162,7 @@ class _Prover:
         return Proof(
             self._machine.name,
             dict(self._machine.parameters),
-            tuple(self._limits.judged(self._with_premises(self._answers[c.name])) for c in self._claims),
+            tuple(self._limits.apply_limits(self._with_premises(self._answers[c.name])) for c in self._claims),
             self._left_out,
             self._length,
             self._deadline.spent,

@@ -75,7 +75,7 @@ def family_of(build: Build, parameters: Mapping[str, Any]) -> Family:
         if theirs is None:
             return
         if (difference := _difference(wanted, theirs)) is not None:
-            raise Unreadable(f"the spec differs at {_told(values)}: {difference}")
+            raise Unreadable(f"the spec differs at {_format_sizes(values)}: {difference}")
         if len(theirs) < len(wanted):
             fewer.append(values)
 
@@ -97,10 +97,10 @@ def _check_alike(values: dict[str, int], recorded: tuple[str, ...] | str, plain:
     if plain == (None if isinstance(recorded, str) else recorded):
         return
     why = f": {recorded}" if isinstance(recorded, str) else ""
-    raise Unreadable(f"cannot trace how the spec uses its sizes at {_told(values)}{why}")
+    raise Unreadable(f"cannot trace how the spec uses its sizes at {_format_sizes(values)}{why}")
 
 
-def _told(values: Mapping[str, int]) -> str:
+def _format_sizes(values: Mapping[str, int]) -> str:
     return " ".join(f"{name}={value}" for name, value in values.items())
 
 
@@ -116,8 +116,8 @@ def _others(parameters: Mapping[str, Any], sizes: Mapping[str, Any]) -> list[dic
 def _in_words(found: list[dict[str, int]]) -> tuple[str, ...]:
     """Describe these sizes by what they have in common, such as ``nodes=1``, or else list them."""
     common = [item for item in found[0].items() if all(item in each.items() for each in found)] if found else []
-    told = [dict(common)] if common else found
-    return tuple(map(_told, told))
+    described = [dict(common)] if common else found
+    return tuple(map(_format_sizes, described))
 
 
 def _decides(build: Build, parameters: Mapping[str, Any], name: str, machine: Machine) -> tuple[str, ...]:

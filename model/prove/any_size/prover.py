@@ -139,11 +139,11 @@ class _Prover:
             self._left_out,
             -1,
             self._deadline.spent,
-            self._told(),
+            self._any_size_result(),
             warnings=self._machine.warnings,
         )
 
-    def _told(self) -> AnySize | None:
+    def _any_size_result(self) -> AnySize | None:
         if self._family is None:
             return None
         sizes = self._family.sizes

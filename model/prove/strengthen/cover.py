@@ -1,8 +1,8 @@
 """Finds a short, strong clause that excludes one state and holds in all samples.
 
 Its literals are false in the state and together cover the samples. One literal is tried, then two, then a greedy cover.
-Among clauses of one or two literals, the one wins that excludes most strangers: slightly changed samples that are not
-samples themselves.
+Among clauses of one or two literals, the one wins that excludes most perturbed samples: slightly changed ones that are
+not samples themselves.
 
 The search uses a subset of the samples, and adds any other sample that refutes a clause.
 """
@@ -22,7 +22,7 @@ from model.prove.strengthen.vocabulary import Vocabulary
 MAX_LITERALS = 6
 _FIRST = 64
 _CORE = 1024
-_STRANGERS = 2048
+_PERTURBED_SAMPLES = 2048
 _MORE = 64
 
 
@@ -60,24 +60,24 @@ class Samples:
         core = np.sort(chance.permutation(len(states))[:_CORE])
         self._core = truth(self.atoms, states[core])
         self._core_count = len(core)
-        strangers = _strangers(states, sizes, chance)
-        self._stranger_count: Final = len(strangers)
-        self._strangers: Final = truth(self.atoms, strangers)
+        perturbed = _perturbed_samples(states, sizes, chance)
+        self._perturbed_count: Final = len(perturbed)
+        self._perturbed: Final = truth(self.atoms, perturbed)
         self._facts: Final = self._single()
         self._plain: Final = self._plain_clauses(vocabulary.plain)
 
     def _single(self) -> NDArray[np.int64]:
-        """Literals that are true in all samples, those that exclude most strangers first."""
+        """Literals that are true in all samples, those that exclude most perturbed samples first."""
         whole = np.flatnonzero((_both_signs(self._all, len(self._states)) == 0xFF).all(axis=1))
-        strangers = _both_signs(self._strangers, self._stranger_count)[whole]
-        excluded = np.bitwise_count(~strangers).sum(axis=1).astype(np.int64)
+        perturbed = _both_signs(self._perturbed, self._perturbed_count)[whole]
+        excluded = np.bitwise_count(~perturbed).sum(axis=1).astype(np.int64)
         return np.asarray(whole[np.argsort(-excluded, kind="stable")])
 
     def _plain_clauses(self, plain: int) -> NDArray[np.int64]:
         """The clauses of at most two plain literals that hold in all samples, strongest first, with shape (clauses, 2).
         A unit clause repeats its literal."""
         rows = _both_signs(self._all[:plain], len(self._states))
-        strangers = _both_signs(self._strangers[:plain], self._stranger_count)
+        perturbed = _both_signs(self._perturbed[:plain], self._perturbed_count)
         whole = (rows == 0xFF).all(axis=1)
         found = [(int(each), int(each)) for each in np.flatnonzero(whole)]
         rest = np.flatnonzero(~whole)
@@ -89,7 +89,7 @@ class Samples:
             seconds = others[((rows[np.ix_(others, open_)] & missing) == missing).all(axis=1)]
             found += [(int(first), int(second)) for second in seconds if second != first ^ 1]
         clauses = np.array(found, np.int64).reshape(-1, 2)
-        excluded = np.bitwise_count(~(strangers[clauses[:, 0]] | strangers[clauses[:, 1]])).sum(axis=1)
+        excluded = np.bitwise_count(~(perturbed[clauses[:, 0]] | perturbed[clauses[:, 1]])).sum(axis=1)
         return clauses[np.argsort(-excluded.astype(np.int64), kind="stable")]
 
     def clause(self, state: tuple[int, ...]) -> tuple[Literal, ...] | None:
@@ -106,11 +106,11 @@ class Samples:
         return self._cover(there)
 
     def _cover(self, there: NDArray[np.bool_]) -> tuple[Literal, ...] | None:
-        strangers = _literals(self._strangers, there, self._stranger_count)
+        perturbed = _literals(self._perturbed, there, self._perturbed_count)
         while True:
             self._tick()
             rows = _literals(self._core, there, self._core_count)
-            found = _two(rows, strangers) or _greedy(rows)
+            found = _two(rows, perturbed) or _greedy(rows)
             if found is None:
                 return None
             wrong = self._wrong(found, there)
@@ -130,14 +130,14 @@ class Samples:
         self._core_count += len(more)
 
 
-def _strangers(states: States, sizes: NDArray[np.int64], chance: np.random.Generator) -> States:
+def _perturbed_samples(states: States, sizes: NDArray[np.int64], chance: np.random.Generator) -> States:
     """Samples with one or two cells changed, which are not samples themselves."""
     if not states.shape[1]:
         return states[:0]
-    picked = states[chance.integers(0, len(states), _STRANGERS)].copy()
+    picked = states[chance.integers(0, len(states), _PERTURBED_SAMPLES)].copy()
     for _ in range(2):
-        cells = chance.integers(0, states.shape[1], _STRANGERS)
-        picked[np.arange(_STRANGERS), cells] = sizes[cells, 0] + chance.integers(0, sizes[cells, 1])
+        cells = chance.integers(0, states.shape[1], _PERTURBED_SAMPLES)
+        picked[np.arange(_PERTURBED_SAMPLES), cells] = sizes[cells, 0] + chance.integers(0, sizes[cells, 1])
     known = set(map(bytes, np.ascontiguousarray(states)))
     return picked[[bytes(each) not in known for each in np.ascontiguousarray(picked)]]
 
@@ -158,7 +158,7 @@ def _both_signs(true: Bits, count: int) -> Bits:
     return np.asarray(both | _after(true, count))
 
 
-def _two(rows: Bits, strangers: Bits) -> list[int] | None:
+def _two(rows: Bits, perturbed: Bits) -> list[int] | None:
     sizes = np.bitwise_count(rows).sum(axis=1)
     best, most = None, -1
     for first in np.argsort(-sizes, kind="stable")[:_FIRST]:
@@ -167,7 +167,7 @@ def _two(rows: Bits, strangers: Bits) -> list[int] | None:
         second = np.flatnonzero(((rows[:, open_] & missing) == missing).all(axis=1))
         if not len(second):
             continue
-        excluded = np.bitwise_count(~(strangers[first] | strangers[second])).sum(axis=1)
+        excluded = np.bitwise_count(~(perturbed[first] | perturbed[second])).sum(axis=1)
         at = int(np.argmax(excluded))
         if excluded[at] > most:
             best, most = [int(first), int(second[at])], int(excluded[at])

@@ -36,13 +36,13 @@ class Schema:
     @property
     def of_all(self) -> str:
         """``for all a in App, n in Node``."""
-        told = ", ".join(f"{name} in {sort.__name__}" for (sort, _), name in self.names.items())
+        bound = ", ".join(f"{name} in {sort.__name__}" for (sort, _), name in self.names.items())
         twins = [
             f"{a} != {b}"
             for ((one, _), a), ((other, _), b) in itertools.combinations(self.names.items(), 2)
             if one is other
         ]
-        return f"for all {told}" + (f" with {', '.join(twins)}" if twins else "")
+        return f"for all {bound}" + (f" with {', '.join(twins)}" if twins else "")
 
 
 class Schemas:
@@ -80,16 +80,16 @@ class Schemas:
     def _about(
         self, clause: Clause, cells: Sequence[int], elements: Sequence[Element]
     ) -> tuple[Schema, tuple[Clause, ...]] | None:
-        instances, clauses, known = [tuple(cells)], [clause], {_told(clause)}
+        instances, clauses, known = [tuple(cells)], [clause], {_clause_key(clause)}
         for moved in self._moves(elements):
             if len(clauses) > MAX_INSTANCES:
                 return None
             to = tuple(self._moved(n, moved) for n in cells)
             other = tuple(self._put(node, dict(zip(cells, to, strict=True))) for node in clause)
-            told = _told(other)
-            if told in known:
+            key = _clause_key(other)
+            if key in known:
                 continue
-            known.add(told)
+            known.add(key)
             if not self._is_true(other):
                 return None
             instances.append(to)
@@ -152,7 +152,7 @@ def _cells_of(clause: Clause) -> list[int]:
     return sorted(n.value for n in parts(clause) if n.op == "cell")
 
 
-def _told(clause: Clause) -> frozenset[str]:
+def _clause_key(clause: Clause) -> frozenset[str]:
     """A key that is equal for clauses that differ only in the order of summands."""
     return frozenset(map(_flat, clause))
 
