@@ -64,7 +64,7 @@ class Ask:
     constraints: Constraints
 
 
-class Look(NamedTuple):
+class NodeClass(NamedTuple):
     """The state that identical nodes share: an index into ``Fleet.kinds``, free resources, and free GPU by device."""
 
     kind: int
@@ -89,8 +89,8 @@ class Fleet:
             running.setdefault(pod.node, []).append(pod.resources.amount(self.gpu))
         self.kinds: list[Node] = []
         numbers: dict[object, int] = {}
-        self.look_of: list[Look] = []
-        self.members: dict[Look, list[int]] = {}
+        self.class_of: list[NodeClass] = []
+        self.members: dict[NodeClass, list[int]] = {}
         for n, node in enumerate(cluster.nodes):
             traits = (tuple(sorted(node.labels.items())), node.taints, node.schedulable)
             kind = numbers.setdefault(traits, len(numbers))
@@ -101,133 +101,136 @@ class Fleet:
                 devices.take(min(amount, sum(devices.free)))
             unlimited = 2**62 if PODS not in node.capacity else free[node.name].amount(PODS)
             amounts = tuple(unlimited if t == PODS else max(free[node.name].amount(t), 0) for t in self.types)
-            self._put(n, Look(kind, amounts, tuple(sorted(devices.free))))
+            self._put(n, NodeClass(kind, amounts, tuple(sorted(devices.free))))
         self.largest = [max((node.capacity.amount(t) for node in cluster.nodes), default=0) for t in self.types]
         self.most_gpu = max((node.capacity.amount(self.gpu) for node in cluster.nodes), default=0)
         self._admits: dict[tuple[int, Constraints], bool] = {}
-        self._choice: dict[Ask, dict[Look, tuple[int, Look] | None]] = {}
-        self._fragmented: dict[Look, int] = {}
+        self._choice: dict[Ask, dict[NodeClass, tuple[int, NodeClass] | None]] = {}
+        self._fragmented: dict[NodeClass, int] = {}
 
     def ask(self, request: Resources, constraints: Constraints) -> Ask:
         """Convert a request to an ``Ask``."""
         return Ask(tuple(request.amount(t) for t in self.types), request.amount(self.gpu), constraints)
 
-    def place(self, ask: Ask) -> tuple[int, Look] | None:
+    def place(self, ask: Ask) -> tuple[int, NodeClass] | None:
         """Place a pod. Return its node and that node's previous state, or None if no node has room."""
         found = self._any(ask) if self.rule is GpuRule.RANDOM else self._best(ask)
         if found is None:
             return None
         node, after = found
-        before = self.look_of[node]
+        before = self.class_of[node]
         self.move(node, after)
         return node, before
 
-    def _best(self, ask: Ask) -> tuple[int, Look] | None:
-        ranked = ((score, self.members[look][0], after) for look, (score, after) in self._with_room(ask))
+    def _best(self, ask: Ask) -> tuple[int, NodeClass] | None:
+        ranked = ((score, self.members[node_class][0], after) for node_class, (score, after) in self._with_room(ask))
         best = min(ranked, default=None)
         return None if best is None else best[1:]
 
-    def _with_room(self, ask: Ask) -> Iterator[tuple[Look, tuple[int, Look]]]:
+    def _with_room(self, ask: Ask) -> Iterator[tuple[NodeClass, tuple[int, NodeClass]]]:
         known = self._choice.setdefault(ask, {})
-        for look in self.members:
-            if look not in known:
-                known[look] = self._choose(look, ask)
-            if (choice := known[look]) is not None:
-                yield look, choice
+        for node_class in self.members:
+            if node_class not in known:
+                known[node_class] = self._choose(node_class, ask)
+            if (choice := known[node_class]) is not None:
+                yield node_class, choice
 
-    def _any(self, ask: Ask) -> tuple[int, Look] | None:
+    def _any(self, ask: Ask) -> tuple[int, NodeClass] | None:
         """Choose a random node with room, and a random device of it."""
-        looks = [look for look, _ in self._with_room(ask)]
+        looks = [node_class for node_class, _ in self._with_room(ask)]
         if not looks:
             return None
-        look = self.chance.choices(looks, [len(self.members[look]) for look in looks])[0]
-        return self.chance.choice(self.members[look]), self.chance.choice(list(self._options(look, ask)))
+        node_class = self.chance.choices(looks, [len(self.members[node_class]) for node_class in looks])[0]
+        return self.chance.choice(self.members[node_class]), self.chance.choice(list(self._options(node_class, ask)))
 
-    def move(self, node: int, look: Look) -> None:
+    def move(self, node: int, node_class: NodeClass) -> None:
         """Set the state of ``node``."""
-        before = self.look_of[node]
+        before = self.class_of[node]
         members = self.members[before]
         members.remove(node)
         heapq.heapify(members)
         if not members:
             del self.members[before]
-        self._put(node, look)
+        self._put(node, node_class)
 
-    def _put(self, node: int, look: Look) -> None:
-        if node == len(self.look_of):
-            self.look_of.append(look)
-        self.look_of[node] = look
-        heapq.heappush(self.members.setdefault(look, []), node)
+    def _put(self, node: int, node_class: NodeClass) -> None:
+        if node == len(self.class_of):
+            self.class_of.append(node_class)
+        self.class_of[node] = node_class
+        heapq.heappush(self.members.setdefault(node_class, []), node)
 
-    def _choose(self, look: Look, ask: Ask) -> tuple[int, Look] | None:
+    def _choose(self, node_class: NodeClass, ask: Ask) -> tuple[int, NodeClass] | None:
         """Return the best score of ``ask`` and the resulting state, or None if it does not fit."""
-        options = self._options(look, ask) if self._fits(look, ask) else ()
-        return min(((self._score(look, after, ask), after) for after in options), default=None)
+        options = self._options(node_class, ask) if self._fits(node_class, ask) else ()
+        return min(((self._score(node_class, after, ask), after) for after in options), default=None)
 
-    def _fits(self, look: Look, ask: Ask) -> bool:
-        if any(want > have for want, have in zip(ask.others, look.free, strict=True) if want > 0):
+    def _fits(self, node_class: NodeClass, ask: Ask) -> bool:
+        if any(want > have for want, have in zip(ask.others, node_class.free, strict=True) if want > 0):
             return False
-        key = (look.kind, ask.constraints)
+        key = (node_class.kind, ask.constraints)
         if key not in self._admits:
-            self._admits[key] = self.kinds[look.kind].admits(ask.constraints)
+            self._admits[key] = self.kinds[node_class.kind].admits(ask.constraints)
         return self._admits[key]
 
-    def _options(self, look: Look, ask: Ask) -> Iterator[Look]:
+    def _options(self, node_class: NodeClass, ask: Ask) -> Iterator[NodeClass]:
         """Yield the resulting state for each device that the rule may take the fraction from."""
         whole, part = divmod(ask.gpu, DEVICE)
-        full = sum(free == DEVICE for free in look.devices)
+        full = sum(free == DEVICE for free in node_class.devices)
         if full < whole:
             return
-        free = tuple(have - want for have, want in zip(look.free, ask.others, strict=True))
-        rest = [*look.devices[: len(look.devices) - whole], *[0] * whole]  # devices are sorted: the full ones are last
+        free = tuple(have - want for have, want in zip(node_class.free, ask.others, strict=True))
+        rest = [
+            *node_class.devices[: len(node_class.devices) - whole],
+            *[0] * whole,
+        ]  # devices are sorted: the full ones are last
         if not part:
-            yield Look(look.kind, free, tuple(sorted(rest)))
+            yield NodeClass(node_class.kind, free, tuple(sorted(rest)))
             return
         able = [i for i, device in enumerate(rest) if device >= part]
         one_each = {rest[i]: i for i in able}.values()
         every = {GpuRule.FGD: one_each, GpuRule.RANDOM: able}.get(self.rule, able[:1])
         for i in every:
-            yield Look(look.kind, free, tuple(sorted((*rest[:i], rest[i] - part, *rest[i + 1 :]))))
+            yield NodeClass(node_class.kind, free, tuple(sorted((*rest[:i], rest[i] - part, *rest[i + 1 :]))))
 
-    def _score(self, look: Look, after: Look, ask: Ask) -> int:
+    def _score(self, node_class: NodeClass, after: NodeClass, ask: Ask) -> int:
         match self.rule:
             case GpuRule.FGD:
-                return _logistic(self.fragmented(after) - self.fragmented(look), self._pods * DEVICE)
+                return _logistic(self.fragmented(after) - self.fragmented(node_class), self._pods * DEVICE)
             case GpuRule.BEST_FIT:
                 return _percent(sum(share for _, share in self._shares(after, ask)), 2 * MILLION)
             case GpuRule.DOT_PRODUCT:
-                return _percent(sum(want * share for want, share in self._shares(look, ask)), 2 * MILLION**2)
+                return _percent(sum(want * share for want, share in self._shares(node_class, ask)), 2 * MILLION**2)
             case GpuRule.RANDOM:
                 return 0
 
-    def _shares(self, look: Look, ask: Ask) -> Iterator[tuple[int, int]]:
+    def _shares(self, node_class: NodeClass, ask: Ask) -> Iterator[tuple[int, int]]:
         """Yield the request and the free amount of CPU and of GPU, in millionths of the largest node."""
-        for name, want, have, most in zip(self.types, ask.others, look.free, self.largest, strict=True):
+        for name, want, have, most in zip(self.types, ask.others, node_class.free, self.largest, strict=True):
             if name == VCORE and most:
                 yield want * MILLION // most, have * MILLION // most
         if self.most_gpu:
-            yield ask.gpu * MILLION // self.most_gpu, sum(look.devices) * MILLION // self.most_gpu
+            yield ask.gpu * MILLION // self.most_gpu, sum(node_class.devices) * MILLION // self.most_gpu
 
-    def fragmented(self, look: Look) -> int:
+    def fragmented(self, node_class: NodeClass) -> int:
         """Return the sum of count x F_n(m) over the pod classes, for one node in this state."""
-        known = self._fragmented.get(look)
+        known = self._fragmented.get(node_class)
         if known is None:
-            idle = sum(look.devices)
+            idle = sum(node_class.devices)
             usable: dict[int, int] = {}
             known = 0
             for ask, count in self.classes if idle else ():
                 value = idle
-                if ask.gpu and self._fits(look, ask):
+                if ask.gpu and self._fits(node_class, ask):
                     if ask.gpu not in usable:
-                        usable[ask.gpu] = unusable(ask.gpu, look.devices)
+                        usable[ask.gpu] = unusable(ask.gpu, node_class.devices)
                     value = usable[ask.gpu]
                 known += count * value
-            self._fragmented[look] = known
+            self._fragmented[node_class] = known
         return known
 
     def fragmentation(self) -> int:
         """Return FGD's expected fragmentation of all nodes, multiplied by the number of pods."""
-        return sum(self.fragmented(look) * len(members) for look, members in self.members.items())
+        return sum(self.fragmented(node_class) * len(members) for node_class, members in self.members.items())
 
 
 def _logistic(part: int, whole: int) -> int:
@@ -263,14 +266,14 @@ def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
 def _place(fleet: Fleet, app: Application) -> list[tuple[str, int]] | Reason:
     """Take a node for each pod, or change nothing and return the reason."""
     places: list[tuple[str, int]] = []
-    before: list[tuple[int, Look]] = []
+    before: list[tuple[int, NodeClass]] = []
     for group in app.task_groups:
         ask = fleet.ask(group.pod_resource, group.constraints)
         for _ in range(group.min_member):
             found = fleet.place(ask)
             if found is None:
-                for node, look in reversed(before):
-                    fleet.move(node, look)
+                for node, node_class in reversed(before):
+                    fleet.move(node, node_class)
                 return why_no_room(app, len(places))
             before.append(found)
             places.append((group.name, found[0]))

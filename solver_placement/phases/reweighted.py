@@ -1,7 +1,8 @@
 """Solve a phase by column generation if it and all earlier phases are sums over gangs.
 
-The phases are merged into one weight, each counting ``DEARER`` times the next. For any factors, a bound on that sum
-minus the earlier phases' values bounds this phase (Lagrangian relaxation of the constraints that keep those values).
+The phases are merged into one weight, each counting ``PHASE_WEIGHT_RATIO`` times the next. For any factors, a bound on
+that sum minus the earlier phases' values bounds this phase (Lagrangian relaxation of the constraints that keep those
+values).
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search
 from solver_placement.objectives.goals import Goal, OverGangs
 
-DEARER = 64
+PHASE_WEIGHT_RATIO = 64
 
 
 def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort: Effort) -> tuple[Packing, int] | None:
@@ -29,8 +30,8 @@ def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort:
         return None
     weights, earlier = [0] * len(problem.gangs), 0
     for goal in sums:
-        weights = [DEARER * w + goal.sign * goal.worth.get(g, 0) for g, w in enumerate(weights)]
-        earlier = DEARER * earlier + (0 if goal is sums[-1] else goal.sign * goal.value(best))
+        weights = [PHASE_WEIGHT_RATIO * w + goal.sign * goal.worth.get(g, 0) for g, w in enumerate(weights)]
+        earlier = PHASE_WEIGHT_RATIO * earlier + (0 if goal is sums[-1] else goal.sign * goal.value(best))
     number = {g: i for i, g in enumerate(g for g, weight in enumerate(weights) if weight > 0)}
     gangs = tuple(replace(problem.gangs[g], weight=weights[g]) for g in number)
     if not gangs or any(gang.extra or not gang.pods for gang in gangs) or problem.most(weights) > LARGEST_WEIGHT:

@@ -173,7 +173,7 @@ def _set_aside(nodes: Nodes, demand: Demand, source: Source) -> tuple[Nodes, Nod
 
 
 def _onto_new(packed: Nodes, demand: Demand, candidates: Candidates, request: SchedulingRequest) -> None:
-    """Launch nodes while they help.
+    """Launch nodes until no new node fits a request.
 
     Each type below its maximum has one candidate. A chosen type moves to the end, so equal types take turns.
     """

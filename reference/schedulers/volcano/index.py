@@ -19,7 +19,7 @@ from reference.schedulers.volcano.plugins.plugin import Score
 Rank = tuple[int, Score]
 """0 if the task fits now or 1 if it fits later, then the negated score. Smaller is better."""
 Admits = Callable[[Task, NodeInfo], bool]
-Look = Callable[[Task, NodeInfo], Rank | None]
+Ranker = Callable[[Task, NodeInfo], Rank | None]
 """Returns a node's rank for a task, or None if the task does not fit."""
 
 
@@ -59,14 +59,16 @@ class NodeIndex:
         """Return the nodes that match the task's selectors and tolerations."""
         return list(itertools.compress(self.nodes, self._admits(task, admits)))
 
-    def ranked(self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, look: Look) -> list[tuple[Rank, NodeInfo]]:
+    def ranked(
+        self, task: Task, nodes: Sequence[NodeInfo], admits: Admits, ranker: Ranker
+    ) -> list[tuple[Rank, NodeInfo]]:
         """Return those of ``nodes`` that admit the task and have room for it, each with its rank."""
-        current, place = self._order(task, admits, look).current, self._place
+        current, place = self._order(task, admits, ranker).current, self._place
         return [(rank, node) for node in nodes if (rank := current[place[node.name]]) is not None]
 
-    def best(self, task: Task, admits: Admits, look: Look) -> NodeInfo | None:
+    def best(self, task: Task, admits: Admits, ranker: Ranker) -> NodeInfo | None:
         """Return the node of the best rank. Both callbacks must depend only on the task's shape and on the node."""
-        order = self._order(task, admits, look)
+        order = self._order(task, admits, ranker)
         while order.heap:
             rank, place = order.heap[0]
             if order.current[place] == rank:
@@ -80,7 +82,7 @@ class NodeIndex:
             found = self._admitted[task.spec.constraints] = [admits(task, node) for node in self.nodes]
         return found
 
-    def _order(self, task: Task, admits: Admits, look: Look) -> _Order:
+    def _order(self, task: Task, admits: Admits, ranker: Ranker) -> _Order:
         order = self._orders.get(task.shape)
         places: Iterable[int]
         if order is None:
@@ -101,7 +103,7 @@ class NodeIndex:
             if amounts in known:
                 rank = known[amounts]
             else:
-                rank = known[amounts] = look(task, node)
+                rank = known[amounts] = ranker(task, node)
             if rank != current[place]:
                 current[place] = rank
                 if rank is not None:

@@ -15,7 +15,7 @@ from reference.errors import InputError
 from reference.parsing.document import Field, row_field
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.fragmentation import DEVICE, gpu_resource
-from reference.simulation.traces.queues import dealt
+from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.workload import Job, Workload
 
 COLUMNS = ("job_type", "steps", "arrival", "scale_factor")
@@ -32,7 +32,7 @@ def read_gavel(file: str, text: str, cluster: Cluster, steps_per_second: int) ->
     if gpu is None:
         raise InputError("no node with a GPU", "GPUs for the workers of a Gavel trace", file)
     rows = list(_rows(file, text))
-    queues = dealt(cluster)
+    queues = round_robin_queues(cluster)
     digits = len(str(len(rows)))
     jobs: list[Job] = []
     for number, row in enumerate(rows):

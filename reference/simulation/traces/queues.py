@@ -18,6 +18,6 @@ def leaves_for(cluster: Cluster) -> tuple[str, ...]:
     return (DEFAULT_QUEUE,) if DEFAULT_QUEUE in names else names
 
 
-def dealt(cluster: Cluster) -> Iterator[str]:
+def round_robin_queues(cluster: Cluster) -> Iterator[str]:
     """Yield the queues of ``leaves_for`` in turn, without end."""
     return cycle(leaves_for(cluster))

@@ -21,7 +21,7 @@ from reference.manifests.quantity import INT64_MAX, base_name
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.traces.queues import dealt
+from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
@@ -33,7 +33,7 @@ _LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
     """Return the pods as jobs in creation order, with a warning if some never ran."""
     pods = sorted(read_timed_pods(table), key=lambda pod: pod.created)
-    queues = dealt(cluster)
+    queues = round_robin_queues(cluster)
     jobs = tuple(
         Job(
             Application(pod.name, next(queues), (pod.group,), submitted=number),
@@ -69,7 +69,7 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
         for column in head.columns
         if column and column not in wanted
     )
-    queues = dealt(cluster)
+    queues = round_robin_queues(cluster)
     jobs: list[Job] = []
     rows = tuple(tables.rows(file, text, head, wanted))
     for number, row in enumerate(rows):
