@@ -56,7 +56,7 @@ def changed(change: Change) -> Input:
 def elastic(app: Application, chance: random.Random) -> Application:
     """Require only half of the gang's pods."""
     (group,) = app.task_groups
-    return replace(app, task_groups=(replace(group, min_member=(group.most + 1) // 2, size=group.most),))
+    return replace(app, task_groups=(replace(group, min_member=(group.max_pods + 1) // 2, size=group.max_pods),))
 
 
 def preferring(app: Application, chance: random.Random) -> Application:

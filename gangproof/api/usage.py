@@ -30,12 +30,12 @@ def usage(cluster: Cluster, placement: Placement) -> list[Usage]:
             (pod.resources, NOTHING if pod.name in victims else pod.resources)
         )
         bound[pod.application, pod.task_group] += 1
-    left = {(app.name, group.name): group.most for app in cluster.applications for group in app.task_groups}
+    left = {(app.name, group.name): group.max_pods for app in cluster.applications for group in app.task_groups}
     for status in cluster.gangs().values():
         app = status.definition
         for group in app.task_groups:
             key, one = (app.name, group.name), group.pod_resource
-            waiting = max(group.most - bound[key], 0) if status.hold else left.get(key, 0)
+            waiting = max(group.max_pods - bound[key], 0) if status.hold else left.get(key, 0)
             if waiting or placed[key]:
                 namespace = app.namespace or (app.name.partition("/")[0] if "/" in app.name else "default")
                 pods[app.queue, namespace].append((one * waiting, one * placed[key]))

@@ -78,7 +78,7 @@ def _limits(queue: Queue, cluster: Cluster) -> Iterator[str]:
 
 def _gang(app: Application) -> Iterator[str]:
     for group in app.task_groups:
-        count = group.min_member if group.most == group.min_member else f"{group.min_member} to {group.most}"
+        count = group.min_member if group.max_pods == group.min_member else f"{group.min_member} to {group.max_pods}"
         yield f"{group.name}: {count} x ({_join(_group(group))})"
     for each in app.composites:
         yield ", ".join(

@@ -114,7 +114,7 @@ def queue_usage(cluster: Cluster) -> Mapping[str, Resources]:
 
 def _requests(gang: Application) -> Resources:
     """Omit the resources that only encode Ray's STRICT_SPREAD."""
-    whole = total(group.min_resource * group.most for group in gang.task_groups)
+    whole = total(group.min_resource * group.max_pods for group in gang.task_groups)
     return Resources({name: amount for name, amount in whole.items() if not name.startswith(APART)})
 
 

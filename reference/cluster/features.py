@@ -94,7 +94,7 @@ def gang_features(app: Application) -> Iterator[Feature]:
         yield Feature.POD_AFFINITY
     if any(group.neighbours.spread for group in app.task_groups):
         yield Feature.SPREAD
-    if any(group.most != group.min_member for group in app.task_groups):
+    if any(group.max_pods != group.min_member for group in app.task_groups):
         yield Feature.ELASTIC
     if app.min_members is not None and app.min_members > app.members:
         yield Feature.MIN_MEMBERS
@@ -279,7 +279,7 @@ def _raised(groups: tuple[TaskGroup, ...], missing: int) -> tuple[TaskGroup, ...
     """Raise the minima by ``missing`` pods in all, starting with the first group."""
     raised: list[TaskGroup] = []
     for group in groups:
-        more = min(max(missing, 0), group.most - group.min_member)
+        more = min(max(missing, 0), group.max_pods - group.min_member)
         missing -= more
         raised.append(replace(group, min_member=group.min_member + more))
     return tuple(raised)

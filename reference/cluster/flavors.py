@@ -43,11 +43,11 @@ class Flavors:
         pod_sets = []
         for each in known.pod_sets:
             if groups := [left.pop(name) for name in each.task_groups if name in left]:
-                count, least = sum(g.most for g in groups), sum(g.min_member for g in groups)
+                count, least = sum(g.max_pods for g in groups), sum(g.min_member for g in groups)
                 pod_sets.append(replace(each, count=count, min_count=least, request=groups[0].min_resource))
         for g in left.values():
-            least = g.most if app.min_members or app.composites else g.min_member  # minCount cannot state those
-            pod_sets.append(PodSet(g.name, (g.name,), g.most, least, g.min_resource, g.constraints))
+            least = g.max_pods if app.min_members or app.composites else g.min_member  # minCount cannot state those
+            pod_sets.append(PodSet(g.name, (g.name,), g.max_pods, least, g.min_resource, g.constraints))
         return replace(known, queue=app.queue, pod_sets=tuple(pod_sets))
 
     def charged(self, queue: QueueSpec, request: Mapping[str, int]) -> dict[str, int]:

@@ -66,9 +66,11 @@ class TaskGroup:
             raise ValueError(f"task group {self.name!r}: size {self.size} with minMember {self.min_member}")
 
     @property
-    def most(self) -> int:
+    def max_pods(self) -> int:
         """The number of pods, including those above the minimum."""
         return self.min_member if self.size is None else self.size
+
+    most = max_pods  # old name
 
     @property
     def pod_resource(self) -> Resources:
@@ -131,7 +133,7 @@ class Application:
     """The YuniKorn application of a single pod. Pods of one application count once against maxapplications."""
 
     def __post_init__(self) -> None:
-        most = sum(group.most for group in self.task_groups)
+        most = sum(group.max_pods for group in self.task_groups)
         if self.min_members is not None and not 1 <= self.min_members <= most:
             raise ValueError(f"application {self.name!r}: min_members {self.min_members} of {most} pods")
 

@@ -82,9 +82,11 @@ class InterPodConstraints:
         return dict(self.labels)
 
     @property
-    def minds_others(self) -> bool:
+    def has_required_rules(self) -> bool:
         """Whether the pod has a required rule about other pods."""
         return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
+
+    minds_others = has_required_rules  # old name
 
 
 ALONE = InterPodConstraints()

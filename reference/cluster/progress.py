@@ -40,7 +40,7 @@ def partly_placed(cluster: Cluster) -> list[PartlyPlaced]:
         if status.state in (GangState.PARTLY_PLACED, GangState.SHORT_OF_PODS) and (pods := bound.get(name)):
             placed = Counter(pod.task_group for pod in pods if name not in left)
             groups = left.get(name, status.definition).task_groups
-            lacks = total(group.pod_resource * max(group.most - placed[group.name], 0) for group in groups)
+            lacks = total(group.pod_resource * max(group.max_pods - placed[group.name], 0) for group in groups)
             holds = total(pod.resources for pod in pods)
             found.append(PartlyPlaced(status, len(pods), sum(pod.is_placeholder for pod in pods), holds, lacks))
     return found

@@ -132,7 +132,7 @@ class Neighbourhood:
 
         ``within`` hides all other nodes and their pods.
         """
-        if pod.minds_others or self.anti_affinity.selecting(pod):
+        if pod.has_required_rules or self.anti_affinity.selecting(pod):
             return Filter(self, pod, constraints, within)
         return None
 

@@ -24,7 +24,7 @@ def room_by_domain(nodes: Iterable[Node], group: TaskGroup, keys: Keys) -> Count
     for node in nodes:
         if all(key in node.labels for key in keys) and node.admits(group.constraints):
             request = node.counted(group.pod_resource)
-            fit = min((node.available.amount(r) // n for r, n in request.items() if n), default=group.most)
+            fit = min((node.available.amount(r) // n for r, n in request.items() if n), default=group.max_pods)
             held[tuple(node.labels[key] for key in keys)] += max(fit, 0)
     return held
 

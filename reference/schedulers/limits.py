@@ -11,7 +11,7 @@ MAX_PODS = 2_000_000
 
 def refuse_too_many_pods(cluster: Cluster) -> None:
     """Raise InputError if the gangs have more than ``MAX_PODS`` pods in total."""
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups)
+    pods = sum(group.max_pods for app in cluster.applications for group in app.task_groups)
     if pods > MAX_PODS:
         expected = f"at most {MAX_PODS:,} for a reference scheduler"
         raise InputError(f"{pods:,} pods in all gangs", expected, where="gangs")

@@ -53,7 +53,7 @@ def simulate(
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
     for job in workload.jobs:
-        if (pods := sum(group.most for group in job.application.task_groups)) > MAX_PODS:
+        if (pods := sum(group.max_pods for group in job.application.task_groups)) > MAX_PODS:
             raise InputError(f"{pods:,} pods", f"at most {MAX_PODS:,} in a gang", where=f"job {job.name!r}")
     return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
 

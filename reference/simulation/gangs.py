@@ -120,7 +120,7 @@ class Gangs:
         )
         if not pod.placeholder:
             job.bound[group.name] += 1
-            if job.bound[group.name] > group.most:
+            if job.bound[group.name] > group.max_pods:
                 raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {bound}")
             if joins:
                 self._join(job, pod)
@@ -256,7 +256,7 @@ def _described(job: Job) -> dict[str, Any]:
         "weight": application.weight,
         "task_groups": [
             {"name": g.name, "min_member": g.min_member, "pod": dict(g.pod_resource), "duration_ms": duration}
-            | ({"size": g.most} if g.most > g.min_member else {})
+            | ({"size": g.max_pods} if g.max_pods > g.min_member else {})
             for g, duration in groups
         ],
     }

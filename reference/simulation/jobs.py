@@ -86,5 +86,5 @@ class TrackedJob:
         wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
         for group in groups:  # the first groups make up the gang's total minimum
             short = max((self.application.min_members or 0) - sum(wanted.values()), 0)
-            wanted[group.name] = min(wanted[group.name] + short, group.most)
+            wanted[group.name] = min(wanted[group.name] + short, group.max_pods)
         return {name: max(count - have[name], 0) for name, count in wanted.items()}

@@ -160,7 +160,7 @@ def _application(draw: st.DrawFn, app: Application, features: frozenset[Feature]
         groups = tuple(replace(g, size=g.min_member + draw(_MORE)) for g in groups)
         if len(groups) > 1 and draw(_YES):
             groups = (*groups[:-1], replace(groups[-1], min_member=0))
-    least, most = sum(group.min_member for group in groups), sum(group.most for group in groups)
+    least, most = sum(group.min_member for group in groups), sum(group.max_pods for group in groups)
     total = None
     if Feature.MIN_MEMBERS in features and most > least and draw(_YES):
         total = draw(st.integers(least + 1, most))

@@ -93,7 +93,7 @@ def _regrown(left: Application, whole: Application, lost: Counter[str]) -> Appli
     optional = {child for each in whole.composites for child in each.children}
     for group in whole.task_groups:
         if lost[group.name] and group.name not in optional:
-            most = min(lost[group.name] + (groups[group.name].most if group.name in groups else 0), group.most)
-            least = max(group.min_member - (group.most - most), 0)
+            most = min(lost[group.name] + (groups[group.name].max_pods if group.name in groups else 0), group.max_pods)
+            least = max(group.min_member - (group.max_pods - most), 0)
             groups[group.name] = replace(groups.get(group.name, group), min_member=least, size=most)
     return replace(left, task_groups=tuple(groups.values()))

@@ -66,7 +66,9 @@ def _pod_sets(gang: Application, known: tuple[PodSet, ...]) -> Iterator[PodSet]:
     for each in known:
         own = [groups.pop(name) for name in each.task_groups if name in groups]
         yield replace(each, request=own[0].min_resource) if own else each
-    yield from (PodSet(g.name, (g.name,), g.most, g.min_member, g.min_resource, g.constraints) for g in groups.values())
+    yield from (
+        PodSet(g.name, (g.name,), g.max_pods, g.min_member, g.min_resource, g.constraints) for g in groups.values()
+    )
 
 
 def _quota_request(settings: KueueSettings, pod_set: PodSet) -> dict[str, int]:

@@ -178,8 +178,8 @@ class _Validator:
             partial[key := (a.application, a.task_group)] += a.count
             if a.application in admitted:
                 yield Violation(Rule.PARTIAL_GANG, _cell(a), "is listed as partial, but the gang is admitted")
-            elif key in self.groups and partial[key] > self.groups[key].most:
-                yield Violation(Rule.PARTIAL_GANG, _cell(a), f"the group has only {self.groups[key].most} pods")
+            elif key in self.groups and partial[key] > self.groups[key].max_pods:
+                yield Violation(Rule.PARTIAL_GANG, _cell(a), f"the group has only {self.groups[key].max_pods} pods")
         for app in self.cluster.applications:
             counts = {group.name: placed[app.name, group.name] for group in app.task_groups}
             faults = whole_gang(app, counts) if app.name in admitted else no_pod(app, counts)

@@ -39,7 +39,9 @@ def offer(cluster: Cluster, moves: bool = False) -> Offer:
     """Add nodes of each type up to its maximum, and at most one for each pod to place. Raises ProblemTooLarge."""
     if not cluster.node_types:
         return Offer(cluster)
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups) + moves * len(cluster.running)
+    pods = sum(group.max_pods for app in cluster.applications for group in app.task_groups) + moves * len(
+        cluster.running
+    )
     taken = {node.name for node in cluster.nodes}
     there = Counter(node.node_type for node in cluster.nodes)
     nodes: list[Node] = list(cluster.nodes)

@@ -25,9 +25,9 @@ def as_resources(cluster: Cluster) -> Cluster:
     groups = [group for app in cluster.applications for group in app.task_groups]
     pods: Counter[PodAffinityTerm] = Counter()
     for group in groups:
-        pods.update(dict.fromkeys(group.neighbours.anti_affinity, group.most))
+        pods.update(dict.fromkeys(group.neighbours.anti_affinity, group.max_pods))
     if not pods and not repelling_terms(cluster):
-        has_rules = any(group.neighbours.minds_others for group in groups)
+        has_rules = any(group.neighbours.has_required_rules for group in groups)
         return cluster if has_rules else replace(cluster, foreign=())
     waiting = {group.neighbours for group in groups}
     names: dict[PodAffinityTerm, str] = {}

@@ -127,7 +127,7 @@ def _counts(app: Application, grow: bool) -> Iterator[dict[str, int]]:
     for sets in itertools.product(*(whole(name) for name in tops)):
         taken = [groups[name] for name in sorted(frozenset().union(*sets))]
         missing = max((app.min_members or 0) - sum(g.min_member for g in taken), 0)
-        for extra in _splits(missing, [g.most - g.min_member for g in taken]):
+        for extra in _splits(missing, [g.max_pods - g.min_member for g in taken]):
             least = [g.min_member + n for g, n in zip(taken, extra, strict=True)]
             # An optional group can grow only after a first pod fixes its domains.
             for counts in itertools.product(*((0, 1) if grow and not n else (n,) for n in least)):

@@ -99,7 +99,7 @@ def _units(apps: Sequence[Application], kinds: Sequence[NodeKind]) -> tuple[tupl
         for group in app.task_groups:
             for name, amount in group.pod_resource.items():
                 if amount > 0:
-                    asked.setdefault(name, []).append((amount, group.most))
+                    asked.setdefault(name, []).append((amount, group.max_pods))
     resources = tuple(sorted(asked))
     by_device = {name for kind in kinds for name in kind.held}
     held = {name: {a for kind in kinds for a in kind.held.get(name, ())} for name in by_device}
@@ -110,7 +110,7 @@ def _units(apps: Sequence[Application], kinds: Sequence[NodeKind]) -> tuple[tupl
     most = tuple(sum(a // u * n for a, n in asked[r]) for r, u in zip(resources, units, strict=True))
     for name, amount in zip(resources, most, strict=True):
         if amount > LARGEST:
-            largest = max(apps, key=lambda app: sum(g.pod_resource.amount(name) * g.most for g in app.task_groups))
+            largest = max(apps, key=lambda app: sum(g.pod_resource.amount(name) * g.max_pods for g in app.task_groups))
             raise ProblemTooLarge(
                 f"the gangs ask {amount} units of {name} in all, application {largest.name!r} the most; "
                 f"at most {LARGEST} can be counted"
@@ -260,7 +260,7 @@ def _patterns(
         for part in way.parts:
             reservation = choice.get(part.group.name, NO_RESERVATION)
             t = classes.setdefault((*space.rooms(part), tags[part.group.name], reservation.charge), len(classes))
-            more = part.group.most - part.count if detail.grow else 0
+            more = part.group.max_pods - part.count if detail.grow else 0
             parts.append(Piece(part.group.name, t, part.count, more, reservation))
             counts[t] += part.count
             spare[t] += parts[-1].spare

@@ -90,7 +90,7 @@ def _lowered(group: TaskGroup, least: int) -> TaskGroup:
 def _with_groups(cluster: Cluster, app: Application, groups: tuple[TaskGroup, ...]) -> Cluster:
     least = app.min_members
     if least is not None:  # lowered with the groups' minima, and kept reachable
-        least = max(1, min(least - app.members + sum(g.min_member for g in groups), sum(g.most for g in groups)))
+        least = max(1, min(least - app.members + sum(g.min_member for g in groups), sum(g.max_pods for g in groups)))
     changed = replace(app, task_groups=groups, min_members=least)
     return replace(cluster, applications=tuple(changed if a.name == app.name else a for a in cluster.applications))
 

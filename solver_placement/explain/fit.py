@@ -236,7 +236,7 @@ def _fewest(question: Question, rule: Even, fits: Numbers) -> int:
     fewest = int((running + level.tally(np.minimum(alone, shared))[:-1]).min())
     for groups in _all_and_each(selected):
         others = np.sort(running + level.tally(alone - fits[groups].sum(axis=0))[:-1])
-        pods = sum(question.app.task_groups[g].most for g in groups)
+        pods = sum(question.app.task_groups[g].max_pods for g in groups)
         # The emptiest domain has at most the mean of any k domains, even if those get all the pods.
         fewest = min(fewest, int(((others.cumsum() + pods) // np.arange(1, len(others) + 1)).min()))
     return fewest

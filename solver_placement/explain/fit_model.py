@@ -33,7 +33,7 @@ def solve_counts(question: Question, effort: Effort) -> tuple[bool | None, npt.N
         for g, request in enumerate(question.requests):
             if question.admits[g, n]:
                 asked = request > 0
-                most = min(int((question.free[n, asked] // request[asked]).min()), app.task_groups[g].most)
+                most = min(int((question.free[n, asked] // request[asked]).min()), app.task_groups[g].max_pods)
                 if most:
                     cells[g, n] = model.new_int_var(0, most, f"pods{g},{n}")
     _capacities(model, question, nodes, cells)
@@ -60,12 +60,12 @@ def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]
     inside = {child for each in app.composites for child in each.children}
     pods, whole = [], {}
     for group in app.task_groups:
-        count = model.new_int_var(0, group.most, f"members {group.name}")
+        count = model.new_int_var(0, group.max_pods, f"members {group.name}")
         is_whole = whole[group.name] = model.new_bool_var(f"whole {group.name}")
         if group.name not in inside or group.min_member == 0:
             model.add(is_whole == 1)  # a minimum of 0 is always met
         model.add(count >= group.min_member * is_whole)
-        model.add(count <= group.most * is_whole)
+        model.add(count <= group.max_pods * is_whole)
         pods.append(count)
     for composite in app.composites:
         whole[composite.name] = model.new_bool_var(f"whole {composite.name}")
@@ -77,7 +77,7 @@ def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]
         model.add(LinearExpr.sum([whole[child] for child in composite.children]) >= composite.min_children * is_whole)
         for name in groups_below(app, composite.name):
             g = index[name]
-            model.add(pods[g] <= app.task_groups[g].most * is_whole)
+            model.add(pods[g] <= app.task_groups[g].max_pods * is_whole)
     if app.min_members is not None:
         model.add(LinearExpr.sum(pods) >= app.min_members)
     return pods
@@ -85,7 +85,7 @@ def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]
 
 def _useful_nodes(question: Question) -> list[int]:
     """Return the nodes that admit a pod, keeping no more identical ones than the gang has pods."""
-    most = sum(group.most for group in question.app.task_groups)
+    most = sum(group.max_pods for group in question.app.task_groups)
     seen: dict[tuple[bytes, ...], int] = {}
     kept: list[int] = []
     tables = [near.domain for near in question.near] + [each.domain for r in question.rules for each in levels(r)]

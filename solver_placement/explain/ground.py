@@ -65,10 +65,10 @@ class Ground:
         self.resources = tuple(edits.asked(app))
         groups = app.task_groups
         for name in self.resources:
-            if (amount := sum(g.pod_resource.amount(name) * g.most for g in groups)) > LARGEST_AMOUNT:
+            if (amount := sum(g.pod_resource.amount(name) * g.max_pods for g in groups)) > LARGEST_AMOUNT:
                 raise ProblemTooLarge(f"gang {app.name} asks {name} {amount} in all, expected at most {LARGEST_AMOUNT}")
         self.requests = np.array([[max(g.pod_resource.amount(r), 0) for r in self.resources] for g in groups], np.int64)
-        self.most = self.requests.T @ np.array([g.most for g in groups], np.int64)
+        self.most = self.requests.T @ np.array([g.max_pods for g in groups], np.int64)
         nodes = cluster.nodes
         self._available = self._table([[n.available.amount(r) for r in self.resources] for n in nodes])
         unlimited = [PODS not in node.capacity for node in nodes]

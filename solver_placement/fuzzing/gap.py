@@ -37,7 +37,7 @@ class Gap:
 
 def is_comparable(subject: Subject, cluster: Cluster) -> bool:
     """Return whether the solver answers quickly, and the policy has no priorities to put before the weight."""
-    pods = sum(group.most for app in cluster.applications for group in app.task_groups)
+    pods = sum(group.max_pods for app in cluster.applications for group in app.task_groups)
     if len(cluster.nodes) > _MAX_NODES or pods > _MAX_PODS:
         return False
     has_priorities = len({app.priority for app in cluster.applications}) > 1

@@ -69,7 +69,7 @@ def cluster_of(world: World) -> Cluster:
     for i, gang in enumerate(world.gangs):
         (group,) = gang.groups
         plain = group.least == len(group.members) and not group.within
-        if not plain or any(member.minds_others or member.role for member in group.members):
+        if not plain or any(member.has_required_rules or member.role for member in group.members):
             raise ValueError("only plain gangs make a cluster")
         runs = [(member, len(list(run))) for member, run in itertools.groupby(group.members)]
         groups = tuple(

@@ -35,7 +35,7 @@ def fits(machines: Sequence[Machine], gangs: Sequence[Gang]) -> bool:
 class _Search:
     def __init__(self, machines: Sequence[Machine], gangs: Sequence[Gang], pods: list[Member]) -> None:
         self.machines, self.gangs, self.pods = machines, gangs, pods
-        self.any_order = any(pod.minds_others for pod in pods)
+        self.any_order = any(pod.has_required_rules for pod in pods)
         self.near: list[list[tuple[str, int, int]]] = [[] for _ in pods]
         """For each pod: a topology key, and the range of pods that must share its domain."""
         number = 0

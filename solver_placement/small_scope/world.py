@@ -36,9 +36,11 @@ class Member:
     spread: tuple[tuple[str, int], ...] = ()
 
     @property
-    def minds_others(self) -> bool:
+    def has_required_rules(self) -> bool:
         """Whether it has inter-pod rules."""
         return bool(self.near or self.apart or self.spread)
+
+    minds_others = has_required_rules  # old name
 
 
 @dataclass(frozen=True, slots=True, order=True)

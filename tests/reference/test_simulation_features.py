@@ -117,7 +117,7 @@ def random_case(policy: str, seed: int) -> Case:
             TaskGroup(f"g{i}", n, units(upto(1, 2)), size=max(n + upto(0, 2), 1), topology=near(0.1))
             for i, n in enumerate(minima)
         )
-        whole = pick([None, None, upto(sum(minima), sum(group.most for group in groups))])
+        whole = pick([None, None, upto(sum(minima), sum(group.max_pods for group in groups))])
         made = Application(name, "root.a", groups, min_members=whole, topology=near(0.6), priority=upto(0, 1))
         return replace(made, user=User(pick("uv"), ("all",)), placeholder_timeout_seconds=5)
 

@@ -100,7 +100,7 @@ def tiny(chance: random.Random, names: Sequence[str], demands: Sequence[str]) ->
             namespace=pick("mn"),
             topology=near(),
             composites=(CompositeGroup("c", ("g", "h"), 1, near()),) if len(groups) > 1 and one_in(3) else (),
-            min_members=sum(g.most for g in groups) if one_in(10) else None,
+            min_members=sum(g.max_pods for g in groups) if one_in(10) else None,
         )
 
     def queue(name: str, *children: Queue) -> Queue:
@@ -146,7 +146,7 @@ def _choices(cluster: Cluster, names: Sequence[str]) -> list[list[tuple[str | As
     found: list[list[tuple[str | Assignment | Move, ...]]] = []
     for app in cluster.applications:
         found.append([()])
-        for counts in itertools.product(*(range(g.most + 1) for g in app.task_groups)):
+        for counts in itertools.product(*(range(g.max_pods + 1) for g in app.task_groups)):
             sizes = {g.name: n for g, n in zip(app.task_groups, counts, strict=True)}
             if not any(whole_gang(app, sizes)):
                 for places in itertools.product(*(itertools.combinations_with_replacement(nodes, n) for n in counts)):

@@ -43,7 +43,7 @@ def extensions(cluster: Cluster, base: Placement, app: Application) -> Iterator[
     """Yield every way to add the gang that the validator accepts."""
     (group,) = app.task_groups
     pending = {name: why for name, why in base.pending.items() if name != app.name}
-    for count, flavor in itertools.product(range(group.min_member, group.most + 1), ("", "a", "b")):
+    for count, flavor in itertools.product(range(group.min_member, group.max_pods + 1), ("", "a", "b")):
         flavors = (FlavorAssignment(app.name, "main", VCORE, flavor, count),) if flavor else ()
         for nodes in itertools.combinations_with_replacement([node.name for node in cluster.nodes], count):
             cells = (Assignment(app.name, group.name, *each) for each in Counter(nodes).items())

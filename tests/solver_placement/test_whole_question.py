@@ -41,11 +41,11 @@ RULES = sorted(SUPPORTED_FEATURES - NEIGHBOURS, key=lambda f: f.name)
 def placements(app: Application, nodes: tuple[Node, ...]) -> Iterator[tuple[Assignment, ...]]:
     """Every way to put up to ``most`` pods of each group on the nodes."""
     cells = [(group, node) for group in app.task_groups for node in nodes]
-    for counts in itertools.product(*(range(group.most + 1) for group, _ in cells)):
+    for counts in itertools.product(*(range(group.max_pods + 1) for group, _ in cells)):
         per_group = dict.fromkeys((g.name for g in app.task_groups), 0)
         for (group, _), n in zip(cells, counts, strict=True):
             per_group[group.name] += n
-        if all(per_group[g.name] <= g.most for g in app.task_groups):
+        if all(per_group[g.name] <= g.max_pods for g in app.task_groups):
             chosen = (Assignment(app.name, g.name, n.name, k) for (g, n), k in zip(cells, counts, strict=True) if k)
             yield tuple(sorted(chosen))
 
@@ -79,12 +79,12 @@ def best_weight(cluster: Cluster) -> int:
 
 
 def small(cluster: Cluster) -> bool:
-    cells = [g.most + 1 for a in cluster.applications for g in a.task_groups for _ in cluster.nodes]
+    cells = [g.max_pods + 1 for a in cluster.applications for g in a.task_groups for _ in cluster.nodes]
     largest = 1
     for app in cluster.applications:
         ways = 1
         for group in app.task_groups:
-            ways *= (group.most + 1) ** len(cluster.nodes)
+            ways *= (group.max_pods + 1) ** len(cluster.nodes)
         largest = max(largest, ways)
     return largest <= 250 and len(cells) <= 12
 

@@ -112,7 +112,7 @@ def _record(info: inspect.DataclassType) -> Codec:
             made = cls(**values)
         except ValueError as error:
             raise field.invalid(str(error)) from None
-        if isinstance(made, TaskGroup) and not made.most:
+        if isinstance(made, TaskGroup) and not made.max_pods:
             raise field.child("min_member", 0).error("a whole number, 1 or more")
         return made
 

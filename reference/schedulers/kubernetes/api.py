@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
+from gangproof._aliases import renamed_attribute
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
 from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
 from reference.framework.node_state import non_zero
@@ -146,9 +147,11 @@ class PodSpec:
         return bool(self.pod_affinity or self.pod_anti_affinity)
 
     @cached_property
-    def minds_others(self) -> bool:
+    def has_required_rules(self) -> bool:
         """Whether other pods affect its node beyond the resources that they use."""
         return self.has_affinity or bool(self.topology_spread_constraints or self.host_ports)
+
+    minds_others = renamed_attribute("minds_others", "has_required_rules")
 
     @cached_property
     def amounts(self) -> tuple[tuple[str, int], ...]:

@@ -145,7 +145,7 @@ class _Run:
     def _gang(self, app: Application, bound: Sequence[RunningPod], order: Sequence[tuple[str, str]]) -> _Gang:
         """Register the gang's groups, and sort its waiting pods by ``order``."""
         plan = self._plan(app, bound)
-        left = {group.name: group.most for group in app.task_groups}
+        left = {group.name: group.max_pods for group in app.task_groups}
         stated: dict[str, list[tuple[int, str]]] = {}
         for position, (name, node) in reversed(list(enumerate(order))):
             stated.setdefault(name, []).append((position, node))
@@ -169,8 +169,8 @@ class _Run:
         if not app.is_gang and not app.composites and not any(keys_of(app)):
             return plain_pods(app)
         whole, counts = self.statuses[app.name].definition, Counter(pod.task_group for pod in bound)
-        missing = {group.name: group.most - counts[group.name] for group in whole.task_groups}
-        is_remainder = all(missing.get(group.name) == group.most for group in app.task_groups)
+        missing = {group.name: group.max_pods - counts[group.name] for group in whole.task_groups}
+        is_remainder = all(missing.get(group.name) == group.max_pods for group in app.task_groups)
         if bound and is_remainder and not self.statuses[app.name].succeeded and not _has_two_minima(whole):
             plan = plan_of(replace(whole, priority=app.priority, can_preempt=app.can_preempt))
             leaves = {g.name: pod.pod_group for root in (plan, *plan.later) for pod, g in (*root.least, *root.extra)}

@@ -38,7 +38,7 @@ def load_cluster(
         infos[pod.node].change(pod.resources, -1)
     highest = max((app.priority for app in waiting if app.can_preempt), default=-_INFINITY)
     rules = (group.neighbours for app in waiting for group in app.task_groups)
-    are_selected = any(each.minds_others or each.preferred or each.preferred_spread for each in rules)
+    are_selected = any(each.has_required_rules or each.preferred or each.preferred_spread for each in rules)
     settings = cluster.settings.kubernetes or KubernetesSettings()
     together = {name: unit for unit in settings.disruption_units for name in unit.pods}
     by_name = {app.name: app for app in waiting}

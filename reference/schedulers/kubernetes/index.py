@@ -126,7 +126,7 @@ class Index:
 
     def answers(self, pod: Pod) -> bool:
         """Return whether the index supports ``pod``."""
-        if pod.spec.minds_others or pod.name in self.snapshot.nominated_node:
+        if pod.spec.has_required_rules or pod.name in self.snapshot.nominated_node:
             return False
         if any(each.pod.spec.has_affinity for here in self.snapshot.nominated.values() for each in here):
             return False

@@ -137,7 +137,7 @@ def _may_be_empty(app: Application, group: TaskGroup) -> bool:
 
 
 def _is_its_own(group: TaskGroup) -> bool:
-    return group.most > group.min_member or bool(together(group.topology))
+    return group.max_pods > group.min_member or bool(together(group.topology))
 
 
 def _later(app: Application, group: TaskGroup) -> Plan:
@@ -192,9 +192,9 @@ def _min_count(composite: CompositeGroup, groups: Mapping[str, TaskGroup]) -> in
     parts = [groups[child] for child in composite.children if child in groups]
     if len(parts) < len(composite.children) or any(p.role != composite.name or _is_its_own(p) for p in parts):
         return 0
-    if all(part.most == 1 for part in parts):
+    if all(part.max_pods == 1 for part in parts):
         return composite.min_children
-    return sum(part.most for part in parts) if composite.min_children == len(parts) else 0
+    return sum(part.max_pods for part in parts) if composite.min_children == len(parts) else 0
 
 
 def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> tuple[Members, Members]:
@@ -205,7 +205,7 @@ def _members(app: Application, groups: Sequence[TaskGroup], pod_group: str) -> t
         spec = pod_spec(
             group.min_resource, group.neighbours, group.constraints, app.priority, can_preempt=app.can_preempt
         )
-        for i in range(group.most):
+        for i in range(group.max_pods):
             pod = Pod(pod_name(app.name, group.name, i), spec, pod_group)
             (least if i < group.min_member else extra).append((pod, group))
     return tuple(least), tuple(extra)

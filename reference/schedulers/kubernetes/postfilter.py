@@ -119,7 +119,9 @@ def _unaware(cleared: Snapshot, proposed: Sequence[Assignment]) -> set[str]:
 def _related(candidates: Candidates, pods: Sequence[Pod]) -> set[Unit]:
     """Return the units that a rule between pods ties to any of ``pods``. All others only take resources."""
     around = candidates.source.around
-    kinds = [n for n in {pod.spec.neighbours for pod in pods} if n.minds_others or around.anti_affinity.selecting(n)]
+    kinds = [
+        n for n in {pod.spec.neighbours for pod in pods} if n.has_required_rules or around.anti_affinity.selecting(n)
+    ]
     if not kinds:
         return set()
     selectors = {s for each in kinds for s in (*company(each), *(term.selector for term in each.anti_affinity))}

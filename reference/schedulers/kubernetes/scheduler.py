@@ -406,7 +406,7 @@ class Scheduler:
     def _wake_for_bound_pod(self) -> None:
         """Wake the roots with rules between pods, which a newly bound pod may help."""
         for root in self.queue.unschedulable():
-            if any(tracked.pod.spec.minds_others for tracked in self.registry.pending(root)):
+            if any(tracked.pod.spec.has_required_rules for tracked in self.registry.pending(root)):
                 self.queue.wake(root)
 
     def _nominations(self, root: str) -> list[Nominated]:

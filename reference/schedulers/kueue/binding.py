@@ -84,7 +84,7 @@ class _Pods:
             for name in names if is_new else ():
                 group = groups.pop(name)
                 own = pod_set.constraints if workload.spec.admission else group.constraints
-                if size := min(group.most, count):
+                if size := min(group.max_pods, count):
                     rules = with_flavors(own, pod_set, flavors)
                     groups[name] = replace(group, min_member=min(group.min_member, size), size=size, constraints=rules)
                 count -= size
@@ -98,7 +98,7 @@ class _Pods:
             return replace(app, task_groups=tuple(groups.values()), composites=app.composites if is_complete else ())
         parts = [(name, part) for name, group in groups.items() for part in in_domains.get(name, [group])]
         self._origins.update(((app.name, part.name), name) for name, part in parts)
-        rigid = tuple(replace(part, min_member=part.most, size=None) for _, part in parts)
+        rigid = tuple(replace(part, min_member=part.max_pods, size=None) for _, part in parts)
         return replace(app, task_groups=rigid, composites=(), topology=(), min_members=None, is_gang=False)
 
     def _split(
@@ -110,7 +110,11 @@ class _Pods:
         parts: dict[str, list[TaskGroup]] = {}
         # Slices that bound pods tie to a domain have longer selectors, and choose first.
         for group in sorted(groups, key=lambda each: -len(each.constraints.node_selector)):
-            missing, selector, own = group.most, dict(group.constraints.node_selector), parts.setdefault(group.name, [])
+            missing, selector, own = (
+                group.max_pods,
+                dict(group.constraints.node_selector),
+                parts.setdefault(group.name, []),
+            )
             for labels, free in room.items():
                 if (count := min(free, missing)) and (
                     len(groups) == 1 or all(selector.get(k, v) == v for k, v in labels)

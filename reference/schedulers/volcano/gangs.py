@@ -83,7 +83,7 @@ def _own_network(levels: Sequence[str], nodes: Sequence[Node]) -> Network:
 
 def why_inexpressible(app: Application, network: Network) -> str | None:
     """Return the requirement of the gang that a Volcano job cannot express, or None."""
-    is_alone = sum(group.most for group in app.task_groups) == 1
+    is_alone = sum(group.max_pods for group in app.task_groups) == 1
     parts = [(_job_keys(app, network), app.task_groups)]
     parts += [(together(group.topology), (group,)) for group in _separate_groups(app, network)]
     for keys, groups in parts:
@@ -141,7 +141,7 @@ def sub_jobs_of(app: Application, network: Network) -> tuple[SubJob, ...]:
 def has_optional_slices(cluster: Cluster, app: Application) -> bool:
     """Return whether the gang's composite groups are partitions or sub-groups, of which it does not need all."""
     # backfill would place pods without requests one by one.
-    rigid = {g.name for g in app.task_groups if g.min_member == g.most and not g.min_resource.is_zero()}
+    rigid = {g.name for g in app.task_groups if g.min_member == g.max_pods and not g.min_resource.is_zero()}
     return (
         cluster.settings.volcano is not None
         and all(not each.topology and rigid.issuperset(each.children) for each in app.composites)
@@ -171,7 +171,7 @@ def required_keys(app: Application) -> Keys:
 def _tasks(app: Application) -> Iterator[TaskSpec]:
     """Yield the required pods of every role before any optional pod, which could otherwise take their room."""
     least = [(group, i) for group in app.task_groups for i in range(group.min_member)]
-    more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.most)]
+    more = [(group, i) for group in app.task_groups for i in range(group.min_member, group.max_pods)]
     for group, i in (*least, *more):
         name = pod_name(app.name, group.name, i)
         yield TaskSpec(

@@ -113,11 +113,11 @@ class Snapshot:
         roles.update(stored.roles if stored else ())
         placed = Counter(pod.task_group for pod in pods if not pod.is_terminating)
         # The members that are neither bound nor left to place have succeeded, or are on hold.
-        waiting = {group.name: group.most for group in rest.task_groups} if rest else {}
+        waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
         succeeded: list[str] = []
         held = []
         for group in whole.task_groups:
-            if (others := group.most - placed[group.name] - waiting.get(group.name, 0)) > 0:
+            if (others := group.max_pods - placed[group.name] - waiting.get(group.name, 0)) > 0:
                 done = min(others, gang.succeeded - len(succeeded))
                 succeeded += [group.name] * done
                 held.append(group.pod_resource * (others - done))
@@ -211,7 +211,7 @@ class Snapshot:
         }
         for group in rest.task_groups:
             own = existing.get(group.name, [])
-            for i in range(group.most):
+            for i in range(group.max_pods):
                 if i < len(own):
                     rank, pod = own[i]
                 else:

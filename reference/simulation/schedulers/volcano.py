@@ -72,7 +72,7 @@ class VolcanoScheduler:
         self.scheduler.add_job(job_of(application, queue, NO_NETWORK))
         self._network.submitted(application)
         self._open_groups[application.name] = {group.name for group in application.task_groups}
-        self._pending += sum(group.most for group in application.task_groups)
+        self._pending += sum(group.max_pods for group in application.task_groups)
 
     def withdraw(self, application: str, now: int) -> None:
         self._is_settled = False

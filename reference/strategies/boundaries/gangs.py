@@ -99,7 +99,7 @@ def _gang(shape: Shape, name: str, queue: str, groups: list[TaskGroup], submitte
     composites = _composites(shape, [group.name for group in groups])
     if not composites and groups[1:] and groups[-1].size and shape.chance(0.3):
         groups[-1] = replace(groups[-1], min_member=0)
-    least, most = sum(group.min_member for group in groups), sum(group.most for group in groups)
+    least, most = sum(group.min_member for group in groups), sum(group.max_pods for group in groups)
     has_total = most > least and shape.sometimes(Feature.MIN_MEMBERS, 0.7)
     return Application(
         name,

@@ -81,7 +81,7 @@ def with_capacities(shape: Shape, cluster: Cluster) -> tuple[Node, ...]:
     for pod in cluster.running:
         bound[pod.node].update(pod.resources)
     planned = _plan(shape, cluster)
-    everything = total(group.pod_resource * group.most for app in cluster.applications for group in app.task_groups)
+    everything = total(group.pod_resource * group.max_pods for app in cluster.applications for group in app.task_groups)
     scarce = shape.some(shape.resources) if shape.has(Aspect.FULL_NODES) else []
     scarce += [PODS] * shape.has(Aspect.POD_LIMITS) + [GPU] * shape.has(Feature.DEVICES)
     is_uniform = shape.chance(0.2)
@@ -114,7 +114,7 @@ def _plan(shape: Shape, cluster: Cluster) -> dict[str, Counter[str]]:
         for group in app.task_groups:
             allowed = [node.name for node in cluster.nodes if node.admits(group.constraints)] or list(load)
             chosen = allowed if shape.chance(0.5) else shape.some(allowed)
-            count = shape.random.randint(group.min_member, group.most)
+            count = shape.random.randint(group.min_member, group.max_pods)
             for index, name in enumerate(shape.random.sample(chosen, len(chosen))):
                 load[name].update(group.pod_resource * ((count + index) // len(chosen)))
     return load

@@ -43,7 +43,7 @@ def _demand(shape: Shape, cluster: Cluster, queue: Queue, users: Iterable[User] 
     running = [p for p in cluster.running if p.queue in names and (allowed is None or p.user in allowed)]
     waiting = [a for a in cluster.applications if a.queue in names and (allowed is None or a.user in allowed)]
     started = shape.some(waiting) if shape.chance(0.9) else []
-    asks = (g.pod_resource * shape.pick([g.min_member, g.most]) for app in started for g in app.task_groups)
+    asks = (g.pod_resource * shape.pick([g.min_member, g.max_pods]) for app in started for g in app.task_groups)
     applications = {pod.application for pod in running if pod.application} | {app.name for app in started}
     return total([*(pod.resources for pod in running), *asks]), len(applications)
 
@@ -65,7 +65,7 @@ def with_limits(shape: Shape, cluster: Cluster) -> Cluster:
     ]
     kinds = (Aspect.QUOTAS, Aspect.MAX_APPLICATIONS, Feature.USER_LIMITS, Feature.RESERVED)
     chosen = {kind: shape.some(busy)[: shape.pick([1, 1, 2, 3])] if shape.has(kind) else [] for kind in kinds}
-    requests = [group.pod_resource * group.most for app in cluster.applications for group in app.task_groups]
+    requests = [group.pod_resource * group.max_pods for app in cluster.applications for group in app.task_groups]
     generous = total([*requests, *(pod.resources for pod in cluster.running)])
 
     def limited(queue: Queue) -> Queue:

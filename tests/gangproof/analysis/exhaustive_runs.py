@@ -154,7 +154,7 @@ class Interleavings:
         found = []
         for group in gang.task_groups:
             count = sum((pod.application, pod.task_group) == (gang.name, group.name) for pod in pods)
-            if count < (group.most if whole(gang, pods) else group.min_member) and self.allowed(gang, group, pods):
+            if count < (group.max_pods if whole(gang, pods) else group.min_member) and self.allowed(gang, group, pods):
                 if ranked := [rank for node in self.cluster.nodes if (rank := self.rank(gang, group, node, pods))]:
                     found.append((gang.name, group.name, min(ranked)[1]))
         return found
@@ -255,7 +255,7 @@ class Sessions:
                 own = [cell for cell in cells if (cell.application, cell.task_group) == (job.name, group.name)]
                 nodes = [cell.node for cell in own for _ in range(cell.count)]
                 # Volcano orders victims by the number in their name, which counts from 0 in each role.
-                first = next(each.most for each in gang.task_groups if each.name == group.name) - group.most
+                first = next(each.max_pods for each in gang.task_groups if each.name == group.name) - group.max_pods
                 made = (bound_pod(gang, group, i, node) for i, node in enumerate(nodes, first))
                 new += [replace(pod, name=pod.name.replace("-", "-new-", 1)) for pod in made]
             where = {pod.task_group: labels[pod.node] for pod in new}

@@ -239,7 +239,7 @@ def test_pods_beyond_the_gang_are_optional(load_objects: Load) -> None:
         pod("y", "job"),
     )
     [app] = result.cluster.applications
-    assert [(g.min_member, g.most) for g in app.task_groups] == [(2, 3), (0, 2)]
+    assert [(g.min_member, g.max_pods) for g in app.task_groups] == [(2, 3), (0, 2)]
     assert len(result.findings) == 1
 
 

@@ -90,7 +90,7 @@ def test_a_job_set_is_no_gang_under_volcano(load_objects):
 )
 def test_only_pods_that_the_controller_creates_wait(made, pods, load_objects):
     cluster = load_objects(node(), made).cluster
-    assert sum(group.most for gang in cluster.applications for group in gang.task_groups) == pods
+    assert sum(group.max_pods for gang in cluster.applications for group in gang.task_groups) == pods
 
 
 @pytest.mark.parametrize(

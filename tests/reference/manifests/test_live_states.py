@@ -265,7 +265,7 @@ def test_owner_group_and_pods_are_one_gang(load_objects: Load, kind: Callable[[]
             result = load_objects(node, *objects)
             cluster = result.cluster
             gangs = [each for each in cluster.statuses if each.state is not GangState.FINISHED]
-            to_place = sum(group.most for app in cluster.applications for group in app.task_groups)
+            to_place = sum(group.max_pods for app in cluster.applications for group in app.task_groups)
             got[state, dumped] = len(gangs), len(cluster.running), to_place, len(result.findings)
             expected[state, dumped] = int(not is_over), bound, left, 0
     assert got == expected

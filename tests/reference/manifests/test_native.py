@@ -84,7 +84,7 @@ COMPOSITES = st.builds(
 def any_application(draw: st.DrawFn) -> Application:
     """Every field of an application, whether or not its references make sense."""
     groups = tuple(draw(st.lists(GROUPS, max_size=2)))
-    pods = sum(group.most for group in groups)
+    pods = sum(group.max_pods for group in groups)
     return Application(
         name=draw(NAMES),
         queue=draw(NAMES),

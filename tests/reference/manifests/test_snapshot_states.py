@@ -108,7 +108,7 @@ def test_a_gang_with_too_few_pods_is_on_hold(system, states, load_objects):
 def test_an_elastic_gang_grows_by_the_pods_that_are_not_gated(system, load_objects):
     objects = gang(system, "bound bound waiting waiting gated", minimum=2)
     (app,) = load_objects(node(), *queues(system), *objects).cluster.applications
-    assert [(each.min_member, each.most) for each in app.task_groups] == [(1, 2)]
+    assert [(each.min_member, each.max_pods) for each in app.task_groups] == [(1, 2)]
 
 
 @pytest.mark.parametrize("system", ["volcano", "kai", "kueue"])

@@ -61,7 +61,7 @@ def test_a_sub_group_policy_applies_to_the_pods_that_it_selects(load_objects):
         for i, role in enumerate("mwwww")
     ]
     [gang] = load_objects(node(), pod_group, *pods).cluster.applications
-    assert ([each.most for each in gang.task_groups], required_pods(gang)) == ([1, 2, 2], 5)
+    assert ([each.max_pods for each in gang.task_groups], required_pods(gang)) == ([1, 2, 2], 5)
 
 
 def test_a_pod_group_that_expects_no_pods_does_not_wait(load_objects):

@@ -52,7 +52,7 @@ def workload(group, kind, **more):
 
 
 def requested(cluster):
-    return total(g.pod_resource * g.most for each in cluster.gangs().values() for g in each.definition.task_groups)
+    return total(g.pod_resource * g.max_pods for each in cluster.gangs().values() for g in each.definition.task_groups)
 
 
 SYSTEMS = {

@@ -53,7 +53,7 @@ def placements(cluster: Cluster) -> Iterator[Placement]:
 def _alone(cluster: Cluster, app: Application, group: TaskGroup) -> Iterator[tuple[Assignment, ...]]:
     inside = {child for composite in app.composites for child in composite.children}
     totals = {0} if group.name in inside or group.min_member == 0 else set()
-    for total in sorted(totals | set(range(group.min_member, group.most + 1))):
+    for total in sorted(totals | set(range(group.min_member, group.max_pods + 1))):
         for counts in _splits(total, len(cluster.nodes)):
             part = tuple(
                 Assignment(app.name, group.name, node.name, n)

@@ -44,7 +44,7 @@ class Allocations:
         weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
         self._nodes = Nodes(cluster.nodes, NodeOrder(cluster.node_sort_policy), weights=weights)
         self.apps = {name: app for name, app in now.left.items() if name not in rejected}
-        has_rules = any(group.neighbours.minds_others for app in self.apps.values() for group in app.task_groups)
+        has_rules = any(group.neighbours.has_required_rules for app in self.apps.values() for group in app.task_groups)
         for foreign in cluster.foreign:
             if (has_rules or foreign.neighbours.anti_affinity) and foreign.node in self._nodes.index:
                 self._nodes.around.change(foreign.node, foreign.neighbours, 1)
@@ -138,7 +138,7 @@ class Allocations:
         """Return whether the task group has a pod to request, and maxapplications lets the gang start."""
         app = self.apps[name]
         group, count = app.task_groups[index], self.counts[name][index]
-        if name in self.ended or count >= group.most:
+        if name in self.ended or count >= group.max_pods:
             return False
         if count >= group.min_member and self.has_timer(name) and not self.is_whole(name):
             return False
