@@ -46,7 +46,7 @@ def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     for a in (*placement.assignments, *placement.partial):
         free[a.node] -= groups[a.application, a.task_group].pod_resource * a.count
-    held = {pod.name: pod.resources for pod in cluster.running} if placement.moves else {}
+    held = {pod.name: pod.resources for pod in (*cluster.running, *cluster.foreign)} if placement.moves else {}
     for move in placement.moves:
         free[move.source] += held[move.pod]
         free[move.target] -= held[move.pod]
@@ -59,6 +59,11 @@ def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
     """Return the metrics of a valid ``placement``, after its moves."""
     if target := {move.pod: move.target for move in placement.moves}:
         cluster = replace(cluster, running=tuple(replace(p, node=target.get(p.name, p.node)) for p in cluster.running))
+        nodes = {node.name: node for node in cluster.nodes}
+        for pod in (each for each in cluster.foreign if each.name in target):
+            for name, sign in ((pod.node, -1), (target[pod.name], 1)):
+                nodes[name] = replace(nodes[name], occupied=nodes[name].occupied + pod.resources * sign)
+        cluster = replace(cluster, nodes=tuple(nodes.values()))
     apps = {app.name: app for app in cluster.applications}
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     held: dict[str, list[Resources]] = {}

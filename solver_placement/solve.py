@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from fractions import Fraction
+from functools import partial
 from types import MappingProxyType
 
 from reference.cluster import Cluster, Placement
@@ -25,6 +26,7 @@ from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, 
 from solver_placement.classes.question import Question
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.classes.sizes import check_sizes
+from solver_placement.disruption import may_move, with_moves
 from solver_placement.engine import Effort, Watch
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.patterns import PatternModel, all_patterns
@@ -179,6 +181,11 @@ def solve(
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
     refuse(cluster, KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES, "the solver")
+    if "moves" in objectives and (cluster.disruption_budgets or any(map(may_move, cluster.foreign))):
+        known = tuple(starts)
+        same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=known)
+        same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch, first=first)
+        return with_moves(cluster, lambda lifted, seconds: same(lifted, time_limit=seconds), time_limit)
     began = time.monotonic()
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives)

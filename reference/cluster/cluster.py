@@ -51,6 +51,8 @@ class RunningPod:
     """status.startTime, in the same unit."""
     priority_class: str = ""
     lifetime: Lifetime = Lifetime.UNKNOWN
+    is_pinned: bool = False
+    """Whether it cannot move: it is a DaemonSet's or a static pod, or has data on its node or in an unknown volume."""
 
 
 @dataclass(frozen=True, slots=True)

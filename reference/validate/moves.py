@@ -13,8 +13,9 @@ def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placemen
 
     Use them only for the rules on nodes and between pods. A move does not change a queue's usage.
     """
-    staying = {pod.name: pod for pod in cluster.running}
-    nodes = {node.name for node in cluster.nodes}
+    staying = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
+    nodes, foreign = {node.name: node for node in cluster.nodes}, {pod.name for pod in cluster.foreign}
+    moved = [staying[move.pod] for move in placement.moves if move.pod in staying]
     apps, assignments, faults = list(cluster.applications), list(placement.assignments), []
     for move in placement.moves:
         pod = staying.get(move.pod)
@@ -24,11 +25,25 @@ def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placemen
             faults.append((move.pod, f"is moved from {move.source!r}, but runs on {pod.node!r}"))
         elif move.target not in nodes or move.target == pod.node:
             faults.append((move.pod, f"is moved to {move.target!r}, expected another node of the cluster"))
+        elif pod.is_pinned:
+            faults.append((move.pod, "is moved, but is tied to its node"))
         else:
             del staying[move.pod]
+            if pod.name in foreign:
+                nodes[pod.node] = replace(nodes[pod.node], occupied=nodes[pod.node].occupied - pod.resources)
             request = Resources({**pod.resources, PODS: pod.resources.get(PODS, 0) - 1})
             group = TaskGroup("pod", 1, request, pod.constraints, neighbours=pod.neighbours)
             apps.append(Application(f"moved {pod.name}", pod.queue, (group,)))
             assignments.append(Assignment(apps[-1].name, group.name, move.target, 1))
-    after = replace(cluster, applications=tuple(apps), running=tuple(staying.values()))
+    for budget in cluster.disruption_budgets:
+        count = sum(all(rule.matches(dict(pod.neighbours.labels)) for rule in budget.selector) for pod in moved)
+        if count > max(budget.allowed, 0):
+            faults.append((budget.name, f"{count} of its pods are moved, but the budget allows {budget.allowed}"))
+    after = replace(
+        cluster,
+        nodes=tuple(nodes.values()),
+        applications=tuple(apps),
+        running=tuple(pod for name, pod in staying.items() if name not in foreign),
+        foreign=tuple(pod for name, pod in staying.items() if name in foreign),
+    )
     return after, replace(placement, assignments=tuple(assignments), moves=()), faults

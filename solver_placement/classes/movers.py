@@ -20,8 +20,8 @@ GROUP = "a running pod"
 def movable(cluster: Cluster) -> dict[str, RunningPod]:
     """Return the running pods that may move, by the name of their gang of one.
 
-    A pod is fixed if it could not be scheduled back onto its node (a cordon, a taint, overcommitment, violated
-    anti-affinity), or if it takes part in a pod affinity or a topology spread.
+    A pod is fixed if it is pinned, if it could not be scheduled back onto its node (a cordon, a taint, overcommitment,
+    violated anti-affinity), or if it takes part in a pod affinity or a topology spread.
     """
     nodes, free = {node.name: node for node in cluster.nodes}, cluster.free_by_node()
     everyone = {g.neighbours for app in cluster.applications for g in app.task_groups}
@@ -38,7 +38,7 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
         if nodes[pod.node].admits(pod.constraints)
         and min(free[pod.node].values(), default=0) >= 0
         and pod.node not in crowded
-        and not pod.is_terminating
+        and not (pod.is_terminating or pod.is_pinned)
         and not (pod.neighbours in tied or pod.name in clashing or pod.resources.is_zero())
     }
 

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.verification.results import Violation
 from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
+from reference.errors import sample
 from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn.current.users import UserGroupManager
 
@@ -90,7 +91,9 @@ def impossible_guarantees(cluster: Cluster) -> list[Violation]:
         nodes = {node.name: node.available for node in cluster.nodes if node.schedulable}
         usable = total([*nodes.values(), *(pod.resources for pod in cluster.running if pod.node not in nodes)])
         limited = (name for name in promised if name != PODS or all(PODS in each for each in nodes.values()))
-        compare(cluster.queues.root, promised, Resources({n: usable.amount(n) for n in limited}), "the nodes offer")
+        cordoned = sample([node.name for node in cluster.nodes if not node.schedulable])
+        source = f"without the cordoned {cordoned}, the nodes offer" if cordoned else "the nodes offer"
+        compare(cluster.queues.root, promised, Resources({n: usable.amount(n) for n in limited}), source)
     return found
 
 

@@ -32,12 +32,12 @@ from reference.cluster.status import Lifetime, is_whole, remainder, required_pod
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
-from reference.manifests.core.constraints import NODE_NAME, read_toleration
+from reference.manifests.core.constraints import NODE_NAME, read_constraints, read_toleration
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.core.volumes import ExclusiveClaims
+from reference.manifests.core.volumes import ExclusiveClaims, has_local_data, volume_affinity
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
@@ -365,7 +365,11 @@ class ClusterBuilder:
     def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
         shape, status = self.shapes.of(pod), pod.source.get("status")
         constraints = shape.constraints
-        # A pod that is moved must stay in the domains that its gang requires.
+        # A pod that is moved must stay where its volumes are, and in the domains that its gang requires.
+        has_volumes = "volumes" in pod.spec.mapping()
+        if has_volumes and (near := volume_affinity(pod.source, pod.namespace, self.index)) is not None:
+            constraints = replace(constraints, affinity_terms=read_constraints(near, self.notices).affinity_terms)
+        is_daemon = bool(pod.owners) and pod.owners[0][0] in ("DaemonSet", "Node")
         if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
             domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
             constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
@@ -387,6 +391,7 @@ class ClusterBuilder:
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
             lifetime=self._lifetime(pod),
+            is_pinned=is_daemon or (has_volumes and has_local_data(pod.spec, pod.namespace, self.index)),
         )
 
     def _lifetime(self, pod: Pod) -> Lifetime:

@@ -46,6 +46,21 @@ def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: b
     return pod if spec.value is pod.mapping().get("spec") else patched(pod, spec=spec.value)
 
 
+def volume_affinity(pod: Field, namespace: str, index: Index) -> Field | None:
+    """Return a spec with the pod's affinity and that of its volumes, or None if these allow every node."""
+    spec = section(with_volumes(pod, namespace, index), "spec")
+    is_same = spec.mapping().get("affinity") is section(pod, "spec").mapping().get("affinity")
+    return None if is_same else spec
+
+
+def has_local_data(spec: Field, namespace: str, index: Index) -> bool:
+    """Return whether a bound pod uses a directory of its node, or a claim whose volume is not in the input."""
+    if any("hostPath" in each for each in spec.mappings_of("volumes")):
+        return True
+    claims = (index.find(*CLAIM, name, namespace) for _, name in _claims(spec))
+    return not all(claim and index.find(*VOLUME, text_at(claim.spec, "volumeName")) for claim in claims)
+
+
 def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the scheduler does not consider a pod of a live cluster."""
     for _, name in _claims(section(pod, "spec")) if is_stored(pod) else ():

@@ -1,0 +1,128 @@
+"""Extends the moves of the solver to pods outside the queues, and keeps them within the disruption budgets.
+
+A budget is no capacity of a node, so the models cannot state it. It is enforced by branching instead: if a plan moves
+more pods of a budget than it allows, then one of any ``allowed + 1`` of those must stay.
+"""
+
+# float: seconds only
+from __future__ import annotations
+
+import heapq
+import itertools
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from reference.cluster import Cluster, RunningPod, total
+from reference.validate import validate
+from solver_placement.answer import Phase, Solution, Status
+from solver_placement.classes.movers import NO_QUEUE
+from solver_placement.classes.neighbours import selects
+
+MAX_BRANCHES: Final = 16
+
+
+@dataclass(frozen=True, slots=True)
+class _Budget:
+    pods: frozenset[str]
+    allowed: int
+
+
+def may_move(pod: RunningPod) -> bool:
+    """Return whether a pod outside the queues could be evicted and return on another node."""
+    return not (pod.is_pinned or pod.is_terminating)
+
+
+def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], time_limit: float) -> Solution:
+    """Return the best plan that evicts no more pods than the budgets allow. ``solve`` takes a cluster and seconds."""
+    began, budgets = time.monotonic(), _budgets(cluster)
+    # The API server refuses to evict a pod that has two budgets.
+    always = {name for name, count in Counter(pod for each in budgets for pod in each.pods).items() if count > 1}
+    always.update(*(each.pods for each in budgets if not each.allowed))
+    share = 2 if any(0 < each.allowed < len(each.pods) for each in budgets) else 1
+
+    def attempt(pinned: Collection[str]) -> Solution:
+        return solve(_lifted(cluster, {*always, *pinned}), max(began + time_limit - time.monotonic(), 0) / share)
+
+    order, seen = itertools.count(), set[frozenset[str]]()
+    relaxed = attempt(())
+    heap = [(_key(relaxed), next(order), frozenset[str](), relaxed)]
+    while True:
+        _, _, pinned, best = heapq.heappop(heap)
+        if (excess := next(_exceeded(budgets, best), None)) is None:
+            break
+        budget, moved = excess
+        if len(seen) + budget.allowed >= MAX_BRANCHES:
+            bounds = best.phases
+            while excess is not None:
+                pinned |= excess[0].pods.difference(excess[1][: excess[0].allowed])
+                best = attempt(pinned)
+                excess = next(_exceeded(budgets, best), None)
+            best = _with_bounds(best, bounds, relaxed.bound)
+            break
+        for more in (pinned | {pod} for pod in moved[: budget.allowed + 1]):
+            if more not in seen:
+                seen.add(more)
+                found = attempt(more)
+                heapq.heappush(heap, (_key(found), next(order), more, found))
+    own = {node.name: node for node in cluster.nodes}
+    nodes = tuple(own.get(node.name, node) for node in best.cluster.nodes)
+    answered = replace(best.cluster, nodes=nodes, running=cluster.running, foreign=cluster.foreign)
+    refusals = tuple(validate(answered, best.placement))
+    return replace(best, cluster=answered, refusals=refusals, seconds=time.monotonic() - began)
+
+
+def _budgets(cluster: Cluster) -> list[_Budget]:
+    pods = (*cluster.running, *cluster.foreign)
+    return [
+        _Budget(frozenset(p.name for p in pods if selects(each.selector, p.neighbours.labels)), max(each.allowed, 0))
+        for each in cluster.disruption_budgets
+    ]
+
+
+def _exceeded(budgets: Sequence[_Budget], solution: Solution) -> Iterator[tuple[_Budget, list[str]]]:
+    for budget in budgets:
+        if len(moved := [each.pod for each in solution.placement.moves if each.pod in budget.pods]) > budget.allowed:
+            yield budget, moved
+
+
+def _key(solution: Solution) -> tuple[int, ...]:
+    return tuple(-phase.sign * phase.bound for phase in solution.phases)
+
+
+def _lifted(cluster: Cluster, pinned: Collection[str]) -> Cluster:
+    """Pin these pods, and turn the other pods outside the queues into running pods of no queue."""
+    free = [pod for pod in cluster.foreign if may_move(pod) and pod.name not in pinned]
+    by_node: dict[str, list[int]] = {}
+    for position, pod in enumerate(free):
+        by_node.setdefault(pod.node, []).append(position)
+    nodes = (
+        replace(node, occupied=node.occupied - total(free[i].resources for i in by_node[node.name]))
+        if node.name in by_node
+        else node
+        for node in cluster.nodes
+    )
+    names = {pod.name for pod in free}
+    running = (replace(pod, is_pinned=True) if pod.name in pinned else pod for pod in cluster.running)
+    return replace(
+        cluster,
+        nodes=tuple(nodes),
+        running=(*running, *(replace(pod, queue=NO_QUEUE, application="") for pod in free)),
+        foreign=tuple(replace(pod, is_pinned=True) for pod in cluster.foreign if pod.name not in names),
+        disruption_budgets=(),
+    )
+
+
+def _with_bounds(solution: Solution, relaxed: Sequence[Phase], weight_bound: int) -> Solution:
+    """Give a plan with arbitrarily pinned pods the bounds of a relaxation. Each assumes the earlier values."""
+    phases, is_comparable = [], True
+    for own, other in zip(solution.phases, relaxed, strict=True):
+        loose = max(own.bound, other.bound) if own.sign > 0 else 0
+        phases.append(replace(own, bound=other.bound if is_comparable else loose))
+        is_comparable &= own.value == other.value
+    status = Status.OPTIMAL if all(each.proven for each in phases) else Status.FEASIBLE
+    nodes_bound = next((each.bound for each in phases if each.name == "nodes"), 0)
+    bound = max(weight_bound, solution.bound)
+    return replace(solution, phases=tuple(phases), status=status, bound=bound, nodes_bound=nodes_bound)
