@@ -32,16 +32,16 @@ if TYPE_CHECKING:
     from gangproof.api.place import place
     from gangproof.api.prove import prove, verify_certificate
     from gangproof.api.replay import replay
-    from gangproof.api.review import review_cluster
     from gangproof.api.scenario import scenario
     from gangproof.api.schedule import schedule
     from gangproof.api.simulate import simulate_cluster
     from gangproof.api.slice import check_slice
     from gangproof.api.snapshot_ray import snapshot_ray
     from gangproof.api.specs import Spec, list_specs, machine
-    from gangproof.api.sweep import sweep
     from gangproof.api.take_snapshot import snapshot
     from gangproof.render.answers import to_json
+    from gangproof.review.api import review_cluster
+    from gangproof.sweeps.api import sweep
     from model.export.graph import state_graph
     from model.verdict import Outcome
     from reference.cluster import (
@@ -93,13 +93,13 @@ _MODULES: Final = {
     "gangproof.api.place": ("place",),
     "gangproof.api.prove": ("prove", "verify_certificate"),
     "gangproof.api.replay": ("replay",),
-    "gangproof.api.review": ("review_cluster",),
+    "gangproof.review.api": ("review_cluster",),
     "gangproof.api.scenario": ("scenario",),
     "gangproof.api.schedule": ("schedule",),
     "gangproof.api.simulate": ("simulate_cluster",),
     "gangproof.api.slice": ("check_slice",),
     "gangproof.api.specs": ("Spec", "list_specs", "machine"),
-    "gangproof.api.sweep": ("sweep",),
+    "gangproof.sweeps.api": ("sweep",),
     "gangproof.api.snapshot_ray": ("snapshot_ray",),
     "gangproof.api.take_snapshot": ("snapshot",),
     "gangproof.render.answers": ("to_json",),

@@ -25,8 +25,8 @@ from typing import Any, Protocol, TypeAlias
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
+from gangproof.api.arguments import value_text
 from gangproof.render.verdict import headline
-from gangproof.sweeps.grid import value_text
 from model.explore import explore
 from model.language import Machine
 from model.language.partial import with_definedness

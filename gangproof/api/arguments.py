@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import enum
 import functools
 import os
 import re
@@ -72,3 +73,12 @@ def bytes_of(size: int | str | None) -> int | None:
 def fields_of(result: Any) -> Mapping[str, Any]:
     """Return the fields of an engine's dataclass, to construct a subclass from."""
     return {each.name: getattr(result, each.name) for each in fields(result)}
+
+
+def value_text(value: object) -> str:
+    """Format a parameter's value as on the command line."""
+    if isinstance(value, enum.Enum):
+        return value.value if isinstance(value.value, str) else value.name.lower()
+    if isinstance(value, tuple | list):
+        return ",".join(map(str, value))
+    return str(value).lower() if isinstance(value, bool) else str(value)

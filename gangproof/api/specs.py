@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ParamSpec, TypeAlias, TypeVar
 
-from gangproof.api.arguments import check_limits
+from gangproof.api.arguments import check_limits, value_text
 from gangproof.errors import UsageError
 from model.language import Machine
 from model.language.properties import BUILT_IN
@@ -72,8 +72,6 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
     def call(*arguments: P.args, **keywords: P.kwargs) -> R:
         given: list[Any] = list(arguments)
         if given and not isinstance(spec := given[0], Machine | Instance):
-            from gangproof.sweeps.grid import value_text
-
             source = find_function(spec) if isinstance(spec, str) else spec
             own = inspect.signature(source).parameters
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}

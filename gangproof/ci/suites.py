@@ -145,8 +145,8 @@ def of_mutants(spec: str, mutants: Mapping[tuple[str, str], Mutant], trials: Seq
 
 def of_sweep(found: Sweep, symmetry: bool) -> Suite:
     """Return a case for each point."""
-    from gangproof.render.sweep import check_command
     from gangproof.sweeps.grid import assignments_of
+    from gangproof.sweeps.text import check_command
     from specs._support.loading import find_function
 
     places, about = (_defined(find_function(found.spec)),), "The spec holds at every point of the grid."

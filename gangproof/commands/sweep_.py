@@ -49,8 +49,8 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
     Exit status, of the worst combination: 1 violated, 2 bad input or invalid parameters, 3 unknown, 4 vacuous, 0 all
     hold.
     """
-    from gangproof.render.sweep import sweep_text
     from gangproof.sweeps.points import EXIT_STATUS
+    from gangproof.sweeps.text import sweep_text
 
     with Bar() as bar:
         result = gangproof.sweep(

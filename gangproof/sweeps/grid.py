@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import enum
 import itertools
 import math
 import re
@@ -10,6 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.api.arguments import value_text
 from specs._support.parameters import Parameter, ParameterError, check_known
 
 MAX_POINTS: Final = 100_000
@@ -62,15 +62,6 @@ def _expanded(name: str, text: str) -> Iterator[str]:
     if step == 0 or not 0 < len(range(first, last + 1, step)) <= MAX_POINTS:
         raise ParameterError(f"{name}: {text!r} is not a range FIRST..LAST[..STEP] with 1 to {MAX_POINTS:,} values")
     return map(str, range(first, last + 1, step))
-
-
-def value_text(value: object) -> str:
-    """Format a parameter's value as on the command line."""
-    if isinstance(value, enum.Enum):
-        return value.value if isinstance(value.value, str) else value.name.lower()
-    if isinstance(value, tuple | list):
-        return ",".join(map(str, value))
-    return str(value).lower() if isinstance(value, bool) else str(value)
 
 
 def assignments_of(parameters: Mapping[str, object]) -> list[str]:

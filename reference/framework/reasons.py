@@ -9,3 +9,8 @@ def reworded(cause: str, text: str, code: ReasonCode | None = None, /, **details
     """Return ``text`` with the code and figures of ``cause``, unless ``code`` or ``details`` override them."""
     inner = Reason.of(cause)
     return Reason(text, code or inner.code, **{**inner.details, **details})
+
+
+def node_count(count: int, why_not: str) -> str:
+    """Say how many nodes one rule excludes, such as ``2 cordoned``."""
+    return f"{count} {why_not.removeprefix('node is ')}"

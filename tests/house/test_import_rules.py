@@ -74,6 +74,29 @@ def upwards(root: Path) -> Iterator[str]:
                 yield f"{path}:{line} imports {name}"
 
 
+# Each of these packages of gangproof may import those before it.
+LAYERS = ["editing", "remedies", "api", "render", "sweeps", "fixes", "review", "whatif", "ci", "commands"]
+
+
+def against_layers(root: Path) -> Iterator[str]:
+    for path, text in modules(root, "gangproof"):
+        later = LAYERS[LAYERS.index(path.parts[1]) + 1 :] if path.parts[1] in LAYERS else []
+        for line, name in imported(path, text):
+            if any(f"{name}.".startswith(f"gangproof.{each}.") for each in later):
+                yield f"{path}:{line} imports {name}"
+
+
+def test_the_packages_of_gangproof_form_no_cycle() -> None:
+    assert list(against_layers(ROOT)) == []
+
+
+@pytest.mark.parametrize(("package", "other", "found"), [("api", "review.build", 1), ("review", "api.inputs", 0)])
+def test_an_import_of_a_later_layer_is_caught(package: str, other: str, found: int, tmp_path: Path) -> None:
+    (tmp_path / "gangproof" / package).mkdir(parents=True)
+    (tmp_path / "gangproof" / package / "a.py").write_text(f"def f():\n    import gangproof.{other}\n")
+    assert len(list(against_layers(tmp_path))) == found
+
+
 # What engines share knows none of them.
 BELOW_ENGINES = {"language": {"language"}, "lowering": {"language", "lowering"}}
 ENGINES = {"explore", "prove", "explain", "export"}

@@ -147,7 +147,7 @@ REASONS = {
                 Node("n0", units(1), {"zone": "a"}, schedulable=False), Node("n1", units(0), {"zone": "a"}),
                 Node("n2", units(1), {"zone": "b"}), Node("n3", units(1)))), {},
         "0 of 4 nodes can take a pod of g0: "
-        "2 nodeSelector zone=a does not match, 1 node is cordoned, 1 not enough vcore"),
+        "2 nodeSelector zone=a does not match, 1 cordoned, 1 not enough vcore"),
 }  # fmt: skip
 
 

@@ -13,7 +13,7 @@ from typing import Any, Final
 from gangproof.render.answers.views import plain
 
 WRITERS: Final = {
-    # By result type: the schema, and the writer in this package. Names keep the other commands' engines unloaded.
+    # By result type: the schema, and the writer, by default in this package. Names keep other engines unloaded.
     "gangproof.api.check.Checked": ("check", "specs:check_answer"),
     "gangproof.api.compare.ComparisonReport": ("compare", "solver:COMPARE"),
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
@@ -24,7 +24,7 @@ WRITERS: Final = {
     "gangproof.api.place.Placed": ("place", "solver:PLACE"),
     "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),
     "gangproof.api.replay.Replay": ("replay", "specs:replay_answer"),
-    "gangproof.api.review.Reviewed": ("review", "review:REVIEW"),
+    "gangproof.review.api.Reviewed": ("review", "gangproof.review.answer:REVIEW"),
     "gangproof.api.scenario.ScenarioReport": ("scenario", "scenario:SCENARIOS"),
     "gangproof.api.schedule.Autoscaled": ("schedule_ray", "ray:ray_answer"),
     "gangproof.api.schedule.Scheduled": ("schedule", "schedule:SCHEDULE"),
@@ -40,7 +40,7 @@ WRITERS: Final = {
 
 def writer(location: str) -> Callable[..., object]:
     """Import a writer of `WRITERS`."""
-    found: Callable[..., object] = pkgutil.resolve_name(f"{__name__}.{location}")
+    found: Callable[..., object] = pkgutil.resolve_name(location if "." in location else f"{__name__}.{location}")
     return found
 
 

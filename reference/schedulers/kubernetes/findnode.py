@@ -11,6 +11,7 @@ from collections.abc import Sequence
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
 from reference.framework.node_state import short_of
+from reference.framework.reasons import node_count
 from reference.framework.scores import (
     intolerable_taints,
     node_affinity_weight,
@@ -115,6 +116,6 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     for resource, free in sorted(lacking.items(), key=lambda item: (len(item[1]), item[0])):
         counts[f"insufficient {resource_name(resource)}"] = len(free)
         details |= {"resource": resource, "needed": spec.demand[resource], "available": max(0, *free)}
-    found = ", ".join(f"{n} {rule}" for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
+    found = ", ".join(node_count(n, rule) for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
     text = f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
     return Reason(text, ReasonCode.NO_NODE_FITS, **details)

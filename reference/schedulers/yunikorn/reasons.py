@@ -6,7 +6,7 @@ from collections import Counter
 
 from reference.cluster import Application, SortPolicy
 from reference.cluster.reasons import Reason, ReasonCode
-from reference.framework.reasons import reworded
+from reference.framework.reasons import node_count, reworded
 from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.partition_state import PartitionState
@@ -81,7 +81,7 @@ def why_no_quota(group: str, shortage: Shortage, system: str = "") -> Reason:
 def why_no_node(group: str, reasons: Counter[str | None], /, **details: int | str) -> Reason:
     """Count the nodes by what keeps a pod of the task group off them."""
     counted = sorted((-count, reason) for reason, count in reasons.items() if reason)
-    text = "".join((", " if i else ": ") + f"{-count} {reason}" for i, (count, reason) in enumerate(counted))
+    text = "".join((", " if i else ": ") + node_count(-count, reason) for i, (count, reason) in enumerate(counted))
     text = f"{reasons[None]} of {reasons.total()} nodes can take a {pod_of(group)}{text}"
     return Reason(text, ReasonCode.NO_NODE_FITS, task_group=group, nodes=reasons.total(), **details)
 

@@ -12,9 +12,9 @@ from command_line import validator
 from hypothesis import given, settings
 
 from gangproof.cli import run
-from gangproof.render.answers.review import review_json
 from gangproof.review import Budget, changes, render, review
 from gangproof.review.advisories import advisories
+from gangproof.review.answer import review_json
 from gangproof.review.build import build
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read

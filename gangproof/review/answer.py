@@ -7,12 +7,12 @@ from dataclasses import dataclass
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis
-from gangproof.api.review import Reviewed
 from gangproof.fixes import Fix, Fixes, Problem
 from gangproof.fixes.report import attachments, named, without_fix
 from gangproof.render.answers.lint import FINDING
 from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.render.answers.views import At, View, each, plain
+from gangproof.review.api import Reviewed
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
 from gangproof.review.difference import Change, Changes

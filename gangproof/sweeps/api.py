@@ -8,10 +8,10 @@ from pathlib import Path
 from gangproof.api.arguments import StrPath, bytes_of, check_choice, with_checked_limits
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
-from gangproof.render.sweep import sweep_csv
 from gangproof.sweeps import run
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.plot import plot as draw
+from gangproof.sweeps.text import sweep_csv
 
 
 @with_checked_limits
