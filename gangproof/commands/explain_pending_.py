@@ -31,7 +31,8 @@ def command(paths: tuple[str, ...], gang: str | None, as_json: bool, **options: 
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
 
-    Without GANG, summarise all pending gangs by cause.
+    GANG is the name of a gang, of its Job or other owner, or of one of its pods.
+    Without it, summarise all pending gangs by cause.
 
     Exit status: 0 answered, 2 bad input, 3 part of the answer is unknown.
     """
@@ -60,7 +61,7 @@ def _is_input(last: str, others: tuple[str, ...], system: str | None) -> bool:
     try:
         if not Path(last).is_dir():
             return Path(last).exists()
-        return not any(last in (name, name.partition("/")[2]) for name in load(others, system=system).cluster.gangs())
+        return not load(others, system=system).cluster.gangs_named(last)
     except OSError:  # a gang's name can be too long for a file name
         return False
     except InputError:

@@ -11,6 +11,7 @@ from reference.cluster.gang import NOBODY, Application, TaskGroup, User
 from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_type import NodeType
+from reference.cluster.owners import Ownership
 from reference.cluster.queue import QueueTree
 from reference.cluster.reasons import Caveat, Reason
 from reference.cluster.resources import Resources, total
@@ -90,6 +91,10 @@ class Cluster:
     caveats: tuple[Caveat, ...] = ()
     system: str = ""
     """The scheduler that the snapshot describes, such as ``volcano``. Empty if the input names none."""
+    release: str = ""
+    """The tag of that scheduler's image, such as ``v1.13.0``. Empty if the input does not show it."""
+    ownerships: tuple[Ownership, ...] = ()
+    """The other names of the gangs that have any."""
     taken_at: int | None = None
     """When ``gangproof snapshot`` collected the input, in microseconds since 1970. None for any other input."""
 
@@ -107,6 +112,18 @@ class Cluster:
                     status = replace(status, definition=app, minimum=required_pods(app))
                 found[app.name] = status
         return found
+
+    def gangs_named(self, name: str) -> list[str]:
+        """Return the gangs with this name, or else with such an owner or pod. The namespace is optional."""
+        owners = [(each.owner, each.gang) for each in self.ownerships]
+        others = [(other, each.gang) for each in self.ownerships for other in each.others]
+        pods = [(pod.name, pod.application) for pod in self.running if pod.application]
+        own = [(gang, gang) for gang in {*self.gangs(), *(gang for _, gang in pods)}]
+        for pairs in (own, owners, [*others, *pods]):
+            exact = {gang for known, gang in pairs if known == name}
+            if found := exact or {gang for known, gang in pairs if known.endswith(f"/{name}")}:
+                return sorted(found)
+        return []
 
     def on_hold(self) -> dict[str, Reason]:
         """Return the gangs that are pending under every policy, with the reason."""

@@ -17,6 +17,7 @@ from reference.manifests.assembly.queue_system import QueueSystem, System, by_wo
 from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
+from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
@@ -109,7 +110,12 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     cluster = builder.cluster(read_budgets(builder))
     for caveat in devices.caveats(cluster):
         collection.notices.general_caveat(caveat)
-    return replace(cluster, caveats=tuple(sorted(collection.notices.caveats)))
+    return replace(
+        cluster,
+        caveats=tuple(sorted(collection.notices.caveats)),
+        release=running_tag(collection.index, cluster.system),
+        ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
+    )
 
 
 def _on_known_nodes(collection: Collection) -> list[Pod]:
@@ -157,7 +163,8 @@ def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed:
 
 def _note_autoscaler(builder: ClusterBuilder) -> None:
     """GKE and AKS run the cluster autoscaler out of sight, but it still writes its status to a ConfigMap."""
-    names = [each.name for each in builder.index.of(CORE, "ConfigMap")] + [pod.name for pod in builder.pods]
+    names = [each.name for each in builder.index.of(CORE, "ConfigMap")]
+    names += [pod.name for pod in builder.pods if "ray.io/cluster" not in pod.labels]  # such as raycluster-autoscaler
     if any(key.startswith("karpenter.sh/") for node in builder.nodes.values() for key in node.labels):
         name = "Karpenter"
     elif any(AUTOSCALER in each for each in names):

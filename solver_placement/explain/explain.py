@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from reference.cluster import Application, Assignment, Cluster, Placement
 from reference.cluster.features import Feature, refuse
 from reference.cluster.flavor_quota import needs_flavors
+from reference.cluster.owners import display_names
 from reference.errors import InputError, sample
 from reference.schedulers.amounts import show
 from reference.validate import validate
@@ -112,20 +113,26 @@ def explain_pending(
 
 
 def waiting_gang(cluster: Cluster, gang: str) -> Application:
-    """Return the waiting gang of that name, whose namespace is optional if unique, or raise InputError."""
+    """Return the waiting gang with that name, owner or pod, or raise InputError. A unique name needs no namespace."""
     names = {each.name: each.definition for each in cluster.statuses if each.hold}
     names |= {app.name: app for app in cluster.applications}
     if gang in names:
         return names[gang]
-    running = {pod.application for pod in cluster.running}
-    meant = [gang] if gang in running else sorted(name for name in {*names, *running} if name.endswith(f"/{gang}"))
-    if len(meant) > 1:
+    meant = cluster.gangs_named(gang)
+    waiting = [name for name in meant if name in names]
+    if len({name.partition("/")[0] for name in meant}) > 1 and "/" not in gang:
         raise InputError(f"{gang!r} exists in several namespaces; choose one of {sample(meant)}", "", where="GANG")
-    if meant and meant[0] in names:
-        return names[meant[0]]
+    if len(waiting) > 1:
+        raise InputError(f"{gang!r} has several waiting gangs; choose one of {sample(waiting)}", "", where="GANG")
+    if waiting:
+        return names[waiting[0]]
     if meant:
-        raise InputError(f"{gang!r} is running, not waiting", "", where="GANG")
-    choices = f"choose a gang that waits: {sample(sorted(names))}" if names else "no gang waits"
+        is_running = any(pod.application in meant for pod in cluster.running)
+        raise InputError(f"{gang!r} {'is running, not waiting' if is_running else 'has finished'}", "", where="GANG")
+    shown = display_names(cluster.ownerships, cluster.gangs())
+    choices = (
+        f"choose a gang that waits: {sample(sorted(shown.get(n, n) for n in names))}" if names else "no gang waits"
+    )
     raise InputError(f"no waiting gang is named {gang!r}; {choices}", "", where="GANG")
 
 

@@ -28,8 +28,10 @@ from reference.cluster import (
     Topology,
     total,
 )
+from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
+from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints, read_toleration
@@ -81,6 +83,7 @@ class ClusterBuilder:
         self.node_sort_policy = "fair"
         self.ties_by_name = False
         """Whether gangs with the same creation time are ordered by name."""
+        self.ownerships: list[Ownership] = []
         self.namespace_weights: dict[str, int] = {}
         self.running: dict[str, RunningPod] = {}
         """The bound pods of the queues, by name. A queue system may add or amend entries."""
@@ -116,6 +119,8 @@ class ClusterBuilder:
         if isinstance(header.queue, Reason):
             hold, header = header.queue, replace(header, queue="")
         gang = self._define(source, replace(header, name=self._unique(header.name, kind)), parts, pods, minimum)
+        if (names := ownership(gang.name, source, pods)).owner or names.others:
+            self.ownerships.append(names)
         least = max(required_pods(gang), minimum or 0)
         placed = Counter({part.name: pod_count(p for p in part.pods if not p.is_waiting) for part in parts})
         group_of = {pod: part.name for part in parts for pod in part.pods}

@@ -7,8 +7,7 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE
-from reference.manifests.core.templates import section
+from reference.manifests.core.releases import running_tag, version_of
 from reference.parsing.document import Field
 
 Release = tuple[int, ...]
@@ -16,7 +15,6 @@ Release = tuple[int, ...]
 
 MODELLED: Final = (0, 17, 8)
 _NEVER: Final = (9, 0)
-_IMAGE: Final = re.compile(r"(?:.*/)?kueue:v?(\d{1,3})\.(\d{1,3})\.(\d{1,3})\b.*")
 _ON_SINCE: Final[dict[str, Release]] = {
     "AdmissionGatedBy": (0, 19),
     "DisableWaitForPodsReady": _NEVER,
@@ -43,12 +41,7 @@ _IRRELEVANT: Final = re.compile(
 
 def running_release(index: Index) -> Release:
     """Return the release in the image of Kueue's manager, or in the version label of its ConfigMap."""
-    specs = [each.spec for each in index.of(CORE, "Pod") if "kueue" in each.name]
-    specs += [section(each.spec, "template", "spec") for each in index.of("apps", "Deployment") if "kueue" in each.name]
-    images = [str(container.get("image")) for spec in specs for container in spec.mappings_of("containers")]
-    labels = (each.labels().raw for each in index.of(CORE, "ConfigMap") if "kueue" in each.name)
-    images += [f"{own.get('app.kubernetes.io/name')}:{own.get('app.kubernetes.io/version')}" for own in labels]
-    return next((tuple(map(int, found.groups())) for each in images if (found := _IMAGE.fullmatch(each))), ())
+    return version_of(running_tag(index, "kueue"))
 
 
 def feature_gates(stated: Field | None, release: Release) -> dict[str, bool]:

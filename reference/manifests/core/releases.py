@@ -1,0 +1,40 @@
+"""Finds the release of a scheduler that runs in the cluster."""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+from reference.manifests.core.images import scheduler_image
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE
+from reference.manifests.core.templates import section, text_at
+from reference.parsing.document import ManifestError
+
+Version = tuple[int, ...]
+"""Major, minor and patch number. Empty if unknown."""
+
+
+def running_tag(index: Index, system: str) -> str:
+    """Return the tag of the scheduler's image, or else the version label of its ConfigMap, or an empty string.
+
+    During an upgrade, the oldest pod still leads.
+    """
+    found: list[tuple[int, int, str]] = []
+    for obj in (*index.of(CORE, "Pod"), *index.of("apps", "Deployment", "StatefulSet")):
+        with contextlib.suppress(ManifestError):  # the object's own reader reports it
+            spec = obj.spec if obj.kind == "Pod" else section(obj.spec, "template", "spec")
+            for each in spec.mappings_of("containers"):
+                image = scheduler_image(each.get("image"))
+                if image and image.system == system and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
+                    found.append((0 if spec.get("nodeName") else 1, obj.created or 0, image.tag))
+    for labels in (each.labels().raw for each in index.of(CORE, "ConfigMap") if system and system in each.name):
+        if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
+            found.append((2, 0, version))
+    return min(found)[2] if found else ""
+
+
+def version_of(tag: str) -> Version:
+    """Return the numbers in a tag such as ``v1.13.0-amd64``, or nothing for one such as ``latest``."""
+    found = re.match(r"v?([0-9]{1,3})\.([0-9]{1,3})(?:\.([0-9]{1,3}))?(?![0-9])", tag)
+    return tuple(int(each or 0) for each in found.groups()) if found else ()

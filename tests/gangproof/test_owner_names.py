@@ -1,0 +1,50 @@
+"""Gangs are found and shown by the names that users gave to their workloads."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+import gangproof
+
+GROUP = "podgroup-61a314c7"
+SPEC = {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [{"resources": {"requests": {"cpu": 6}}}]}
+
+
+def stored(version, kind, name, owner=None, annotations=None, **parts):
+    metadata = {"name": name, "namespace": "ml", "uid": name, "annotations": annotations}
+    metadata["ownerReferences"] = [dict(zip(("kind", "name"), owner, strict=True))] if owner else []
+    return {"apiVersion": version, "kind": kind, "metadata": metadata, **parts}
+
+
+def pod(name, **spec):
+    group = {"scheduling.k8s.io/group-name": GROUP}
+    return stored("v1", "Pod", name, ("Job", "nightly-1"), group, spec=SPEC | spec, status={})
+
+
+@pytest.fixture
+def snapshot(tmp_path: Path) -> Path:
+    job = {"parallelism": 2, "template": {"spec": SPEC}}
+    objects = [
+        stored("v1", "Node", "n1", status={"allocatable": {"cpu": 8, "pods": 9}}),
+        stored("batch/v1", "Job", "nightly-1", ("CronJob", "nightly"), spec=job),
+        stored("scheduling.volcano.sh/v1beta1", "PodGroup", GROUP, ("Job", "nightly-1"), spec={"minMember": 2}),
+        pod("nightly-1-abcde", nodeName="n1"),
+        pod("nightly-1-fghij"),
+    ]
+    (tmp_path / "cluster.json").write_text(json.dumps(objects))
+    return tmp_path / "cluster.json"
+
+
+@pytest.mark.parametrize(
+    "name", [GROUP, "nightly-1", "ml/nightly-1", "nightly", "nightly-1-abcde", "ml/nightly-1-fghij"]
+)
+def test_any_name_selects_the_gang(name: str, snapshot: Path) -> None:
+    assert [each.gang for each in gangproof.explain_pending(snapshot, name).pending] == [f"ml/{GROUP}"]
+
+
+def test_an_unknown_name_is_answered_with_the_owner(snapshot: Path) -> None:
+    with pytest.raises(gangproof.UserError, match="waits: ml/nightly-1"):
+        gangproof.explain_pending(snapshot, "other/nightly-1")
