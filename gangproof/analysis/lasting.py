@@ -31,7 +31,7 @@ _MAX_STATES: Final = 2_000
 def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 5.0) -> tuple[Result, ...]:
     """For each of the ``results`` that holds, decide whether it lasts. Each search may take ``time_limit`` seconds."""
     holding = [each for each in results if each.verdict is Verdict.HOLDS]
-    if not holding:
+    if not holding or not PROFILES[cluster.system or "yunikorn"].rules:  # Ray has demand, not gangs with shapes
         return ()
     prover = _Prover(cluster, time_limit)
     return tuple(prover.answer(each) for each in holding)

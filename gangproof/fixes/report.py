@@ -12,10 +12,12 @@ from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
 from gangproof.fixes.results import Fix, Fixes, Problem
-from gangproof.render.text import paragraph
+from gangproof.render.text import counted, paragraph
 from reference.errors import one_line, sample
 
 _SHOWN: Final = 5
+_MAX_LINES: Final = 12
+"""In the terminal, no further fix begins after this many lines."""
 
 
 def describe(fix: Fix) -> str:
@@ -26,7 +28,7 @@ def describe(fix: Fix) -> str:
     if fix.loses or not fix.worsens:
         effects.append(f"worse off: {sample(list(fix.loses))}" if fix.loses else "no gang is worse off")
     more = len(fix.changes) - _SHOWN
-    changes = ", and ".join([*fix.changes[:_SHOWN], *[f"make {more} more changes"] * (more > 0)])
+    changes = ", and ".join([*fix.changes[:_SHOWN], *[f"make {counted(more, 'more change')}"] * (more > 0)])
     lasts = f" {lasting_text(fix.lasting)}" if fix.lasting else ""
     return one_line(f"{changes[0].upper()}{changes[1:]}. Verified: {'; '.join(effects)}.{lasts}")
 
@@ -62,16 +64,22 @@ def without_fix(problem: Problem) -> str:
 
 
 def fixes_text(fixes: Fixes) -> str:
-    """Return the best fix of the first problems."""
-    lines = []
-    first: dict[tuple[str, ...], Problem] = {}
-    for each in fixes.problems[:_SHOWN]:
+    """Return the best fix of the first problems. Those with the same fix share it."""
+    texts: dict[object, tuple[str, list[str]]] = {}
+    for each in fixes.problems:
         text = describe(each.fixes[0]) if each.fixes else without_fix(each)
-        if each.fixes and (same := first.setdefault(each.fixes[0].changes, each)) is not each:
-            text = f"The same as for {one_line(same.name)}."
-        lines.append(f"Fix for {one_line(each.name)}: {text}")
-    lines += [f"... and {len(fixes.problems) - _SHOWN} more; --json lists all"] if fixes.problems[_SHOWN:] else []
-    return "\n".join(paragraph(line, indent="  ") for line in lines)
+        texts.setdefault(each.fixes[0].changes if each.fixes else text, (text, []))[1].append(each.name)
+    lines, room = list[str](), _MAX_LINES
+    for text, (first, *others) in texts.values():
+        if room <= 0:
+            break
+        also = [f"The same for {sample(others, 3)}."] if others else []
+        lines.append(
+            "\n  ".join(paragraph(one_line(each), indent="  ") for each in (f"Fix for {first}: {text}", *also))
+        )
+        room -= lines[-1].count("\n") + 1
+    rest = [f"... and {len(texts) - len(lines)} more; --json lists all"] if len(lines) < len(texts) else []
+    return "\n".join([*lines, *rest])
 
 
 def write_fixes(fixes: Fixes, directory: Path) -> None:

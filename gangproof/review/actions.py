@@ -1,16 +1,18 @@
-"""The few things to act on, each with its cause, evidence and fixes."""
+"""The problems to act on, each with its cause, evidence, cost and fixes. Waiting in turn is not one of them."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.verification import Question
+from gangproof.analysis.verification import Event, Question, Violation
 from gangproof.fixes import Problem
 from gangproof.review.build import Review
-from reference.cluster import ReasonCode
+from gangproof.review.overview import main_resource, with_unit
+from reference.cluster import Cluster, ReasonCode
 
 _EXAMPLES: Final = 2
 _TITLES: Final = {
@@ -20,11 +22,13 @@ _TITLES: Final = {
     Question.NEVER_STARTS: ("A gang can wait forever", "A gang cannot start"),
 }
 """For a possible run, and for the snapshot itself."""
+_BLOCKED: Final = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
+_ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 
 
 @dataclass(frozen=True, slots=True)
 class Action:
-    """A violated check, or the gangs that are pending for one cause. ``anchor`` leads to the details."""
+    """A violated check, or the gangs that are blocked for one cause. ``anchor`` leads to the details."""
 
     title: str
     cause: str
@@ -32,39 +36,93 @@ class Action:
     anchor: str
     problem: Problem | None
     """None if no fix was searched for."""
+    gangs: tuple[str, ...] = ()
+    resource: str = ""
+    idle: int = 0
+    """The amount of ``resource`` that these gangs hold without working, or that is free and would be theirs."""
+    is_present: bool = True
+    """False if it takes a certain order of events, or more gangs."""
+
+    @property
+    def cost(self) -> str:
+        """``idle`` in words, or the empty string."""
+        return f"{'leaves' if self.is_present else 'would leave'} {with_unit(self.resource, self.idle)} idle" * bool(
+            self.idle
+        )
 
 
 def actions(review: Review) -> Iterator[Action]:
-    """Yield violations first, then the causes that waiting does not remove, then the others."""
+    """Yield first the problems that leave resources idle now, and the most costly first."""
     problems = {each.question or each.name: each for each in review.fixes.problems} if review.fixes else {}
-    covered: set[str] = set()
+    cluster = review.subject.question if isinstance(review.subject.question, Cluster) else review.placed.cluster
+    costs, found, covered = _Costs(cluster), list[Action](), set[str]()
     for number, check in enumerate(review.checks, 1):
         if (violations := check.result.violations) and not check.repeats(review.checks[: number - 1]):
-            first = violations[0]
+            first, result = violations[0], check.result
             evidence = [f"{gang}: {reason}" for gang, reason in first.reasons.items()][:_EXAMPLES]
-            covered.update(check.result.gangs)
-            yield Action(
-                _TITLES[check.result.question][first.in_snapshot],
-                check.summary,
-                evidence,
-                f"check-{number}",
-                problems.get(check.result.question),
+            covered.update(result.gangs)
+            is_present = first.in_snapshot or (result.question is Question.NEVER_STARTS and not first.steps)
+            idle = (
+                costs.now(result.gangs)
+                if is_present or result.question is Question.NEVER_STARTS
+                else costs.after(first)
             )
-    groups: dict[tuple[Outlook, ReasonCode], list[Diagnosis]] = {}
-    for row in review.waiting:
-        if row.diagnosis is not None and row.gang.name not in covered:
-            groups.setdefault((row.diagnosis.outlook, row.diagnosis.reason.code), []).append(row.diagnosis)
-    for (_, code), own in sorted(groups.items(), key=lambda each: (each[0][0] is Outlook.WAIT, -len(each[1]))):
+            title, problem = _TITLES[result.question][first.in_snapshot], problems.get(result.question)
+            anchor, idle = f"check-{number}", idle * (result.question is not Question.QUOTA)
+            found.append(
+                Action(title, check.summary, evidence, anchor, problem, result.gangs, costs.resource, idle, is_present)
+            )
+    groups: dict[ReasonCode, list[Diagnosis]] = {}
+    for each in (row.diagnosis for row in review.waiting if row.diagnosis and row.gang.name not in covered):
+        if each.outlook in _BLOCKED and each.reason.code not in _ON_PURPOSE:
+            groups.setdefault(each.reason.code, []).append(each)
+    for code, own in groups.items():
         shown = next((each for each in own if each.gang in problems and problems[each.gang].fixes), own[0])
         evidence = [
             f"Will waiting help? {shown.advice}",
-            *([f"The real scheduler says: {shown.message}"] if shown.message else []),
+            *[f"The real scheduler says: {shown.message}"] * bool(shown.message),
         ]
-        title = f"{len(own):,} pending: {code.value.replace('_', ' ')}"
-        yield Action(
-            title,
-            f"{'for example, ' * (len(own) > 1)}{shown.gang}: {shown.reason}",
-            evidence,
-            "gangs",
-            problems.get(shown.gang),
+        title, names = f"{len(own):,} blocked: {code.value.replace('_', ' ')}", tuple(each.gang for each in own)
+        cause = f"{'for example, ' * (len(own) > 1)}{shown.gang}: {shown.reason}"
+        found.append(
+            Action(title, cause, evidence, "gangs", problems.get(shown.gang), names, costs.resource, costs.now(names))
         )
+    yield from sorted(found, key=lambda each: (not (each.is_present and each.idle), -each.idle))
+    numbers = {check.result.question: number for number, check in enumerate(review.checks, 1)}
+    for result in (each for each in review.lasting if each.violations):
+        title, anchor = f"{_TITLES[result.question][0]} when more gangs arrive", f"check-{numbers[result.question]}"
+        yield Action(title, result.summary, (), anchor, None, is_present=False)
+
+
+class _Costs:
+    """Counts the GPUs that gangs keep from working, or the CPUs in a cluster without GPUs."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster, self._gangs, self._pods = cluster, cluster.gangs(), cluster.pods_by_gang()
+        self.resource = main_resource(cluster)
+
+    def _held(self, gang: str) -> int:
+        return sum(pod.resources.amount(self.resource) for pod in self._pods.get(gang, ()))
+
+    def now(self, names: Collection[str]) -> int:
+        """Return what the gangs hold, and what they still ask for as far as it is free on nodes that match them."""
+        gangs = [self._gangs[name].definition for name in names if name in self._gangs]
+        groups = [group for gang in gangs for group in gang.task_groups if group.min_resource.amount(self.resource)]
+        held = sum(self._held(gang.name) for gang in gangs)
+        asked = sum(group.min_resource[self.resource] * group.max_pods for group in groups)
+        rules, free = {group.constraints for group in groups}, self._cluster.free_by_node()
+        nodes = [n for n in self._cluster.nodes if any(not n.why_not_selected(each) for each in rules)]
+        return held + min(max(asked - held, 0), sum(max(free[n.name].amount(self.resource), 0) for n in nodes))
+
+    def after(self, violation: Violation) -> int:
+        """Return what the gangs of a counterexample hold at its end."""
+        held = Counter({name: self._held(name) for name in violation.reasons})
+        for step in violation.steps:
+            for name in (each for each in step.gangs if each in held and each in self._gangs):
+                sizes = {g.name: g.min_resource.amount(self.resource) for g in self._gangs[name].definition.task_groups}
+                amount = len(step.nodes) * sizes.get(step.task_group, max(sizes.values(), default=0))
+                if step.event is Event.TIMEOUT:
+                    held[name] = 0
+                elif step.event in (Event.BIND, Event.EVICT):
+                    held[name] += amount if step.event is Event.BIND else -amount
+        return sum(max(each, 0) for each in held.values())

@@ -12,6 +12,7 @@ from gangproof.fixes.report import attachments, named, without_fix
 from gangproof.render.answers.lint import FINDING
 from gangproof.render.answers.placement import PLACEMENT, SNAPSHOT, SnapshotSummary, reasons_json, summarise
 from gangproof.render.answers.views import At, View, each, plain
+from gangproof.review.actions import Action, actions
 from gangproof.review.api import Reviewed
 from gangproof.review.build import Review
 from gangproof.review.checks import Check
@@ -55,6 +56,10 @@ def _problems(review: Review) -> list[_NamedProblem]:
 def _named(fixes: Fixes) -> list[_NamedProblem]:
     problems = enumerate(fixes.problems, 1)
     return [_NamedProblem(own, tuple(_NamedFix(*pair) for pair in named(i, own))) for i, own in problems]
+
+
+def _actions(review: Review) -> list[Action]:
+    return list(actions(review))
 
 
 def _verdicts(own: _NamedFix) -> dict[str, str]:
@@ -116,6 +121,11 @@ _PROBLEM = View(
     why_none=_why_none,
     rejected=_rejected,
 )
+_ACTION = View(
+    "Action",
+    "A problem to act on. idle is the amount of resource that it leaves unused, in thousandths of a GPU or CPU.",
+    "title cause gangs is_present resource idle",
+)
 _CHECK = View(
     "Check",
     "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.",
@@ -157,6 +167,7 @@ _REVIEW = View(
     checks=each("checks", _CHECK),
     fixes=each(_problems, _PROBLEM),
     lasting=each("lasting", _LASTING),
+    actions=each(_actions, _ACTION),
     not_checked=each("not_checked", _NOT_CHECKED),
     greedy=At("placed", _GREEDY),
     optimal=At("placed.solution", _BEST),

@@ -28,7 +28,7 @@ _RECHECK_SECONDS = 10.0
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One difference. ``kind`` is gang, property, lint, launches or setting. A missing side is "absent"."""
+    """One difference. ``kind`` is gang, property, future, lint, launches or setting. A missing side is "absent"."""
 
     kind: str
     name: str
@@ -61,7 +61,7 @@ class Changes(Displayed):
 def changes(before: Review, after: Review) -> Changes:
     """Compare two reviews. Gangs are matched by name."""
     effects = list(_gangs(before, after))
-    effects += [*_properties(before, after), *_findings(before, after)]
+    effects += [*_properties(before, after), *_futures(before, after), *_findings(before, after)]
     launches = ({name: str(count) for name, count in r.placed.launched.items()} for r in (before, after))
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
     effects.sort(key=lambda each: not each.regression)
@@ -121,6 +121,15 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
             yield Change("property", question.value, was, now, check.summary, is_regression)
         elif spread := next(_new_violations(old[question], check, blocked), None):
             yield Change("property", question.value, was, "violated for more", spread.summary, True)
+
+
+def _futures(before: Review, after: Review) -> Iterator[Change]:
+    """Yield the verdicts that hold on both sides, but last on only one when more gangs arrive."""
+    old = {each.question: each.verdict for each in before.lasting}
+    for new in after.lasting:
+        if {old.get(new.question), new.verdict} == {Verdict.HOLDS, Verdict.VIOLATED}:
+            sides = old[new.question].value, new.verdict.value
+            yield Change("future", new.question.value, *sides, new.summary, new.verdict is Verdict.VIOLATED)
 
 
 def _new_violations(before: Check, after: Check, blocked: set[str]) -> Iterator[Violation]:

@@ -21,8 +21,9 @@ from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
+from gangproof.review.overview import main_resource, pools, queue_bars
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
-from gangproof.review.summary import answers
+from gangproof.review.summary import answers, lasting_summary
 from gangproof.systems import DEFAULT_POLICIES
 from model.display import environment
 from reference.cluster import Cluster, Placement
@@ -48,6 +49,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         return {kind: side_by_side(draw(*left, colours), draw(*right, colours)) for kind, draw in kinds.items()}
 
     cluster, resources = placed.cluster, shown_resources(placed.cluster)
+    snapshot = review.subject.question if isinstance(review.subject.question, Cluster) else cluster
     inventory = (
         gang_table(cluster, placed.greedy, best.placement, review.caveats),
         queue_table(cluster, placed.greedy, resources),
@@ -62,6 +64,10 @@ def render(review: Review, changed: Changes | None = None) -> str:
         colours=colours,
         actions=list(actions(review)),
         inventory=inventory,
+        main_resource=main_resource(snapshot),
+        queue_bars=queue_bars(snapshot),
+        pools=pools(snapshot),
+        lasting_summary=lasting_summary(review),
         partly_placed=partly_placed(cluster),
         below_minimum=below_minimum(cluster, placed.greedy),
         greedy_and_optimal=beside(greedy, (best.cluster, best.placement)),

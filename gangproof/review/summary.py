@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import textwrap
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from gangproof.analysis.verification import Verdict
 from gangproof.render.placement import caveats_text, snapshot_text
-from gangproof.render.text import paragraph, percent, table
+from gangproof.render.text import WIDTH, paragraph, percent, table
+from gangproof.review.actions import actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
 from model.display import counted
@@ -16,6 +20,9 @@ from solver_placement import Status
 
 LINES = 10
 """The most gangs or changes that the terminal lists."""
+_MAX_LINES = 64
+_MAIN = 3
+"""The problems and causes that a short report names."""
 _SHORT = 80
 """A reason up to this long is repeated instead of referred to."""
 _TERMS = (
@@ -76,10 +83,56 @@ def _launches(launched: Mapping[str, int]) -> str:
     return "; launches " + ", ".join(f"{count} {name}" for name, count in launched.items()) if launched else ""
 
 
+def lasting_summary(review: Review) -> str:
+    """Say which of the verdicts that hold still do when more gangs of the same shapes arrive."""
+    parts = [f"'{each.question.title}' does not last: {each.summary}" for each in review.lasting if each.violations]
+    for verdict, verbs in (
+        (Verdict.HOLDS, ("still holds", "still hold")),
+        (Verdict.UNKNOWN, ("is unknown", "are unknown")),
+    ):
+        if titles := [f"'{each.question.title}'" for each in review.lasting if each.verdict is verdict]:
+            parts.append(f"{', '.join(titles)} {verbs[len(titles) > 1]}")
+    return f"With any number of such gangs, {'; '.join(parts)}." if parts else ""
+
+
 def review_text(review: Review) -> str:
-    """Return the verdict table, the evidence of each violation, the pending gangs and the caveats."""
-    placed = review.placed
-    parts = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
+    """Return the verdicts with their evidence, or only the main problems if that would not fit about two screens."""
+    head = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
+    head += ["", paragraph(text)] if (text := lasting_summary(review)) else []
+    whole = "\n".join(head) + _details(review)
+    return whole if whole.count("\n") < _MAX_LINES else "\n".join([*head, *_main_problems(review)])
+
+
+def _main_problems(review: Review) -> Iterator[str]:
+    def cut(text: str, lines: int) -> str:
+        return textwrap.fill(
+            text, WIDTH, subsequent_indent="  ", max_lines=lines, placeholder=" ...", break_on_hyphens=False
+        )
+
+    found = [each for each in actions(review) if each.gangs or each.is_present]
+    yield from ["", "What to act on:"] if found else []
+    for each in found[:_MAIN]:
+        example = each.evidence[0] if each.evidence and each.anchor != "gangs" else each.cause
+        yield cut(f"- {each.title}{f' ({each.cost})' * bool(each.cost)}. {example}", 3)
+    yield from [f"- ... and {len(found) - _MAIN} more"] * (len(found) > _MAIN)
+    causes: dict[str, Counter[str]] = {}
+    for own in (each.diagnosis for each in review.waiting if each.diagnosis):
+        causes.setdefault(own.outlook.value, Counter())[own.reason.code.value.replace("_", " ")] += 1
+    rows = [
+        (outlook, f"{own.total():,}", ", ".join(f"{name} ({count:,})" for name, count in own.most_common(_MAIN)))
+        for outlook, own in sorted(causes.items(), key=lambda each: each[0] == "wait")
+    ]
+    yield from ["", table(["outlook", "gangs", "main causes"], rows)] if rows else []
+    notes = [f"caution: {each}" for each in review.cautions] + [f"advisory for {each}" for each in review.advisories]
+    notes += dict.fromkeys(f"caveat: {each.text}" for each in review.caveats if each.text not in review.cautions)
+    yield from ["", *(cut(each, 2) for each in notes[:2])] if notes else []
+    more = f" {counted(len(notes) - 2, 'more note')} and" if notes[2:] else ""
+    yield f"The page and --json have{more} the details of each gang."
+
+
+def _details(review: Review) -> str:
+    """Return the evidence of each violation, the pending gangs and the caveats."""
+    placed, parts = review.placed, [""]
     explained: set[str] = set()
 
     def line(gang: str, why: str) -> str:

@@ -1,0 +1,55 @@
+"""Whether a verdict lasts, against the verdicts for several numbers of gangs."""
+
+import itertools
+
+import pytest
+from fix_objects import node, saved, volcano_conf, volcano_job, volcano_queue, yunikorn_conf, yunikorn_job
+
+import gangproof
+from gangproof.analysis.lasting import lasting
+from gangproof.analysis.verification import Question, Verdict, verify
+from gangproof.review import changes, review
+
+
+def queue_of(quota, limit):
+    return yunikorn_conf(
+        {"name": "a", "resources": {"max": {"vcore": quota}}, **({"maxapplications": limit} if limit else {})}
+    )
+
+
+def cluster(tmp_path, cpus, quota, limit, sizes):
+    jobs = [yunikorn_job(f"g{i}", size) for i, size in enumerate(sizes)]
+    return gangproof.load(saved(tmp_path, [node(cpus), queue_of(quota, limit), *jobs])).cluster
+
+
+def deadlock(each):
+    return verify(each, questions=[Question.DEADLOCK])[Question.DEADLOCK]
+
+
+@pytest.mark.parametrize(
+    ("cpus", "quota", "limit"),
+    [
+        pytest.param(*each, marks=[] if each[:2] in ((9, 5), (4, 9)) else [pytest.mark.slow])
+        for each in itertools.product((4, 5, 9), (3, 4, 5, 7, 9), (0, 1, 2, 3))
+    ],
+)
+def test_the_answer_agrees_with_many_real_gangs(cpus, quota, limit, tmp_path):
+    one = cluster(tmp_path, cpus, quota, limit, [3])
+    (found,) = lasting(one, [deadlock(one)])
+    many = deadlock(cluster(tmp_path, cpus, quota, limit, [3] * 5))
+    assert found.verdict is many.verdict
+    assert bool(found.violations and found.violations[0].steps) == (many.verdict is Verdict.VIOLATED)
+
+
+def test_a_change_that_only_future_gangs_suffer_from_is_a_regression(tmp_path):
+    sides = [saved(tmp_path, [node(9), queue_of(5, limit), yunikorn_job("g", 3)], f"{limit}.json") for limit in (2, 0)]
+    found = changes(*map(review, sides)).regressions
+    assert ("future", "no_deadlock") in [(each.kind, each.name) for each in found]
+
+
+@pytest.mark.parametrize(("plugin", "lasts"), [("capacity", True), ("proportion", False)])
+def test_starting_lasts_unless_shares_shrink(plugin, lasts, tmp_path):
+    objects = [node(4), volcano_conf("allocate", "gang", plugin), volcano_queue("a"), volcano_queue("b")]
+    found = review(saved(tmp_path, [*objects, volcano_job("x", 3, "a"), volcano_job("y", 1, "b")]))
+    (future,) = [each for each in found.lasting if each.question is Question.NEVER_STARTS]
+    assert (future.verdict is Verdict.HOLDS) == lasts
