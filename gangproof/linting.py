@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
 
+from gangproof._notebook import Viewed
 from reference.cluster import (
     PODS,
     Application,
@@ -73,7 +74,7 @@ class Finding:
 
 
 @dataclass(frozen=True, slots=True)
-class Linted:
+class Linted(Viewed):
     """The findings, and the other warnings from reading the input."""
 
     findings: tuple[Finding, ...]

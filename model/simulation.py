@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from gangproof._notebook import Viewed
 from model.coverage import Taken, values_json
 from model.json_types import WalksJson
 from model.verdict import Outcome, PropertyVerdict, properties_json, property_named, trace_json
@@ -33,7 +34,7 @@ class Seen:
 
 
 @dataclass(frozen=True, slots=True)
-class Simulation:
+class Simulation(Viewed):
     """The result for one machine. ``walks`` and ``steps`` are the requested numbers; ``stopped`` says why there were
     fewer."""
 

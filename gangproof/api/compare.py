@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, fields_of, names_of, with_checked_limits
 from gangproof.api.inputs import Input, policy_name, reading
 from gangproof.api.place import objectives_of
@@ -33,12 +34,12 @@ from solver_placement.solve import supported_features
 class Compared:
     """``cluster`` is the question that all answer: the snapshot without the rules that one of them does not support."""
 
-    cluster: Cluster
-    comparison: Comparison
+    cluster: Cluster = field(repr=False)
+    comparison: Comparison = field(repr=False)
     objectives: tuple[str, ...]
     caveats: tuple[Caveat, ...]
-    runs: Mapping[str, PolicyRun]
-    policies: Mapping[str, Policy]
+    runs: Mapping[str, PolicyRun] = field(repr=False)
+    policies: Mapping[str, Policy] = field(repr=False)
 
 
 def compare_policies(
@@ -49,6 +50,7 @@ def compare_policies(
     objectives: Sequence[str] = (),
     time_limit: float = 60.0,
     quick: bool = False,
+    witness: bool = True,
 ) -> Compared:
     """Compare ``policies``, by default the cluster's own scheduler, with the optimum. Raises InputError.
 
@@ -84,7 +86,7 @@ def compare_policies(
         return place
 
     runners = {name: runner(name) for name in names}
-    found = compare_with_optimum(cluster, runners, time_limit, objectives=chosen, witness=not quick)
+    found = compare_with_optimum(cluster, runners, time_limit, objectives=chosen, witness=witness and not quick)
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
@@ -92,7 +94,7 @@ def compare_policies(
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class ComparisonReport(Compared):
+class ComparisonReport(Compared, Viewed):
     """``comparison`` has the result of each policy, the optimum, and the smallest input on which they differ."""
 
     snapshot: Cluster = field(repr=False)
@@ -112,16 +114,20 @@ def compare(
     time_limit: float = 60.0,
     plots: StrPath | None = None,
     compaction: int | None = None,
+    witness: bool = True,
     system: str | None = None,
     gang_seed: int = 1,
 ) -> ComparisonReport:
-    """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy."""
+    """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy.
+
+    ``witness=False`` skips the search for the smallest input on which a policy falls short.
+    """
     names = _names(policies)
     chosen = objectives_of(objectives)
     if plots is not None:
         make_directory(Path(plots))
     with reading(cluster, system, gang_seed) as loaded:
-        found = compare_policies(loaded.cluster, names, options, objectives=chosen, time_limit=time_limit)
+        found = compare_policies(loaded.cluster, names, options, objectives=chosen, time_limit=time_limit, witness=witness)
     nodes = {
         name: fewest_nodes(found.cluster, run, trials=compaction) for name, run in found.policies.items() if compaction
     }

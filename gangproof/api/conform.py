@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 
 import model.conform
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, check_choice, fields_of
 from gangproof.api.specs import Instance, Spec, machine, takes_parameters
 from model.conform import Conformance, Limits, Log
@@ -21,7 +22,7 @@ FORMATS: Final = ("auto", "jsonl", *_READERS)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Conformed(Conformance):
+class Conformed(Conformance, Viewed):
     """``ending`` is the verdict, ``divergence`` the first record that no run explains, ``broken`` the violations."""
 
     spec: str

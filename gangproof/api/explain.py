@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import bytes_of
 from gangproof.api.specs import Spec, check_properties, header, machine, takes_parameters
 from gangproof.errors import UsageError
@@ -20,7 +21,7 @@ from model.verdict import Outcome, Verdict
 
 
 @dataclass(frozen=True, slots=True)
-class Explained:
+class Explained(Viewed):
     """``reached`` is the search for ``condition``. ``enabling`` is the action's guard in the state at ``place``."""
 
     spec: str

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, check_choice
 from gangproof.api.specs import Instance, Spec, machine, takes_parameters
 from gangproof.errors import UsageError
@@ -25,7 +26,7 @@ FORMATS: Final = ("dot", "mermaid", "markdown", "tla", "promela")
 
 
 @dataclass(frozen=True, slots=True)
-class Exported:
+class Exported(Viewed):
     """The exported text. ``notes`` name the properties that were omitted, and other differences."""
 
     name: str
@@ -35,6 +36,8 @@ class Exported:
     notes: tuple[str, ...] = ()
     files: tuple[Path, ...] = ()
     """The files that were written."""
+    dot: str = field(default="", repr=False)
+    """A diagram in Graphviz's language, which a notebook draws."""
 
 
 @takes_parameters
@@ -64,7 +67,7 @@ def export(
         text = document(built, *_title(spec, built), graphs, loops)
     else:
         text = dot(built.name, graphs, loops) if to == "dot" else mermaid(graphs, loops)
-    return _written(Exported(built.name, text), target)
+    return _written(Exported(built.name, text, dot=dot(built.name, graphs, loops)), target)
 
 
 def _title(spec: Spec, built: Machine) -> tuple[str, str]:

@@ -9,6 +9,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import RAY
 from gangproof.errors import UsageError
@@ -26,7 +27,7 @@ DEFAULT_CLUSTERS = 3000
 
 
 @dataclass(frozen=True, slots=True)
-class Fuzzed:
+class Fuzzed(Viewed):
     """The ``failure`` of a policy, or else its ``gap`` to the optimum, after ``clusters`` clusters."""
 
     policy: str

@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import with_checked_limits
 from gangproof.errors import UsageError
 from specs._support.own_mutants import load_mutants
@@ -15,7 +16,7 @@ from specs.registry import SHIPPED
 
 
 @dataclass(frozen=True, slots=True)
-class MutantReport:
+class MutantReport(Viewed):
     """One trial for each mutant, whose ``fate`` is caught, survives or unknown."""
 
     trials: tuple[Trial, ...]

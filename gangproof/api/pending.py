@@ -6,6 +6,7 @@ import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
+from gangproof._notebook import Viewed
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, diagnose
 from gangproof.analysis.verification.deadlocked import deadlocked
 from gangproof.api.arguments import with_checked_limits
@@ -29,7 +30,7 @@ from solver_placement.explain import (
 
 
 @dataclass(frozen=True, slots=True)
-class PendingReport:
+class PendingReport(Viewed):
     """``starting`` are the waiting gangs that the policy admits. ``explanation`` is set if one gang was asked about."""
 
     policy: str | None

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 import model.prove
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, check_choice, check_limits, fields_of, names_of
 from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine, takes_parameters
 from gangproof.errors import UsageError
@@ -26,7 +27,7 @@ _METHODS = {"induction": Method.INDUCTION, "spacer": Method.SPACER}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Proved(Proof):
+class Proved(Proof, Viewed):
     """A verdict for each safety property, with its lemmas or its counterexample."""
 
     certified: int = 0

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, fields_of
 from gangproof.api.specs import Spec, header, machine, takes_parameters
 from model.errors import FileError, QueryError
@@ -20,7 +21,7 @@ from model.semantics import Semantics
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Replay(Replayed):
+class Replay(Replayed, Viewed):
     """``problem`` is None for a valid run. Otherwise ``step`` is the first invalid step, and ``trace`` leads to it."""
 
     spec: str

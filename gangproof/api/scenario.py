@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import paths_of
 from reference.parsing.files import find_files
@@ -11,7 +12,7 @@ from reference.scenarios import Outcome, load, run, systems
 
 
 @dataclass(frozen=True, slots=True)
-class ScenarioReport:
+class ScenarioReport(Viewed):
     """The outcome of each scenario, and the file that it is in."""
 
     outcomes: tuple[Outcome, ...]

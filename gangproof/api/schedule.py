@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, overload
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
 from gangproof.api.usage import Usage, usage
@@ -27,7 +28,7 @@ _DESIGN_OPTIONS: Final = frozenset({"gate", "reject_fair", "sort_policy", "stric
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Scheduled(ScheduleResult):
+class Scheduled(ScheduleResult, Viewed):
     """A scheduler's ``placement``. ``refusals`` are the rules that it breaks: none, unless the policy has a bug."""
 
     cluster: Cluster = field(repr=False)
@@ -45,7 +46,7 @@ class Scheduled(ScheduleResult):
 
 
 @dataclass(frozen=True, slots=True)
-class Autoscaled:
+class Autoscaled(Viewed):
     """One decision of Ray's autoscaler."""
 
     reply: SchedulingReply

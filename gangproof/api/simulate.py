@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import Input, paths_of, policy_name, reading
 from gangproof.files import check_file, write_text
@@ -25,7 +26,7 @@ from reference.simulation.traces import generate, read_trace
 
 
 @dataclass(frozen=True, slots=True)
-class Simulated:
+class Simulated(Viewed):
     """``run`` has the metrics, the jobs and the event log."""
 
     run: Run = field(repr=False)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import fields_of
 from gangproof.api.specs import Spec, instance_for, takes_parameters
 from model.explore import Progress
@@ -15,7 +16,7 @@ from specs._support.slices.check import SliceReport, compare
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
-class Refinement(SliceReport):
+class Refinement(SliceReport, Viewed):
     """The spec refines its slice if ``is_slice``. Otherwise ``first_bad`` is the nearest step that does not."""
 
     definition: Slice = field(repr=False)

@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, ParamSpec, TypeAlias, TypeVar
 
+from gangproof._notebook import Viewed
 from gangproof.api.arguments import check_limits, value_text
 from gangproof.errors import UsageError
 from model.language import Machine
@@ -117,7 +118,7 @@ class SpecInfo:
 
 
 @dataclass(frozen=True, slots=True)
-class Catalogue:
+class Catalogue(Viewed):
     """The bundled specs."""
 
     specs: tuple[SpecInfo, ...]

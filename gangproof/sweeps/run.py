@@ -11,6 +11,7 @@ from typing import Any
 
 from joblib import Parallel, cpu_count, delayed
 
+from gangproof._notebook import Viewed
 from gangproof.render.answers import to_json
 from gangproof.sweeps.backends import workers_of
 from gangproof.sweeps.grid import Grid, assignments_of, read_grid
@@ -24,7 +25,7 @@ from specs._support.parameters import ParameterError, parameters_of
 
 
 @dataclass(frozen=True, slots=True)
-class Sweep:
+class Sweep(Viewed):
     """``points`` are in the order of the grid. ``reused`` of them were read from the results file."""
 
     spec: str

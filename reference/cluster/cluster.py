@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from gangproof._notebook import Viewed
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
 from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
@@ -66,7 +67,7 @@ class DisruptionBudget:
 
 
 @dataclass(frozen=True, slots=True)
-class Cluster:
+class Cluster(Viewed):
     """Nodes, queues, waiting gangs and bound pods. ``problems`` checks that names are unique and references resolve.
 
     ``node_types`` are nodes that may be launched. ``namespace_weights`` are sorted pairs, and the default weight is 1.

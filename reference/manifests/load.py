@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from gangproof._notebook import Viewed
 from reference.cluster.cluster import Cluster
 from reference.cluster.resources import Resources, total
 from reference.errors import InputError, InputWarning
@@ -24,7 +25,7 @@ from reference.parsing.progress import Progress
 
 
 @dataclass(frozen=True, slots=True)
-class LoadResult:
+class LoadResult(Viewed):
     """A loaded cluster.
 
     ``warnings`` are in reading order. ``sources`` are the files that were read, ``places`` locate queues and gangs in

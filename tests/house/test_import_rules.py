@@ -32,7 +32,7 @@ MAY_IMPORT = {
 }
 BOUND_FOLDERS = {("seed",), ("current",), ("reclaim",)}
 # These import nothing of the project, so every package may use them.
-LEAVES = {"gangproof._aliases", "gangproof._user_files", "gangproof.errors"}
+LEAVES = {"gangproof._aliases", "gangproof._notebook", "gangproof._user_files", "gangproof.errors"}
 NEVER_IMPORTED = {"tests", "examples", "notebooks", "bench"}
 
 
@@ -225,6 +225,7 @@ def locked() -> dict[str, str]:
 
 def test_packages_import_only_declared_dependencies() -> None:
     declared = {canonicalize_name(requirement.name) for requirement in requirements()}
+    drawing = declared | {canonicalize_name(requirement.name) for requirement in requirements("plots")}
     owners = packages_distributions()
     undeclared = [
         f"{path}:{line} imports {name}"
@@ -235,12 +236,13 @@ def test_packages_import_only_declared_dependencies() -> None:
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES
         and (path.name, top) != ("pytest_plugin.py", "pytest")  # only pytest itself loads it
-        and not declared & {canonicalize_name(owner) for owner in owners.get(top, [])}
+        and not (drawing if path.parent.name == "figures" else declared)
+        & {canonicalize_name(owner) for owner in owners.get(top, [])}
     ]
     assert undeclared == []
 
 
-@pytest.mark.parametrize("extra", [None, "dev"])
+@pytest.mark.parametrize("extra", [None, "dev", "plots"])
 def test_the_lock_pins_every_declared_dependency_within_its_range(extra: str | None) -> None:
     pins = locked()
     outside = [

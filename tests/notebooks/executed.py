@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import copy
 import os
+import re
 import sys
 import tempfile
 from collections.abc import Iterator
@@ -21,6 +22,7 @@ from nbclient import NotebookClient
 
 ROOT = Path(__file__).resolve().parents[2]
 SECONDS = 120
+_FIGURE = re.compile(r'(?<=base64,)[^"]+')
 
 
 @contextmanager
@@ -55,7 +57,7 @@ def executed(notebook: Any, manager: AsyncKernelManager) -> Any:
 
 
 def shown(notebook: Any) -> list[list[Any]]:
-    """Return the joined streams and the results of each code cell."""
+    """Return the joined streams and the results of each code cell, without figures, which depend on the fonts."""
     cells: list[list[Any]] = []
     for cell in notebook.cells:
         if cell.cell_type != "code":
@@ -68,7 +70,8 @@ def shown(notebook: Any) -> list[list[Any]]:
                 )
                 parts.append((output.name, before + output.text))
             else:
-                parts.append({"type": output.output_type, **dict(output.get("data", {}))})
+                data = {kind: _FIGURE.sub("", str(each)) for kind, each in output.get("data", {}).items()}
+                parts.append({"type": output.output_type, **data})
         cells.append(parts)
     return cells
 

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import msgspec
 
+from gangproof._notebook import Viewed
 from gangproof.api.snapshot.anonymize import anonymize
 from gangproof.api.snapshot.config_maps import InvalidConfiguration
 from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
@@ -35,7 +36,7 @@ class Missing:
 
 
 @dataclass(frozen=True, slots=True)
-class Snapshot:
+class Snapshot(Viewed):
     """The redacted objects of a cluster, by resource."""
 
     objects: Mapping[str, list[dict[str, Any]]]

@@ -17,6 +17,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Final
 
+from gangproof._notebook import Viewed
 from model.json_types import CertificateJson
 from model.language import Machine
 from model.lowering.lower import Program, lower
@@ -44,7 +45,7 @@ class Answer(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
-class Checked:
+class Checked(Viewed):
     """The result for one file. ``problem`` names the check that failed or timed out. ``passed`` of ``checks``
     succeeded."""
 

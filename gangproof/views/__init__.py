@@ -1,0 +1,47 @@
+"""What each result shows in a notebook.
+
+A view is a function that yields ``blocks``. They become HTML without scripts or times, so a stored notebook is readable
+without a kernel, and the same answer gives the same output. Figures need the extra ``plots``.
+"""
+
+from __future__ import annotations
+
+import pkgutil
+from typing import Final
+
+from gangproof.views.blocks import to_html, to_text
+
+VIEWS: Final = {
+    # By result type or its base class. Names keep the other commands' engines unloaded.
+    "gangproof.api.compare.ComparisonReport": "placements:comparison",
+    "gangproof.api.conform.Conformed": "specs:conformance",
+    "gangproof.api.explain.Explained": "specs:explanation",
+    "gangproof.api.export.Exported": "specs:export",
+    "gangproof.api.fuzz.Fuzzed": "placements:fuzz",
+    "gangproof.api.mutants.MutantReport": "specs:mutants",
+    "gangproof.api.pending.PendingReport": "clusters:pending",
+    "gangproof.api.place.Placed": "placements:optimum",
+    "gangproof.api.prove.Proved": "specs:proof",
+    "gangproof.api.replay.Replay": "specs:replay",
+    "gangproof.api.scenario.ScenarioReport": "clusters:scenarios",
+    "gangproof.api.schedule.Autoscaled": "placements:launches",
+    "gangproof.api.schedule.Scheduled": "placements:schedule",
+    "gangproof.api.simulate.Simulated": "clusters:simulation",
+    "gangproof.api.slice.Refinement": "specs:refinement",
+    "gangproof.api.snapshot.collect.Snapshot": "clusters:snapshot",
+    "gangproof.api.specs.Catalogue": "specs:catalogue",
+    "gangproof.linting.Linted": "clusters:lint",
+    "gangproof.sweeps.run.Sweep": "specs:sweep",
+    "model.prove.certificate.check.Checked": "specs:certificate",
+    "model.simulation.Simulation": "specs:walks",
+    "reference.cluster.cluster.Cluster": "clusters:cluster",
+    "reference.manifests.load.LoadResult": "clusters:loaded",
+}
+
+
+def bundle(result: object) -> dict[str, str]:
+    """Return the view of ``result`` as HTML and as plain text, by MIME type."""
+    names = (f"{each.__module__}.{each.__qualname__}" for each in type(result).__mro__)
+    view = pkgutil.resolve_name(f"{__name__}.{next(VIEWS[name] for name in names if name in VIEWS)}")
+    blocks = list(view(result))
+    return {"text/html": to_html(blocks), "text/plain": to_text(blocks)}

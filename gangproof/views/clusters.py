@@ -1,0 +1,100 @@
+"""The views of a cluster, and of the results about it that are no placements."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from gangproof.render.cluster import cluster_tables
+from gangproof.render.text import counted
+from gangproof.views import figures
+from gangproof.views.blocks import Block, Details, Status, Table, caveats, figure, report
+
+if TYPE_CHECKING:
+    from gangproof.api.pending import PendingReport
+    from gangproof.api.scenario import ScenarioReport
+    from gangproof.api.simulate import Simulated
+    from gangproof.api.snapshot.collect import Snapshot
+    from gangproof.linting import Linted
+    from reference.cluster import Cluster
+    from reference.manifests import LoadResult
+
+_MAX_OPEN_ROWS = 8
+
+
+def cluster(subject: Cluster) -> Iterator[Block]:
+    """Yield the nodes, limits, waiting gangs and bound pods. Long tables are folded."""
+    sizes = [
+        counted(len(subject.nodes), "node"),
+        counted(len(subject.applications), "waiting gang"),
+        counted(len(subject.running) + len(subject.foreign), "bound pod"),
+    ]
+    yield f"{subject.system or 'Cluster'}: {', '.join(sizes)}"
+    for head, rows in cluster_tables(subject):
+        yield (
+            Table(head, rows)
+            if len(rows) <= _MAX_OPEN_ROWS
+            else Details(counted(len(rows), head[0]), [Table(head, rows)])
+        )
+    yield Table(("on hold", "because"), list(subject.on_hold().items()))
+    yield from caveats(subject.caveats)
+
+
+def loaded(result: LoadResult) -> Iterator[Block]:
+    """Yield the cluster, and the warnings from reading it."""
+    yield from cluster(result.cluster)
+    yield from caveats((), result.warnings)
+
+
+def snapshot(result: Snapshot) -> Iterator[Block]:
+    """Yield the number of objects of each kind, and what could not be read."""
+    yield Table(
+        ("resource", "objects"), [(name, f"{len(each):,}") for name, each in result.objects.items()], limit=None
+    )
+    yield Table(("not collected",), [(each,) for each in result.missing], limit=None)
+
+
+def pending(result: PendingReport) -> Iterator[Block]:
+    """Yield the cause and outlook of each pending gang, or the report about one."""
+    from gangproof.render.pending import pending_text
+
+    if result.explanation or not result.pending:
+        yield report(pending_text(result))
+        return
+    yield f"{result.policy}: {len(result.pending):,} pending, {len(result.starting):,} can start"
+    if len(result.pending) > _MAX_OPEN_ROWS:
+        causes = Counter((each.reason.code.value, each.outlook.value) for each in result.pending)
+        yield Table(("cause", "outlook", "gangs"), [(*key, count) for key, count in causes.most_common()], limit=None)
+    rows = [(each.gang, each.reason, Status(each.outlook.value, each.advice)) for each in result.pending]
+    yield Table(("gang", "cause", "will waiting help?"), rows)
+    yield Table(("predicted to start", "but the cluster last reported"), result.last_reported)
+    yield Table(("node type", "to launch"), result.to_launch)
+    yield from caveats(result.caveats, result.warnings)
+
+
+def lint(result: Linted) -> Iterator[Block]:
+    """Yield the findings."""
+    yield counted(len(result.findings), "finding")
+    rows = [(each.rule.value, each.why, ", ".join(dict.fromkeys(each.where))) for each in result.findings]
+    yield Table(("rule", "why", "where"), rows)
+    yield from caveats((), result.warnings)
+
+
+def scenarios(result: ScenarioReport) -> Iterator[Block]:
+    """Yield the outcome of the scenarios."""
+    from gangproof.render.scenarios import scenarios_text
+
+    yield report(scenarios_text(result.outcomes))
+
+
+def simulation(result: Simulated) -> Iterator[Block]:
+    """Yield the timeline of the jobs, the utilisation, and the metrics."""
+    from gangproof.render.cluster_simulation import cluster_simulation_text
+
+    summary, _, metrics = report(cluster_simulation_text(result)).text.partition("\n\n")
+    yield " ".join(summary.splitlines())
+    description = "When each job waits and runs, and the allocated share of each resource"
+    yield from figure(description, lambda: figures.timeline(result.run.log, result.cluster.system))
+    yield report(metrics)
+    yield from caveats((), result.warnings)

@@ -1,0 +1,64 @@
+"""The style that all figures share."""
+
+from __future__ import annotations
+
+import io
+import warnings
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING, Any, Final
+
+from reference.cluster import MEMORY, VCORE
+from reference.errors import one_line, shorten
+from reference.manifests.quantity import is_gpu
+from reference.schedulers.amounts import resource_name
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+WIDTH: Final = 9.0
+COLOURS: Final = ("#77aadd", "#ee8866", "#44bb99", "#eedd88", "#ffaabb", "#99ddff", "#bbcc33", "#c5a3e0", "#aaaa00")
+"""Mostly Paul Tol's light scheme, on which black labels are readable."""
+GREY: Final = "#c8c8c8"
+_STYLE: Final[dict[Any, Any]] = {
+    "font.size": 9,
+    "axes.titlesize": 10,
+    "axes.titlelocation": "left",
+    "axes.spines.top": False,
+    "axes.spines.right": False,
+    "legend.frameon": False,
+    "text.parse_math": False,  # a name may contain $
+    "svg.fonttype": "none",
+    "svg.hashsalt": "gangproof",
+}
+
+
+@contextmanager
+def canvas(height: float, width: float = WIDTH) -> Iterator[Figure]:
+    """Yield a figure of this size in inches, independent of the user's Matplotlib settings and backend."""
+    import matplotlib.style
+    from matplotlib.figure import Figure
+
+    with matplotlib.style.context(["default", _STYLE]), warnings.catch_warnings():
+        warnings.simplefilter("ignore", UserWarning)  # about missing glyphs, which the browser supplies
+        yield Figure((width, height), layout="constrained")
+
+
+def to_svg(figure: Figure) -> str:
+    """Return the figure without a date. Call it inside ``canvas``."""
+    text = io.StringIO()
+    figure.savefig(text, format="svg", metadata={"Date": None, "Creator": None, "Format": None, "Type": None})
+    return text.getvalue()
+
+
+def label(name: str, limit: int = 32) -> str:
+    """Return a name that fits an axis. The table beside each figure has it in full."""
+    return shorten(one_line(name), limit)
+
+
+def unit_of(resource: str, system: str) -> tuple[str, int]:
+    """Return the axis title of a resource, and the amount in one of its units."""
+    name = label(resource_name(resource, system or "kubernetes"))
+    if resource in (MEMORY, "ephemeral-storage"):
+        return f"{name} (GiB)", 2**30
+    return name, 1000 if resource == VCORE or is_gpu(resource) else 1

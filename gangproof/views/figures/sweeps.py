@@ -1,0 +1,58 @@
+"""Draws a sweep as a heat map."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+from gangproof.views.figures.canvas import WIDTH, canvas, label, to_svg
+
+if TYPE_CHECKING:
+    from gangproof.sweeps.points import Point
+    from gangproof.sweeps.run import Sweep
+
+_COLOURS: Final = {
+    "holds": "#77aadd",
+    "violated": "#ee8866",
+    "vacuous": "#eedd88",
+    "unknown": "#bbbbbb",
+    "invalid": "#ffffff",
+}
+_MAX_LABELLED_COLUMNS: Final = 10
+
+
+def heat_map(sweep: Sweep) -> str:
+    """Columns are the values of the last axis, and rows combine the others. A darker cell has more states."""
+    down, across = sweep.grid.axes[:-1], sweep.grid.axes[-1:]
+    columns = len(sweep.grid.values[across[0]]) if across else 1
+    rows, largest = len(sweep.points) // columns, math.log1p(max(1, *(p.distinct_states for p in sweep.points)))
+
+    def values(point: Point, names: Sequence[str]) -> str:
+        return label(", ".join(point.parameters[name] for name in names))
+
+    with canvas(min(0.45 * rows, 14) + 1.0, min(1.05 * columns + 2.5, WIDTH)) as figure:
+        from matplotlib.colors import to_rgba
+        from matplotlib.patches import Patch
+
+        axes = figure.subplots()
+        fills = [
+            to_rgba(_COLOURS[p.verdict], 0.4 + 0.6 * math.log1p(p.distinct_states) / largest) for p in sweep.points
+        ]
+        grid = [fills[start : start + columns] for start in range(0, len(fills), columns)]
+        axes.pcolormesh(
+            [x - 0.5 for x in range(columns + 1)], [y - 0.5 for y in range(rows + 1)], grid, edgecolors="white"
+        )
+        for number, point in enumerate(sweep.points if columns <= _MAX_LABELLED_COLUMNS and rows <= 32 else ()):
+            text = (
+                f"{point.verdict.upper()}\n{point.states_text} states" if point.states_text else point.verdict.upper()
+            )
+            axes.text(number % columns, number // columns, text, ha="center", va="center", fontsize=8)
+        axes.set_xticks(range(columns), [values(each, across) for each in sweep.points[:columns]])
+        axes.set_yticks(range(rows), [values(each, down) for each in sweep.points[::columns]])
+        axes.set(xlabel=", ".join(across), ylabel=", ".join(down), ylim=(rows - 0.5, -0.5))
+        axes.tick_params(length=0)
+        axes.spines[:].set_visible(False)
+        seen = [name for name in _COLOURS if any(point.verdict == name for point in sweep.points)]
+        figure.legend([Patch(color=_COLOURS[name]) for name in seen], seen, loc="outside right upper")
+        return to_svg(figure)

@@ -1,0 +1,147 @@
+"""The views of ``schedule``, ``place``, ``compare`` and ``fuzz``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import TYPE_CHECKING
+
+from gangproof.render.cluster import cluster_tables
+from gangproof.render.placement import snapshot_text
+from gangproof.render.text import counted, percent
+from gangproof.views import figures
+from gangproof.views.blocks import Block, Details, Preformatted, Status, Table, caveats, figure, report
+from reference.cluster import Cluster, Placement
+
+if TYPE_CHECKING:
+    from gangproof.api.compare import ComparisonReport
+    from gangproof.api.fuzz import Fuzzed
+    from gangproof.api.place import Placed
+    from gangproof.api.schedule import Autoscaled, Scheduled
+    from solver_placement.comparison.witness import Witness
+
+_MAX_PANELS = 3
+
+
+def schedule(result: Scheduled) -> Iterator[Block]:
+    """Yield a scheduler's placement on the nodes, and why gangs are pending."""
+    placement = result.placement
+    summary = f"{result.policy}: {_admitted(placement)} gangs admitted on {counted(placement.nodes_used(), 'node')}"
+    yield Status("invalid", summary) if result.refusals else summary
+    yield Table(("violated rule",), [(each,) for each in result.refusals])
+    yield from _on_nodes(result.cluster, {result.policy: placement})
+    yield from _outcome(result.snapshot, placement)
+    yield from caveats(result.caveats, result.warnings)
+
+
+def launches(result: Autoscaled) -> Iterator[Block]:
+    """Yield one decision of Ray's autoscaler."""
+    from gangproof.render.ray import ray_text
+
+    yield report(ray_text(result))
+
+
+def optimum(result: Placed) -> Iterator[Block]:
+    """Yield the solver's placement with its bounds."""
+    yield Status("invalid" if result.refusals else result.status.value, f"{_admitted(result.placement)} gangs admitted")
+    yield Table(("violated rule",), [(each,) for each in result.refusals])
+    yield Table(("objective", "value", "bound"), [(each.name, each.value, each.bound) for each in result.phases])
+    yield Table(("node type", "launched"), list(result.launched.items()))
+    yield from _on_nodes(result.cluster, {"the solver": result.placement})
+    yield from _outcome(result.snapshot, result.placement)
+    yield from caveats(result.cluster.caveats, result.warnings)
+
+
+def comparison(result: ComparisonReport) -> Iterator[Block]:
+    """Yield a row for each policy, their placements beside the optimum, and the witness."""
+    from gangproof.render.gap import gap_text
+    from gangproof.render.metrics import compaction_text, metrics_text
+
+    found, best = result.comparison, result.comparison.solution
+    label = "optimal" if all(each.standing.proven for each in found.policies) else "best found"
+    rows: list[tuple[object, ...]] = [
+        (
+            p.name,
+            p.objective.weight,
+            _admitted(p.placement, best.placement),
+            p.objective.nodes,
+            Status("invalid") if p.refusals else percent(p.gap),
+        )
+        for p in found.policies
+    ]
+    rows.append((label, best.objective.weight, _admitted(best.placement), best.objective.nodes, percent(best.gap)))
+    yield Table(("policy", "weight", "gangs", "nodes", "gap"), rows, limit=None)
+    refusals = [(p.name, each) for p in found.policies for each in p.refusals]
+    yield Table(("placement", "violated rule"), [*refusals, *((label, each) for each in found.solution_refusals)])
+    shown = list(found.policies)
+    if len(shown) > _MAX_PANELS:
+        valid = [each for each in shown if not each.refusals]
+        yield from figure("The gap of each policy", lambda: figures.gaps({each.name: each.gap for each in valid}))
+        shown = [shown[0]]
+    yield from map(gap_text, shown)
+    if any(each.placement.evictions for each in found.policies):
+        yield "Each policy is measured against the best placement with the same evictions."
+    yield from _on_nodes(result.cluster, {**{each.name: each.placement for each in shown}, label: best.placement})
+    if found.witness:
+        yield Details(f"Smallest input on which {found.witness.policy} falls short", list(_witness(found.witness)))
+    metrics = [
+        metrics_text(found, result.snapshot.system),
+        *([compaction_text(result.compaction)] if result.compaction else []),
+    ]
+    yield Details("Allocation and fairness", [Preformatted(each) for each in metrics])
+    yield from caveats(result.caveats, result.warnings)
+
+
+def fuzz(result: Fuzzed) -> Iterator[Block]:
+    """Yield the smallest failing cluster, or else the worst gap."""
+    from gangproof.render.fuzz import gap_sentence, headline, notes
+
+    first, *log = headline(result).splitlines()
+    yield Status(result.outcome, first.partition(" ")[2])
+    yield from [Preformatted("\n".join(log))] if log else []
+    if failure := result.failure:
+        yield Table(("also",), [(each,) for each in failure.messages[1:]])
+        yield "The smallest input:" if result.is_minimal else "The input, not minimised completely:"
+        yield from (Table(head, rows, limit=None) for head, rows in cluster_tables(failure.cluster))
+        if failure.placement:
+            yield from _on_nodes(failure.cluster, {result.policy: failure.placement})
+        return
+    if result.gap:
+        yield gap_sentence(result.gap)
+        yield from _witness(result.gap.witness) if result.gap.witness else ()
+    yield from notes(result)
+
+
+def _witness(witness: Witness) -> Iterator[Block]:
+    yield witness.sentence
+    yield from (Table(head, rows) for head, rows in cluster_tables(witness.cluster))
+    yield from _on_nodes(witness.cluster, {witness.policy: witness.placement, "optimal": witness.solution.placement})
+
+
+def _admitted(placement: Placement, other: Placement | None = None) -> str:
+    gangs = {name for each in (placement, other or placement) for name in (*each.admitted, *each.pending)}
+    return f"{len(placement.admitted):,} of {len(gangs):,}"
+
+
+def _on_nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> Iterator[Block]:
+    """Yield the figure, and the same as a table."""
+    yield from figure(
+        f"The pods on each node under {' and '.join(placements)}", lambda: figures.nodes(cluster, placements)
+    )
+    pods: dict[str, list[list[str]]] = {}
+    for column, placement in enumerate(placements.values()):
+        for a in (*placement.assignments, *placement.partial):
+            pods.setdefault(a.node, [[] for _ in placements])[column].append(
+                f"{a.application}/{a.task_group} × {a.count}"
+            )
+    if pods:
+        rows = [(node, *map(", ".join, pods[node])) for node in sorted(pods)]
+        yield Details("Pods by node", [Table(("node", *placements), rows)])
+
+
+def _outcome(snapshot: Cluster, placement: Placement) -> Iterator[Block]:
+    yield Table(("moved", "from", "to"), [(each.pod, each.source, each.target) for each in placement.moves])
+    yield Table(("evicted", "rule", "for"), [(each.victim, each.rule, each.preemptor) for each in placement.evictions])
+    yield Table(("loses its quota",), [(name,) for name in placement.released])
+    yield Table(("pending", "because"), list(placement.pending.items()))
+    if incomplete := snapshot_text(snapshot, placement, ()).strip():
+        yield Preformatted(incomplete)

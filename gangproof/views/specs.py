@@ -1,0 +1,154 @@
+"""The views of the results about a spec. Those of a verdict, a trace and a machine are in ``model.display``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
+
+from gangproof.render.text import counted
+from gangproof.views import figures
+from gangproof.views.blocks import Block, Details, Preformatted, Status, Table, figure, report
+from model.verdict import Outcome, PropertyVerdict
+
+if TYPE_CHECKING:
+    from gangproof.api.conform import Conformed
+    from gangproof.api.explain import Explained
+    from gangproof.api.export import Exported
+    from gangproof.api.mutants import MutantReport
+    from gangproof.api.prove import Proved
+    from gangproof.api.replay import Replay
+    from gangproof.api.slice import Refinement
+    from gangproof.api.specs import Catalogue
+    from gangproof.sweeps.run import Sweep
+    from model.prove.certificate.check import Checked
+    from model.simulation import Simulation
+    from model.trace import Trace
+
+
+def proof(result: Proved) -> Iterator[Block]:
+    """Yield the verdict of each property, the lemmas, and a counterexample."""
+    from gangproof.render.proof import assumed, blocked_text
+
+    if result.family:
+        from gangproof.render.any_size import any_size_text
+
+        yield report(any_size_text(result.family, result.refinement, result))
+        return
+    proved = [each.name for each in result.properties if each.outcome is Outcome.HOLDS]
+    yield Status(
+        result.outcome.value,
+        f"{result.spec}: {len(proved)} of {counted(len(result.properties), 'property', 'properties')} proved",
+    )
+    yield from _properties(result.properties)
+    if result.left_out:
+        yield f"Left out, because they are no safety properties: {', '.join(result.left_out)}."
+    yield from (*result.warnings, *(assumed([each.name for each in result.properties]) if proved else ()))
+    if lemmas := dict.fromkeys(lemma.text for each in result.claimed for lemma in each.lemmas):
+        yield Details(counted(len(lemmas), "lemma"), [Table(("lemma",), [(text,) for text in lemmas], limit=None)])
+    if blocked := "\n".join(blocked_text(result)).strip():
+        yield Preformatted(blocked)
+    yield from _counterexample(result.first_violation)
+
+
+def walks(result: Simulation) -> Iterator[Block]:
+    """Yield the result of random walks."""
+    seen = f"{counted(result.seen.walks, 'walk')} with {counted(result.seen.steps, 'step')}, seed {result.seed}"
+    yield Status(result.outcome.value, f"{result.spec}: {seen}" + (f" ({result.stopped})" if result.stopped else ""))
+    yield from _properties(result.properties)
+    yield Details("Actions taken", [Table(("action", "taken"), list(result.seen.actions.items()), limit=None)])
+    yield from _counterexample(result.first_violation)
+
+
+def _properties(properties: Iterable[PropertyVerdict]) -> Iterator[Block]:
+    head = ("property", "kind", "verdict", "because")
+    rows: dict[bool, list[tuple[object, ...]]] = {True: [], False: []}
+    for each in properties:
+        rows[each.outcome is Outcome.HOLDS].append((each.name, each.kind, Status(each.outcome.value), each.how))
+    yield Table(head, rows[False], limit=None)
+    if rows[True]:
+        yield Details(
+            counted(len(rows[True]), "property holds", "properties hold"), [Table(head, rows[True], limit=None)]
+        )
+
+
+def _counterexample(violated: PropertyVerdict | None) -> Iterator[Block]:
+    if violated and violated.trace:
+        yield f"This run violates {violated.name}:"
+        yield violated.trace
+        yield from [f"Note on this trace: {violated.note}."] if violated.note else []
+
+
+def _with_run(text: str, trace: Trace | None) -> Iterator[Block]:
+    yield report(text)
+    yield from [Details("The run as a diagram", [trace])] if trace is not None and trace.steps else []
+
+
+def explanation(result: Explained) -> Iterator[Block]:
+    """Yield how a state is reached, or why an action is disabled."""
+    from gangproof.render.explain import explanation_text
+
+    text = explanation_text(result.condition, result.reached, result.enabling, result.place)
+    yield from _with_run(text, result.reached.trace if result.reached else None)
+
+
+def conformance(result: Conformed) -> Iterator[Block]:
+    """Yield whether a log is a run of the spec."""
+    from gangproof.render.conformance import conformance_text
+
+    yield from _with_run(
+        conformance_text(result.machine, result, show_run=False), result.run if result.matched <= 100 else None
+    )
+
+
+def replay(result: Replay) -> Iterator[Block]:
+    """Yield whether a trace is a run of the spec."""
+    from gangproof.render.replay import replay_text
+
+    yield from _with_run(replay_text(result), result.trace)
+
+
+def refinement(result: Refinement) -> Iterator[Block]:
+    """Yield whether a spec refines its slice."""
+    from gangproof.render.refinement import refinement_text
+
+    yield report(refinement_text(result))
+
+
+def certificate(result: Checked) -> Iterator[Block]:
+    """Yield whether a certificate is valid."""
+    from gangproof.render.certificate import certificate_text
+
+    yield report(certificate_text(result))
+
+
+def mutants(result: MutantReport) -> Iterator[Block]:
+    """Yield whether each mutant is caught."""
+    from gangproof.render.mutants import trial_text, trials_text
+
+    if result.selected:
+        yield from (report(trial_text(result.mutants[each.spec, each.name], each)) for each in result.trials)
+    else:
+        yield report(trials_text(result.trials))
+
+
+def catalogue(result: Catalogue) -> Iterator[Block]:
+    """Yield the bundled specs."""
+    rows = [(each.name, each.doc.partition("\n")[0]) for each in result.specs]
+    yield Table(("spec", "about"), rows, limit=None)
+
+
+def export(result: Exported) -> Iterator[Block]:
+    """Yield the life cycles as a diagram, and the exported text."""
+    drawn = list(figure(f"The life cycles of {result.name}", lambda: figures.diagram(result.dot))) if result.dot else []
+    yield from drawn
+    yield from result.notes
+    yield Details("Source", [Preformatted(result.text)]) if drawn else Preformatted(result.text)
+
+
+def sweep(result: Sweep) -> Iterator[Block]:
+    """Yield the verdicts as a heat map, and as a table with the reasons."""
+    axes = result.grid.axes
+    yield Status(result.worst.verdict, f"{result.spec}: the worst verdict of {counted(len(result.points), 'point')}")
+    yield from figure(f"The verdict of {result.spec} by {' and '.join(axes)}", lambda: figures.heat_map(result))
+    rows = [(*(p.parameters[name] for name in axes), Status(p.verdict), p.states_text, p.reason) for p in result.points]
+    yield Details("Verdicts and reasons", [Table((*axes, "verdict", "states", "reason"), rows, limit=None)])

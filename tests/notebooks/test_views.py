@@ -1,0 +1,130 @@
+"""Every result has a notebook view that is short, deterministic and safe."""
+
+import base64
+import pkgutil
+import re
+import sys
+from dataclasses import replace
+from fractions import Fraction
+from html import escape
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from IPython.core.formatters import DisplayFormatter
+
+import gangproof
+from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from gangproof.render.answers import WRITERS
+from gangproof.views import VIEWS
+from gangproof.views.figures.timelines import history
+from model.trace import Step, Trace
+
+EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
+MARKUP = "_<b>$\\x$</b>"
+GANGS = tuple(
+    Application(name, "root.q", (TaskGroup("w", pods, Resources(vcore=1000)),), number)
+    for number, (name, pods) in enumerate(((MARKUP, 3), ("b", 2), ("c", 2)))
+)
+CLUSTER = Cluster((Node(MARKUP, Resources(vcore=4000)),), QueueTree(Queue("root", children=(Queue("root.q"),))), GANGS)
+FAIR = {"policy": "fair", "reject_fair": False}
+RESULTS = {
+    "cluster": lambda: CLUSTER,
+    "load": lambda: gangproof.load(EXAMPLES / "stuck-gangs"),
+    "schedule": lambda: gangproof.schedule(EXAMPLES / "volcano-queues"),
+    "schedule nothing": lambda: gangproof.schedule(replace(CLUSTER, applications=())),
+    "schedule without nodes": lambda: gangproof.schedule(replace(CLUSTER, nodes=())),
+    "schedule invalid": lambda: gangproof.schedule(CLUSTER, lambda c: {("b", "w", MARKUP): 9, ("x", "y", "z"): 1}),
+    "schedule ray": lambda: gangproof.schedule(EXAMPLES / "raycluster", "ray"),
+    "lint": lambda: gangproof.lint(EXAMPLES / "stuck-gangs"),
+    "list": lambda: gangproof.list_specs(),
+    "place": lambda: gangproof.place(CLUSTER),
+    "compare": lambda: gangproof.compare(EXAMPLES / "stuck-gangs"),
+    "compare many": lambda: gangproof.compare(CLUSTER, ["first-fit", "volcano", "kubernetes", "best-fit-by-size"]),
+    "pending": lambda: gangproof.explain_pending(EXAMPLES / "stuck-gangs"),
+    "pending gang": lambda: gangproof.explain_pending(CLUSTER, "b"),
+    "simulate cluster": lambda: gangproof.simulate_cluster(EXAMPLES / "spark-gangs", "first-fit"),
+    "scenario": lambda: gangproof.scenario(EXAMPLES / "scenarios"),
+    "fuzz failure": lambda: gangproof.fuzz(f"{EXAMPLES}/own-scheduler/scheduler.py:leaf_only"),
+    "fuzz crash": lambda: gangproof.fuzz(lambda cluster: None),
+    "fuzz gap": lambda: gangproof.fuzz("first-fit", clusters=25),
+    "prove": lambda: gangproof.prove("gang"),
+    "walks": lambda: gangproof.simulate("yunikorn", walks=20, **FAIR),
+    "explain": lambda: gangproof.explain("gang", state="state[app1] == RUNNING"),
+    "conform": lambda: gangproof.conform("gang", EXAMPLES / "gang-log" / "queue.jsonl"),
+    "export": lambda: gangproof.export("gang", "mermaid"),
+    "export tla": lambda: gangproof.export("gang", "tla"),
+    "sweep": lambda: gangproof.sweep("gang", {"apps": [1, 2], "quota": [2, 3, 4]}, workers=1),
+    "mutants": lambda: gangproof.mutants("gang", workers=1),
+    "slice": lambda: gangproof.check_slice("yunikorn", apps=1),
+}
+FAST = ("cluster", "load", "schedule nothing", "schedule without nodes", "schedule invalid", "lint", "fuzz crash")
+
+pytestmark = pytest.mark.no_cover
+
+
+def figures(html):
+    return [ElementTree.fromstring(base64.b64decode(each)) for each in re.findall(r'base64,([^"]+)"', html)]
+
+
+def texts(figure):
+    return {each.text for each in figure.iter() if each.tag.endswith("text")}
+
+
+def test_every_result_type_has_a_view():
+    assert [name for name in (*WRITERS, *VIEWS) if not hasattr(pkgutil.resolve_name(name), "_repr_html_")] == []
+    assert all(callable(pkgutil.resolve_name(f"gangproof.views.{view}")) for view in VIEWS.values())
+
+
+@pytest.mark.parametrize(
+    "name", [each if each in FAST else pytest.param(each, marks=pytest.mark.slow) for each in RESULTS]
+)
+def test_a_cell_shows_no_raw_repr_and_no_time(name):
+    result = RESULTS[name]()
+    shown, _ = DisplayFormatter().format(result)
+    assert 0 < len(shown["text/plain"]) < 8000
+    assert not shown["text/plain"].startswith(f"{type(result).__name__}(")
+    assert not re.search(r"\d\.\d\d s\b", shown["text/plain"])
+    assert shown["text/html"] == result._repr_html_()
+
+
+def test_both_placements_are_drawn_and_names_stay_text():
+    html = gangproof.compare(CLUSTER, "first-fit")._repr_html_()
+    assert MARKUP not in html
+    assert escape(MARKUP) in html
+    assert {"first-fit: 1 of 3 gangs", "optimal: 2 of 3 gangs", MARKUP, "b", "c"} <= texts(figures(html)[0])
+
+
+def test_without_matplotlib_the_tables_remain(monkeypatch):
+    monkeypatch.setitem(sys.modules, "matplotlib", None)
+    monkeypatch.setitem(sys.modules, "matplotlib.style", None)
+    html = gangproof.schedule(CLUSTER, "first-fit")._repr_html_()
+    assert not figures(html)
+    assert "gangproof[plots]" in html
+    assert "/w × 3" in html
+
+
+def test_the_timeline_agrees_with_the_metrics():
+    run = gangproof.simulate_cluster(EXAMPLES / "spark-gangs", "yunikorn").run
+    found, (start, end) = history(run.log), run.metrics.window
+    assert {job for job, state, _, _ in found.spans if state == "running"} == {
+        j.name for j in run.jobs if j.started is not None
+    }
+    times = [*found.allocated["vcore"], end]
+    area = sum(
+        share * (min(b, end) - min(a, end))
+        for share, a, b in zip(found.allocated["vcore"].values(), times, times[1:], strict=False)
+    )
+    assert area / (end - start) == pytest.approx(float(run.metrics.allocation["vcore"] * Fraction(100)))
+
+
+def test_a_life_cycle_is_drawn():
+    (diagram,) = figures(gangproof.export("gang", "dot")._repr_html_())
+    assert "RUNNING" in texts(diagram)
+
+
+def test_a_long_value_is_not_shortened():
+    value = "{" + ", ".join(f"app{n}" for n in range(40)) + "}"
+    html = Trace({"waiting": "{}"}, (Step("add", (), {"waiting": value}),))._repr_html_()
+    assert f">{value}</div>" in html
+    assert "ellipsis" not in html
