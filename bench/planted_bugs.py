@@ -40,7 +40,8 @@ SLIPS = (
     "quota ignores running pods", "quota ignores earlier gangs", "quota counts the first group", "quota of CPU only",
     "quota allows one more thousandth", "zero maximum is unlimited", "quota in float32", "guarantee overrides maximum",
     "queues keyed by last name", "quota counts 8 pods", "maxapplications off by one",
-    "maxapplications ignores running gangs", "maxapplications of the leaf only", "keeps a partial gang",
+    "maxapplications ignores running gangs", "maxapplications of the leaf only",
+    "zero maxapplications is unlimited", "at most 8 nodes for a group", "keeps a partial gang",
     "90 % of a gang is enough", "at most 8 pods", "at most 16 pods", "at most 64 pods", "at most 4 nodes for a group",
     "at most 3 task groups", "groups do not see each other", "overwrites counts", "constraints of the first group",
     "stale room after 8 gangs", "frees room that it never took", "missing resource is unlimited",
@@ -71,7 +72,11 @@ def first_fit(cluster: Cluster, bug: str = "") -> Counter[tuple[str, str, str]]:
             ask += group.pod_resource * (min(group.min_member, 8) if bug == "quota counts 8 pods" else group.min_member)
         if not all(_within(queue, used[key(queue)], ask, bug) for queue in checked):
             continue
-        limited = [q for q in (path[-1:] if bug == "maxapplications of the leaf only" else path) if q.max_applications]
+        limited = [
+            q
+            for q in (path[-1:] if bug == "maxapplications of the leaf only" else path)
+            if q.max_applications not in (None, 0 if bug == "zero maxapplications is unlimited" else None)
+        ]
         if any(
             len(apps[q.name] | {gang.name}) > q.max_applications + (bug == "maxapplications off by one")
             for q in limited
@@ -127,7 +132,7 @@ def _place(
             if count:
                 free[node.name] -= request * count
                 wanted, nodes = wanted - count, nodes + 1
-                if bug != "at most 4 nodes for a group" or nodes <= 4:
+                if nodes <= {f"at most {n} nodes for a group": n for n in (4, 8)}.get(bug, nodes):
                     pods[gang.name, group.name, node.name] = 1 if bug == "overwrites counts" else count
         missing += wanted
     return pods, missing <= (gang.members // 10 if bug == "90 % of a gang is enough" else 0)

@@ -28,7 +28,15 @@ html_copy_source = False
 myst_heading_anchors = 4
 
 CHAPTERS = {
-    "Learn": ["docs/tour", "docs/tutorial", "docs/verifying", "docs/comparing-how-to", "docs/reviewing"],
+    "Learn": [
+        "docs/tour",
+        "docs/tutorial",
+        "docs/verifying",
+        "docs/comparing-how-to",
+        "docs/own-scheduler",
+        "docs/reviewing",
+        "docs/notebooks",
+    ],
     "Reference": ["docs/language", "docs/*"],
     "Systems": ["specs/*/README", "specs/**"],
     "Schedulers": ["docs/schedulers/*", "reference/**"],

@@ -127,7 +127,9 @@ def compare(
     if plots is not None:
         make_directory(Path(plots))
     with reading(cluster, system, gang_seed) as loaded:
-        found = compare_policies(loaded.cluster, names, options, objectives=chosen, time_limit=time_limit, witness=witness)
+        found = compare_policies(
+            loaded.cluster, names, options, objectives=chosen, time_limit=time_limit, witness=witness
+        )
     nodes = {
         name: fewest_nodes(found.cluster, run, trials=compaction) for name, run in found.policies.items() if compaction
     }

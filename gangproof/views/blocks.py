@@ -19,7 +19,7 @@ MAX_ROWS: Final = 20
 _TIME: Final = re.compile(r"\s\([^()]*\d\.\d+\ss\b[^()]*\)")
 _COLOURS: Final = {
     **dict.fromkeys(("holds", "passed", "optimal", "valid"), "holds"),
-    **dict.fromkeys(("violated", "failed", "invalid"), "violated"),
+    **dict.fromkeys(("violated", "failed", "invalid", "stuck", "never"), "violated"),
     **dict.fromkeys(("unknown", "feasible", "vacuous"), "unknown"),
 }
 

@@ -66,8 +66,8 @@ def pending(result: PendingReport) -> Iterator[Block]:
     if len(result.pending) > _MAX_OPEN_ROWS:
         causes = Counter((each.reason.code.value, each.outlook.value) for each in result.pending)
         yield Table(("cause", "outlook", "gangs"), [(*key, count) for key, count in causes.most_common()], limit=None)
-    rows = [(each.gang, each.reason, Status(each.outlook.value, each.advice)) for each in result.pending]
-    yield Table(("gang", "cause", "will waiting help?"), rows)
+    rows = [(each.gang, each.reason, Status(each.outlook.value), each.advice) for each in result.pending]
+    yield Table(("gang", "cause", "outlook", "will waiting help?"), rows)
     yield Table(("predicted to start", "but the cluster last reported"), result.last_reported)
     yield Table(("node type", "to launch"), result.to_launch)
     yield from caveats(result.caveats, result.warnings)

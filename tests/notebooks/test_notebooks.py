@@ -21,7 +21,11 @@ PROMISED = {
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
-    "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED"],
+    "test_your_scheduler": [
+        "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
+        "largest_first reaches the optimum",
+    ],
+    "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
     "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
     "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*regressions: 0"],
 }

@@ -127,4 +127,4 @@ def test_a_long_value_is_not_shortened():
     value = "{" + ", ".join(f"app{n}" for n in range(40)) + "}"
     html = Trace({"waiting": "{}"}, (Step("add", (), {"waiting": value}),))._repr_html_()
     assert f">{value}</div>" in html
-    assert "ellipsis" not in html
+    assert f"<b>{value}</b>" in html

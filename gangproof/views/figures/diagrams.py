@@ -12,7 +12,9 @@ _PROGRAM: Final = """
 import sys, pygraphviz
 graph = pygraphviz.AGraph(string=sys.stdin.buffer.read().decode())
 graph.graph_attr.update(rankdir="TB", ranksep="0.25", fontname="Helvetica", fontsize="11")
-graph.node_attr.update(style="rounded,filled", fillcolor="#dce9f7", height="0.3", fontsize="11")
+for node in graph:
+    if node.attr["shape"] != "point":
+        node.attr.update(style="rounded,filled", fillcolor="#dce9f7", height="0.3", fontsize="11")
 sys.stdout.buffer.write(graph.draw(format="svg", prog="dot"))
 """
 

@@ -20,7 +20,7 @@ _BOUND: Final = ""
 """Stands for the pods that were bound before."""
 
 Loads = dict[str, dict[str, Resources]]
-"""By node, and then by gang."""
+"""By node, and then by gang, or by task group if there is only one gang."""
 
 
 def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
@@ -35,12 +35,14 @@ def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
     height = len(resources) * (0.3 * len(cluster.nodes) + 0.55 if is_small else 1.9) + (0.75 if is_small else 0.3)
     with canvas(height, WIDTH if len(placements) > 1 else 0.65 * WIDTH) as figure:
         from matplotlib.patches import Patch
+        from matplotlib.ticker import MaxNLocator
 
         grid = figure.subplots(len(resources), len(placements), squeeze=False, sharey=True, sharex="row")
         for column, (name, placement) in enumerate(placements.items()):
             every = len(placement.admitted) + len(placement.pending)
             grid[0, column].set_title(f"{label(name, 28)}: {len(placement.admitted):,} of {every:,} gangs")
             for axes, resource in zip(grid[:, column], resources, strict=True):
+                axes.xaxis.set_major_locator(MaxNLocator("auto", steps=[1, 2, 5, 10], integer=True))
                 if is_small:
                     _bars(axes, cluster, loads[name], resource, colours)
                 else:
@@ -69,14 +71,15 @@ def _loads(cluster: Cluster, placement: Placement) -> Loads:
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     for a in (*placement.assignments, *placement.partial):
         if a.node in loads and (group := groups.get((a.application, a.task_group))):  # an invalid one may name others
-            loads[a.node][a.application] = loads[a.node].get(a.application, Resources()) + group.pod_resource * a.count
+            key = a.application if len(cluster.applications) > 1 else a.task_group
+            loads[a.node][key] = loads[a.node].get(key, Resources()) + group.pod_resource * a.count
     return loads
 
 
 def _scarcest(cluster: Cluster) -> list[str]:
     """Return the requested resources, by falling ratio of demand to capacity."""
     capacity = total(node.capacity for node in cluster.nodes)
-    asked = total(group.pod_resource * group.most for app in cluster.applications for group in app.task_groups)
+    asked = total(group.pod_resource * group.max_pods for app in cluster.applications for group in app.task_groups)
     demand = asked + total(pod.resources for pod in cluster.running)
     names = [name for name, amount in (asked or demand).items() if amount and (name != PODS or PODS in capacity)]
     ratios = Counter({name: Fraction(demand[name], max(capacity.amount(name), 1)) for name in names})

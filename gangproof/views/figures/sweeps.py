@@ -17,7 +17,7 @@ _COLOURS: Final = {
     "violated": "#ee8866",
     "vacuous": "#eedd88",
     "unknown": "#bbbbbb",
-    "invalid": "#ffffff",
+    "invalid": "#e8e8e8",
 }
 _MAX_LABELLED_COLUMNS: Final = 10
 

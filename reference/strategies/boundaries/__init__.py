@@ -2,7 +2,7 @@
 
 Independent random limits rarely decide anything: most are far too high or too low, and one hides another. Here the
 gangs are drawn first, and each capacity or quota is the demand of some of them, give or take one unit. Each cluster has
-only a few kinds of rules, as in swarm testing (Groce et al. 2012), and at most two dimensions in which it is large.
+only a few kinds of rules, as in swarm testing (Groce et al. 2012), and few dimensions in which it is large.
 
     @given(boundary_clusters(frozenset({Feature.TOPOLOGY})))
     def test_my_scheduler(cluster): ...

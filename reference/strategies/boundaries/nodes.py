@@ -52,7 +52,7 @@ def draw_constraints(shape: Shape) -> Constraints:
     if shape.sometimes(Aspect.CORDONS, 0.1):
         tolerations.append(Toleration(CORDON.key, exists=True))
     terms = [
-        tuple(_requirement(shape) for _ in range(shape.upto(2)))
+        tuple(_requirement(shape) for _ in range(shape.pick([0, *[1, 2] * 5])))
         for _ in range(shape.upto(2) if shape.sometimes(Aspect.NODE_AFFINITY) else 0)
     ]
     return Constraints(tuple((key, shape.pick(_VALUES[key])) for key in sorted(keys)), tuple(tolerations), tuple(terms))
@@ -68,7 +68,7 @@ def _toleration(shape: Shape) -> Toleration:
 def _requirement(shape: Shape) -> Requirement:
     operator, key = shape.pick(list(Operator)), shape.pick(list(_VALUES))
     if operator in (Operator.GT, Operator.LT):
-        return Requirement("rack", operator, (shape.pick(_VALUES["rack"]),))
+        return Requirement(shape.pick(["rack", "rack", key]), operator, (shape.pick(_VALUES["rack"]),))
     if operator in (Operator.IN, Operator.NOT_IN):
         return Requirement(key, operator, tuple(sorted(shape.some(_VALUES[key])[:2])))
     return Requirement(key, operator)

@@ -78,7 +78,7 @@ def with_limits(shape: Shape, cluster: Cluster) -> Cluster:
         if queue.name != "root" and shape.sometimes(Aspect.QUOTAS, 0.2):
             queue = replace(queue, guaranteed=queue.maximum or _amounts(shape, _demand(shape, cluster, queue)[0]))
         if queue.name in chosen[Aspect.MAX_APPLICATIONS]:
-            queue = replace(queue, max_applications=max(shape.near(PODS, _demand(shape, cluster, queue)[1]), 1))
+            queue = replace(queue, max_applications=shape.near(PODS, _demand(shape, cluster, queue)[1]))
         if queue.name in chosen[Feature.USER_LIMITS]:
             queue = replace(
                 queue, limits=tuple(_user_limit(shape, cluster, queue, each) for each in shape.pick(_LIMITED))
