@@ -46,11 +46,11 @@ def cluster_of(library: Any) -> Iterator[str]:
 
 
 def start(toy: str, folder: Path, *options: str) -> psutil.Popen:
-    """A sweep whose workers leave their pid, and whose last point waits for the file ``go``."""
+    """A sweep in which each process leaves its pid with the points that it builds, and whose last point waits for the file ``go``."""
     lines = [
         "import os, pathlib, time",
         f"folder = pathlib.Path({str(folder)!r})",
-        "(folder / f'{os.getpid()}.pid').touch()",
+        "(folder / f'{os.getpid()}-{jobs}-{leak}.pid').touch()",
         "while jobs == 3 and leak and not (folder / 'go').exists(): time.sleep(0.05)",
     ]
     (folder / "my_spec.py").write_text(TOY.replace('"Jobs take slots."', "\n    ".join(lines)))
@@ -69,9 +69,10 @@ def test_a_running_cluster_does_the_work(backend: str, library: Any, toy: str, t
     with patch.dict(os.environ, PRIVATE_RAY), cluster_of(library) as address:
         process = start(toy, tmp_path, f"--backend={backend}", f"--address={address}")
         output, _ = process.communicate()
-    workers = {int(file.stem) for file in tmp_path.glob("*.pid")}
-    assert workers
-    assert not workers & {process.pid, os.getpid()}
+        members = {each.pid for each in psutil.Process().children(recursive=True)}  # the sweep's own have ended
+    # The parent builds the spec too, so count the points that the cluster has built.
+    built = (file.stem.split("-") for file in tmp_path.glob("*.pid"))
+    assert len({(jobs, leak) for pid, jobs, leak in built if int(pid) in members}) == 6
     assert_as_local(toy, process, output)
 
 
