@@ -121,7 +121,9 @@ class LiveCluster(ABC):
         """Return a self-signed certificate for the webhooks, and its key."""
         certificate, key = self.plane.directory / "tls.crt", self.plane.directory / "tls.key"
         if not certificate.exists():
-            names = f"subjectAltName=IP:{LOOPBACK},DNS:{self.name}-webhook-service.{self.namespace}.svc,DNS:{self.name}-ca"
+            names = (
+                f"subjectAltName=IP:{LOOPBACK},DNS:{self.name}-webhook-service.{self.namespace}.svc,DNS:{self.name}-ca"
+            )
             request = ("req", "-x509", "-days", "365", "-subj", "/CN=webhook", "-addext", names, "-key", key)
             for arguments in (("genrsa", "-traditional", "-out", key), (*request, "-out", certificate)):
                 subprocess.run(["openssl", *arguments], check=True, capture_output=True)

@@ -12,7 +12,7 @@ spec:
     template:
       spec:
         containers:
-        - {name: main, image: train, resources: {requests: {cpu: "2", memory: 8Gi}, limits: {nvidia.com/gpu: "1"}}}
+        - {name: main, image: train, resources: {requests: {cpu: "2", memory: 8Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -35,7 +35,7 @@ spec:
     template:
       spec:
         containers:
-        - {name: main, image: tune, resources: {requests: {cpu: "2", memory: 4Gi}, limits: {nvidia.com/gpu: "1"}}}
+        - {name: main, image: tune, resources: {requests: {cpu: "2", memory: 4Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -49,4 +49,4 @@ spec:
     template:
       spec:
         containers:
-        - {name: main, image: lab, resources: {requests: {cpu: "1", memory: 2Gi}, limits: {nvidia.com/gpu: "1"}}}
+        - {name: main, image: lab, resources: {requests: {cpu: "1", memory: 2Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}

@@ -9,8 +9,8 @@ from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Cluster, GangState, GangStatus, Node, Resources, TaskGroup
+from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime, required_pods
-from solver_placement.explain.edits import without_pods
 
 if TYPE_CHECKING:
     from ortools.sat.python.cp_model import CpModel, IntVar

@@ -7,17 +7,17 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from gangproof._notebook import Viewed
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, diagnose
-from gangproof.analysis.verification.deadlocked import deadlocked
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.support import Support
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
-from gangproof.systems import default_policy, run_scheduler
+from gangproof.systems import default_policy
 from gangproof.systems.ray.demand import RayAnalysis
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
-from reference.framework import PolicyLike
+from reference.framework import PolicyLike, get_policy
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.ray import SchedulingRequest
@@ -31,7 +31,7 @@ from solver_placement.explain import (
 
 @dataclass(frozen=True, slots=True)
 class PendingReport(Viewed):
-    """``starting`` are the waiting gangs that the policy admits. ``explanation`` is set if one gang was asked about."""
+    """``starting`` start with nothing else happening. ``explanation`` is set if one gang was asked about."""
 
     policy: str | None
     pending: tuple[Diagnosis, ...]
@@ -98,22 +98,18 @@ def why_pending(
     """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
     name = None if gang is None else waiting_gang(cluster, gang).name
     check_sizes([app for app in cluster.applications if app.name == name])
-    run = run_scheduler(cluster, policy, options)
-    placement, deadline = run.placement, time.monotonic() + time_limit
-    is_own = run.policy == default_policy(cluster) and not options
-    stuck = deadlocked(cluster, time_limit / 2) if is_own else {}
+    chosen = get_policy(policy or default_policy(cluster)).name
     if name is None:
-        diagnoses = diagnose(cluster, run.policy, run, options=options, time_limit=time_limit)
-        pending = (*stuck.values(), *(each for each in diagnoses if each.gang not in stuck))
-        starting = tuple(each for each in placement.admitted if each not in stuck)
-        return PendingReport(
-            run.policy, pending, starting, caveats=run.caveats, last_reported=_messages(cluster, starting)
-        )
-    if name in stuck:
-        pending, placement = (stuck[name],), Placement((), ())  # the snapshot as it is, before any timeout
-    else:
-        pending = diagnose(cluster, run.policy, run, options=options, gangs={name}, time_limit=time_limit / 2)
-    caveats = tuple(each for each in run.caveats if each.gang in ("", name))
+        every = prospects(cluster, chosen, options=options, time_limit=time_limit)
+        starting = every.placement.admitted
+        reported = _messages(cluster, starting)
+        return PendingReport(chosen, every.pending, starting, caveats=every.caveats, last_reported=reported)
+    deadline = time.monotonic() + time_limit
+    one = prospects(cluster, chosen, options=options, gangs={name}, time_limit=time_limit / 2)
+    pending, placement = one.pending, one.placement
+    caveats = tuple(each for each in one.caveats if each.gang in ("", name))
+    if pending and pending[0].reason.code is ReasonCode.UNSUPPORTED:
+        return PendingReport(chosen, pending, (), _undecided(name), caveats)
     if not pending and policy is None and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
         alone = fit_alone(cluster, name, time_limit)
@@ -124,17 +120,19 @@ def why_pending(
         evictions = tuple(each for each in placement.evictions if each.preemptor == name)
         fits = _fits(name, Placement(own, (name,), evictions=evictions))
         message, reported = cluster.gangs()[name].message, _messages(cluster, [name])
-        return PendingReport(run.policy, (), (name,), fits, caveats, message=message, last_reported=reported)
-    explanation = _refused(pending[0], run.policy)
+        return PendingReport(chosen, (), (name,), fits, caveats, message=message, last_reported=reported)
+    explanation = _refused(pending[0], chosen)
     if any(app.name == name for app in cluster.applications):
-        alone = fit_alone(settled(cluster, placement, name), name, max(deadline - time.monotonic(), time_limit / 2))
+        alone = fit_alone(
+            settled(cluster, one.first_cycle, name), name, max(deadline - time.monotonic(), time_limit / 2)
+        )
         found = alone.explanation
         assert found is not None
         if found.status is Status.BLOCKED:
             explanation, caveats = found, tuple(dict.fromkeys((*caveats, *alone.caveats)))
         else:
             explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
-    return PendingReport(run.policy, pending, (), explanation, caveats)
+    return PendingReport(chosen, pending, (), explanation, caveats)
 
 
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
@@ -142,6 +140,10 @@ def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingR
     reduced, dropped = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "explain-pending")
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
+    if found.status is Status.FITS and (doubt := Support(cluster, caveats).against_start(found.gang)):
+        advice = "Unknown. In the model it fits, but that answer is not supported."
+        unsure = Diagnosis(found.gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice)
+        return PendingReport(None, (unsure,), explanation=_undecided(found.gang), caveats=caveats)
     return PendingReport(None, (), explanation=found, caveats=caveats)
 
 
@@ -170,6 +172,10 @@ def _messages(cluster: Cluster, names: Iterable[str]) -> tuple[tuple[str, str], 
 
 def _fits(gang: str, placement: Placement) -> Explanation:
     return Explanation(gang, Status.FITS, placement, (), (), (), True, True, True, 1, 0)
+
+
+def _undecided(gang: str) -> Explanation:
+    return Explanation(gang, Status.UNKNOWN, None, (), (), (), True, True, True, 1, 0)
 
 
 def _refused(diagnosis: Diagnosis, policy: str) -> Explanation:

@@ -7,14 +7,13 @@ from collections.abc import Collection, Iterable
 from dataclasses import replace
 from functools import cached_property
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, diagnose
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.verification import Question, Result, verify
-from gangproof.analysis.verification.deadlocked import deadlocked
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
 from gangproof.editing.work import identity
-from gangproof.systems import run_scheduler
+from gangproof.systems import default_policy
 from reference.cluster import Cluster
-from reference.framework import PolicyRun
 
 
 class Prospect(enum.IntEnum):
@@ -32,7 +31,7 @@ def prospect_of(diagnosis: Diagnosis | None) -> Prospect:
     """Return the prospect of a gang with this diagnosis, or with none."""
     if diagnosis is None:
         return Prospect.RUNS
-    if diagnosis.outlook is Outlook.WAIT:
+    if diagnosis.outlook is Outlook.WAIT and not diagnosis.after_timeouts:
         return Prospect.WAITS
     return Prospect.UNSURE if diagnosis.outlook is Outlook.UNKNOWN else Prospect.BLOCKED
 
@@ -50,32 +49,36 @@ class Forecast:
         self.source, self.cluster, self._seconds = source, source.cluster, seconds
         self._results = {each.question: each for each in known}
 
+    @cached_property
+    def _analysis(self) -> Analysis:
+        return Analysis(self.cluster, default_policy(self.cluster))
+
     def result(self, question: Question) -> Result:
         """Return the verdict of one question."""
         if question not in self._results:
-            self._results[question] = verify(self.cluster, questions=(question,), time_limit=self._seconds)[question]
+            analysis = self._analysis if self.cluster.system else None
+            found = verify(self.cluster, questions=(question,), time_limit=self._seconds, analysis=analysis)
+            self._results[question] = found[question]
         return self._results[question]
 
     @cached_property
-    def _run(self) -> PolicyRun:
-        return run_scheduler(self.cluster)
+    def _prospects(self) -> Prospects:
+        return prospects(self.cluster, self._analysis.policy, time_limit=self._seconds, analysis=self._analysis)
 
     @cached_property
     def diagnoses(self) -> dict[str, Diagnosis]:
         """The gangs that do not start now."""
-        found = diagnose(self.cluster, self._run.policy, self._run, time_limit=self._seconds)
-        stuck = deadlocked(self.cluster, self._seconds, [self.result(Question.DEADLOCK)])
-        return {each.gang: each for each in found} | stuck
+        return {each.gang: each for each in self._prospects.pending}
 
     @cached_property
     def starting(self) -> set[str]:
         """The waiting gangs that start with nothing else happening."""
-        return set(self._run.placement.admitted) - self.diagnoses.keys()
+        return set(self._prospects.placement.admitted)
 
     @cached_property
     def victims(self) -> dict[str, str]:
         """The gangs and the single pods that those starts evict, each with its preemptor."""
-        evicted = {each.victim: each.preemptor for each in self._run.placement.evictions if each.preemptor}
+        evicted = {each.victim: each.preemptor for each in self._prospects.placement.evictions if each.preemptor}
         pods = (*self.cluster.running, *self.cluster.foreign)
         return {pod.application or pod.name: evicted[pod.name] for pod in pods if pod.name in evicted}
 

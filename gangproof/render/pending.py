@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
 from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import paragraph
@@ -37,13 +38,13 @@ def _summary(report: PendingReport) -> Iterator[str]:
         yield "Nothing is waiting."
         return
     yield paragraph(f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start")
-    groups: dict[tuple[Outlook, ReasonCode], list[Diagnosis]] = {}
+    groups: dict[tuple[Outlook, ReasonCode, str], list[Diagnosis]] = {}
     for each in report.pending:
-        groups.setdefault((each.outlook, each.reason.code), []).append(each)
-    for (outlook, code), own in sorted(groups.items(), key=lambda pair: (_URGENCY.index(pair[0][0]), -len(pair[1]))):
-        items = [f"{each.gang}{_progress(each)}: {each.reason}" for each in own[:_SHOWN]]
+        groups.setdefault((each.outlook, each.reason.code, _heading(each)), []).append(each)
+    for (_, code, heading), own in sorted(groups.items(), key=lambda pair: (_URGENCY.index(pair[0][0]), -len(pair[1]))):
+        items = [_item(each) for each in own[:_SHOWN]]
         items += [f"also {sample([each.gang for each in own[_SHOWN:]])}"] if own[_SHOWN:] else []
-        yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {_OUTLOOKS[outlook]}", items)
+        yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {heading}", items)
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
@@ -53,6 +54,10 @@ def _summary(report: PendingReport) -> Iterator[str]:
 
 
 def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
+    if found.status is Status.UNKNOWN and report.pending:
+        yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
+        yield paragraph(f"Will it start? {report.pending[0].advice}", indent="  ")
+        return
     if found.status is Status.UNKNOWN:
         yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
         return
@@ -69,7 +74,8 @@ def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
         yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
         yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} stays pending under {report.policy}.")
-        lines = [f"Cause: {each.reason}", f"Will waiting help? {each.advice}"]
+        held = [f"Held by: {_holders(each)}"] if each.holders else []
+        lines = [f"Cause: {each.reason}", *held, f"Will waiting help? {each.advice}"]
         lines += [f"The cluster reports: {each.message}"] if each.message else []
         yield "\n".join(paragraph(line, indent="  ") for line in lines)
     if found.placement is not None:
@@ -89,6 +95,23 @@ def _constraints(found: Explanation) -> Iterator[str]:
     for i, correction in enumerate(found.corrections):
         changes = "this change" if len(correction.steps) == 1 else "all of these changes"
         yield _list(f"{'Or' if i else 'It fits'} with {changes}:", correction.steps)
+
+
+def _holders(gang: Diagnosis, count: int | None = None) -> str:
+    return ", ".join(f"{each.workload} ({in_words(each.resource, each.amount)})" for each in gang.holders[:count])
+
+
+def _heading(gang: Diagnosis) -> str:
+    if gang.depends_on_order:
+        return "whether waiting helps depends on the order of events"
+    return "a timeout must pass first" if gang.after_timeouts else _OUTLOOKS[gang.outlook]
+
+
+def _item(gang: Diagnosis) -> str:
+    text = f"{gang.gang}{_progress(gang)}: {gang.reason}"
+    if gang.depends_on_order or gang.after_timeouts or gang.outlook in (Outlook.STUCK, Outlook.UNKNOWN):
+        return f"{text}. {gang.advice}"
+    return f"{text}. Held by {_holders(gang, 2)}." if gang.holders else text
 
 
 def _progress(gang: Diagnosis) -> str:

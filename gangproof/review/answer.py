@@ -130,6 +130,7 @@ _CHECK = View(
     "Check",
     "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.",
     "title result.question result.summary result.by_design result.gangs result.queues result.resources result.caveats",
+    "result.depends_on_order result.after_timeouts",
     At("verdict", Verdict.to_json),
     violations=each("result.violations", _COUNTEREXAMPLE),
     mapping=_no_mapping,
@@ -155,7 +156,7 @@ _BEST = View(
 _OUTLOOK = View(
     "GangOutlook",
     "Whether waiting helps a pending gang. message is the real scheduler's.",
-    "gang outlook advice message",
+    "gang outlook advice message depends_on_order after_timeouts holders is_sampled",
 )
 _REVIEW = View(
     "Review",

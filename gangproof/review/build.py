@@ -8,10 +8,10 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from gangproof._aliases import ignores_released_argument
-from gangproof.analysis.diagnosis import Diagnosis, diagnose
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.lasting import lasting
-from gangproof.analysis.verification import Result, Verdict, verify
-from gangproof.analysis.verification.deadlocked import deadlocked, reconciled
+from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
 from gangproof.fixes import Fixes
 from gangproof.fixes.search import fixes_of
@@ -19,7 +19,7 @@ from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
 from gangproof.review.subject import Subject, read
-from gangproof.systems import stand_in_caveats
+from gangproof.systems import default_policy, stand_in_caveats
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.ray.verdicts import verify_ray
 from model.notebook import Displayed
@@ -30,6 +30,7 @@ from reference.manifests import System
 from solver_placement import explain
 
 QUICK_FIX_SECONDS = 20.0
+_HOPELESS = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
 MAX_EXPLAINED = 5
 """The number of pending gangs, oldest first, that get corrections."""
 
@@ -118,19 +119,16 @@ def build(
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
-        verified = verify(cluster, system=system, time_limit=budget.check_seconds, max_states=budget.max_states)
-        stuck = deadlocked(cluster, budget.check_seconds, verified.results)
-        waiting = tuple(_waiting(cluster, placed, budget, options, stuck))
+        verified, diagnoses = _analysed(question, placed, budget, options)
+        waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
         ray = RayAnalysis(question, budget.check_seconds)
         verified, own = verify_ray(ray, subject.caveats), {each.gang: each for each in ray.pending}
         waiting = tuple(
             replace(each, greedy=found.reason, diagnosis=found) if (found := own.get(each.gang.name)) else each
-            for each in _waiting(cluster, placed, budget, None, {})
+            for each in _waiting(cluster, placed, budget, {})
         )
     results = verified.results
-    if isinstance(question, Cluster) and not options and placed.policy == verified.policy:
-        results = reconciled(cluster, results, (each.diagnosis for each in waiting if each.diagnosis))
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
     cautions = [*placed.cautions, *(each.text for each in stand_in_caveats(cluster, placed.policy))]
     if not checks:  # otherwise each check shows them
@@ -150,7 +148,7 @@ def build(
                 (*(each for check in checks for each in check.result.caveats), *placed.caveats, *subject.caveats)
             )
         ),
-        lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10),
+        lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
     )
 
 
@@ -181,30 +179,46 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False,
     return replace(review, fixes=found)
 
 
-def _waiting(
-    cluster: Cluster,
-    placed: Placed,
-    budget: Budget,
-    options: Mapping[str, object] | None,
-    stuck: Mapping[str, Diagnosis],
-) -> Iterator[Waiting]:
+def _analysed(
+    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None
+) -> tuple[Verification, dict[str, Diagnosis]]:
+    """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
+    analysis, seconds = Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
+    is_own = not options and placed.policy == default_policy(cluster)
+    verified = verify(cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None)
+    found = () if placed.refusals else prospects(cluster, placed.policy, time_limit=seconds, analysis=analysis).pending
+    diagnoses = {each.gang: each for each in found}
+    if is_own:
+        verified = replace(verified, results=tuple(_with_outlooks(each, diagnoses) for each in verified.results))
+    return verified, diagnoses
+
+
+def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result:
+    """Add whether the snapshot can still avoid a violation, and which timeouts end it."""
+    if not result.gangs:
+        return result
+    own = [diagnoses[name] for name in result.gangs if name in diagnoses]
+    is_certain = any(each.in_snapshot for each in result.violations) or (
+        result.question is not Question.BELOW_MINIMUM and any(each.outlook in _HOPELESS for each in own)
+    )
+    timeouts = sorted({name for each in own for name in each.after_timeouts})
+    return replace(result, depends_on_order=not is_certain, after_timeouts=tuple(timeouts))
+
+
+def _waiting(cluster: Cluster, placed: Placed, budget: Budget, diagnoses: Mapping[str, Diagnosis]) -> Iterator[Waiting]:
     holds, left = cluster.on_hold(), {app.name for app in placed.cluster.applications}
     greedy, optimal = {**holds, **placed.greedy.pending}, {**holds, **placed.solution.placement.pending}
-    gangs = [each.definition for name, each in cluster.gangs().items() if name in greedy or name in optimal]
+    pending = greedy.keys() | optimal.keys() | diagnoses.keys()
+    gangs = [each.definition for name, each in cluster.gangs().items() if name in pending]
     gangs.sort(key=lambda app: (app.name not in greedy, app.submitted, app.name))
-    diagnoses = {}
-    if placed.run and not placed.refusals:
-        found = diagnose(cluster, placed.policy, placed.run, options=options, time_limit=budget.check_seconds)
-        diagnoses = {each.gang: stuck.get(each.gang, each) for each in found}
+    stuck = {name for name, each in diagnoses.items() if each.bound and each.outlook is Outlook.STUCK}
     explained = []
     if (
         len(cluster.nodes) <= MAX_DETAILED_NODES
         and not placed.refusals
         and features(placed.cluster) & RULES <= explain.SUPPORTED_FEATURES
     ):
-        explained = [app.name for app in gangs if app.name in greedy and app.name in left - stuck.keys()][
-            :MAX_EXPLAINED
-        ]
+        explained = [app.name for app in gangs if app.name in greedy and app.name in left - stuck][:MAX_EXPLAINED]
     for app in gangs:
         corrections = _corrections(placed, app.name, budget.place_seconds / 20) if app.name in explained else ()
         reasons = greedy.get(app.name, "admitted"), optimal.get(app.name, "admitted")

@@ -116,7 +116,9 @@ def trace_of(cluster: Cluster, violation: Violation) -> Trace:
             if step.event in (Event.FINISH, Event.TIMEOUT):
                 counts.subtract({key: count for key, count in counts.items() if key[0] == gang})
             for node in step.nodes:
-                if not step.placeholders and counts[cell(gang, node, True)]:  # replaced or evicted
+                if (
+                    step.event is not Event.POD_END and not step.placeholders and counts[cell(gang, node, True)]
+                ):  # replaced or evicted
                     counts.update({cell(gang, node, True): -1, cell(gang, node, False): 1})
                     counts[cell(gang, node, False)] -= step.event is Event.EVICT
                 else:

@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import pkgutil
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.systems.profile import Profile
 from reference.cluster import Caveat, Cluster
+from reference.cluster.controller import PodLoss
 from reference.framework import PolicyRun, get_policy
+
+if TYPE_CHECKING:
+    from reference.dynamics import Scheduler
 
 PROFILES: Final[dict[str, Profile]] = {}
 DEFAULT_POLICIES: Final[dict[str, str]] = {}
@@ -36,6 +41,18 @@ def default_policy(cluster: Cluster) -> str:
     return DEFAULT_POLICIES.get(cluster.system) or STAND_INS.get(cluster.system, "yunikorn")
 
 
+def profile_of(policy: str) -> Profile | None:
+    """Return the system that ``policy`` is the reference scheduler of."""
+    return next((each for each in PROFILES.values() if each.policy == policy and not each.is_stand_in), None)
+
+
+def scheduler_of(policy: str, options: Mapping[str, object] | None = None) -> Scheduler:
+    """Return a policy as the scheduler of the transition model."""
+    profile = profile_of(policy) or Profile("", policy)
+    scheduler: Scheduler = pkgutil.resolve_name(profile.scheduler)(get_policy(policy), options)
+    return scheduler
+
+
 def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
     """Return a caveat if ``policy`` only stands in for the cluster's scheduler."""
     if STAND_INS.get(cluster.system) != policy:
@@ -48,4 +65,14 @@ def run_scheduler(
 ) -> PolicyRun:
     """Run ``policy``, by default the cluster's own scheduler. Raises InputError for an unknown policy or option."""
     run = get_policy(policy or default_policy(cluster)).run(cluster, options)
-    return replace(run, caveats=(*stand_in_caveats(cluster, run.policy), *run.caveats))
+    return replace(run, caveats=(*stand_in_caveats(cluster, run.policy), *run.caveats, *_whole_losses(cluster, run)))
+
+
+def _whole_losses(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
+    """Name the victims whose controller then deletes their other pods too. A placement does not show that."""
+    victims = {each.victim for each in run.placement.evictions if each.preemptor}
+    gangs = cluster.gangs() if victims else {}
+    for name in sorted({pod.application for pod in cluster.running if pod.name in victims} & gangs.keys()):
+        if (controller := gangs[name].controller) and controller.loss_rule:
+            verb = "fails" if controller.on_pod_loss is PodLoss.ABORT else "restarts"
+            yield Caveat("pod loss", f"{name} loses all its pods and {verb}, because of {controller.loss_rule}", name)

@@ -21,3 +21,7 @@ class Profile:
     """A subclass of ``Remedies``: its own settings that may fix a problem, and the rules of its webhooks."""
     arrivals: str = ""
     """A subclass of ``Arrivals``: what the proofs about any number of future gangs may assume."""
+    scheduler: str = "reference.dynamics:Scheduler"
+    """A subclass of ``Scheduler``: its admission step, timers and state in the transition model."""
+    races: str = ""
+    """A class like ``Races``, if the system has a search of its own."""

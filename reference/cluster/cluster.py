@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof._notebook import Viewed
+from reference.cluster.controller import ResourceQuota
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
 from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
@@ -98,6 +99,7 @@ class Cluster(Viewed):
     """The other names of the gangs that have any."""
     taken_at: int | None = None
     """When ``gangproof snapshot`` collected the input, in microseconds since 1970. None for any other input."""
+    resource_quotas: tuple[ResourceQuota, ...] = ()
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
+from reference.cluster.controller import Controller
 from reference.cluster.gang import Application, CompositeGroup, TaskGroup
 from reference.cluster.reasons import Reason
 
@@ -55,6 +56,8 @@ class GangStatus:
     message: str = ""
     """The real scheduler's message in the status of the gang or of one of its pods."""
     lifetime: Lifetime = Lifetime.UNKNOWN
+    controller: Controller | None = None
+    """None if the input does not have the object that owns its pods."""
 
     @property
     def name(self) -> str:
@@ -96,11 +99,11 @@ def remainder(
     ``placed`` counts pods by task group. ``node_labels`` gives, by task group, the labels of a node with one of them:
     a required topology keeps the rest in that domain. A gang that has its minimum is admitted with one more pod.
     """
-    counts = Counter({group.name: min(placed.get(group.name, 0), group.most) for group in gang.task_groups})
+    counts = Counter({group.name: min(placed.get(group.name, 0), group.max_pods) for group in gang.task_groups})
     if not counts.total():
         return gang
     definitions = {each.name: each for each in gang.composites}
-    left = {g.name: _reduced(g, counts[g.name]) for g in gang.task_groups if g.most > counts[g.name]}
+    left = {g.name: _reduced(g, counts[g.name]) for g in gang.task_groups if g.max_pods > counts[g.name]}
     if not left:
         return None
 
@@ -140,7 +143,7 @@ def remainder(
         return rest
     if len(left) == 1 and not composites:
         (group,) = rest.task_groups
-        size = group.most if group.most > missing else None
+        size = group.max_pods if group.max_pods > missing else None
         return replace(rest, task_groups=(replace(group, min_member=missing, size=size),))
     return replace(rest, min_members=missing)
 
@@ -163,12 +166,12 @@ def without_groups(gang: Application, names: Collection[str]) -> Application:
         gang,
         task_groups=groups,
         composites=tuple(replace(each, children=tuple(c for c in each.children if c in stay)) for each in composites),
-        min_members=min(gang.min_members or 0, sum(each.most for each in groups)) or None,
+        min_members=min(gang.min_members or 0, sum(each.max_pods for each in groups)) or None,
     )
 
 
 def _reduced(group: TaskGroup, placed: int) -> TaskGroup:
-    least, most = max(group.min_member - placed, 0), group.most - placed
+    least, most = max(group.min_member - placed, 0), group.max_pods - placed
     return replace(group, min_member=least, size=None if least == most else most)
 
 

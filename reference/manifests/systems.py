@@ -21,7 +21,7 @@ from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
-from reference.manifests.kubernetes.resource_quotas import note_executor_quota
+from reference.manifests.kubernetes.resource_quotas import note_executor_quota, refusing_quotas
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.queues import namespace_weight
@@ -105,6 +105,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     if system is not None:
         builder.system = system.value
     note_executor_quota(builder)
+    builder.resource_quotas = tuple(refusing_quotas(builder))
     if builder.has_waiting_gangs():
         _note_autoscaler(builder)
     cluster = builder.cluster(read_budgets(builder))

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
+from reference.cluster.edits import stays
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
 from reference.schedulers.amounts import resource_name, show
@@ -300,7 +301,7 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     owner = owners(cluster, app)
     gangs = cluster.gangs()
-    ending = {owner(pod) for pod in cluster.running if not edits.stays(pod)}
+    ending = {owner(pod) for pod in cluster.running if not stays(pod)}
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
         if key == COMPANY:
             continue

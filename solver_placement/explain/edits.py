@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Container, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from reference.cluster import (
@@ -21,7 +21,6 @@ from reference.cluster import (
     Taint,
     TaskGroup,
 )
-from reference.cluster.status import Lifetime
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
@@ -187,56 +186,9 @@ def without_running(owner: Callable[[RunningPod], tuple[str, str]], key: tuple[s
     return lambda cluster: replace(cluster, running=tuple(pod for pod in cluster.running if owner(pod) != key))
 
 
-def stays(pod: RunningPod) -> bool:
-    """Return whether the pod is known never to finish."""
-    return pod.lifetime is Lifetime.SERVICE and not pod.is_terminating
-
-
-def leaves(pod: RunningPod) -> bool:
-    """Return whether the pod is taken to finish. `if_uncertain_work_stays` covers the other case."""
-    return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
-
-
-def uncertain_work(cluster: Cluster) -> list[str]:
-    """Return the gangs, and the pods outside gangs, that may end or stay."""
-    gangs = [each.name for each in cluster.statuses if each.lifetime is Lifetime.UNCERTAIN]
-    pods = [pod for pod in (*cluster.running, *cluster.foreign) if pod.lifetime is Lifetime.UNCERTAIN]
-    return sorted({*gangs, *(pod.name if pod.is_terminating else pod.application or pod.name for pod in pods)})
-
-
-def if_uncertain_work_stays(cluster: Cluster) -> Cluster:
-    """Return the cluster in which that work is a service."""
-
-    def staying(pod: RunningPod) -> RunningPod:
-        if pod.lifetime is not Lifetime.UNCERTAIN:
-            return pod
-        if pod.is_terminating:  # it stays, but not as a member of its gang
-            pod = replace(pod, is_terminating=False, application="", task_group="")
-        return replace(pod, lifetime=Lifetime.SERVICE)
-
-    running, foreign = (tuple(map(staying, pods)) for pods in (cluster.running, cluster.foreign))
-    gangs = (replace(g, lifetime=Lifetime.SERVICE) if g.lifetime is Lifetime.UNCERTAIN else g for g in cluster.statuses)
-    return replace(cluster, running=running, foreign=foreign, statuses=tuple(gangs))
-
-
-def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
-    """Remove these pods of ``cluster.foreign``, and free their resources."""
-    nodes = {node.name: node for node in cluster.nodes}
-    for pod in cluster.foreign:
-        if pod.name in names:
-            nodes[pod.node] = replace(nodes[pod.node], occupied=nodes[pod.node].occupied - pod.resources)
-    staying = tuple(pod for pod in cluster.foreign if pod.name not in names)
-    return replace(cluster, nodes=tuple(nodes.values()), foreign=staying)
-
-
-def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:
-    """Remove these bound pods, inside or outside the queues."""
-    return replace(without_foreign(cluster, names), running=tuple(p for p in cluster.running if p.name not in names))
-
-
 def roomy(app: Application, resource: str) -> Edit:
     """Give every node enough of ``resource`` for the whole gang."""
-    most = sum(group.pod_resource.amount(resource) * group.most for group in app.task_groups)
+    most = sum(group.pod_resource.amount(resource) * group.max_pods for group in app.task_groups)
 
     raised = functools.cache(lambda capacity, amount: Resources({**capacity, resource: amount}))
 

@@ -13,6 +13,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from reference.cluster import Application, Assignment, Cluster, Placement
+from reference.cluster.edits import without_foreign
 from reference.cluster.features import Feature, refuse
 from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.owners import display_names
@@ -24,7 +25,7 @@ from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.engine import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
-from solver_placement.explain.edits import all_of, settled_pods, without_foreign
+from solver_placement.explain.edits import all_of, settled_pods
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
 from solver_placement.explain.flavors import (
     before_flavors,

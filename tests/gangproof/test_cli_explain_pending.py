@@ -35,7 +35,7 @@ def test_alone_it_fits(capsys: pytest.CaptureFixture[str]) -> None:
 
 @pytest.mark.parametrize("arguments", [["churn-features"], ["churn-features", "--after", "yunikorn"]])
 def test_the_text_fits_80_columns(capsys: pytest.CaptureFixture[str], arguments: list[str]) -> None:
-    assert run(["explain-pending", str(EXAMPLE), *arguments]) == 0
+    assert run(["explain-pending", str(EXAMPLE), *arguments]) == (0 if arguments[1:] else 3)  # a race is unknown
     out = capsys.readouterr().out
     assert max(map(len, out.splitlines())) <= 80
     assert out.startswith(("FITS: churn-features", "BLOCKED: churn-features"))
@@ -79,9 +79,15 @@ def test_a_namespace_may_be_left_out_where_that_is_clear(capsys: pytest.CaptureF
 
 
 def test_an_admitted_gang_is_an_answer(capsys: pytest.CaptureFixture[str]) -> None:
+    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE.parent / "volcano-weights/before"), "pretrain")
+    assert (status, said["status"], said["after"], said["pending"]) == (0, "FITS", "volcano", [])
+    assert sum(each["count"] for each in said["placements"]) == 6
+
+
+def test_a_gang_that_starts_only_after_a_timeout_is_not_admitted(capsys: pytest.CaptureFixture[str]) -> None:
     status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "hourly-report")
-    assert (status, said["status"], said["after"], said["pending"]) == (0, "FITS", "yunikorn-current", [])
-    assert sum(each["count"] for each in said["placements"]) == 4
+    (own,) = said["pending"]
+    assert (status, said["admitted"], own["outlook"], own["depends_on_order"]) == (3, [], "unknown", True)
 
 
 def test_a_share_blocks_a_gang_that_fits_the_nodes(capsys: pytest.CaptureFixture[str]) -> None:
@@ -125,7 +131,7 @@ def test_ray_demand(capsys: pytest.CaptureFixture[str], tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("by_name", [False, True])
 def test_a_gang_that_is_predicted_to_start_keeps_the_real_schedulers_message(by_name: bool) -> None:
-    cluster = load([str(EXAMPLE)]).cluster
+    cluster = load([str(EXAMPLE.parent / "volcano-weights/before")]).cluster
     name = gangproof.explain_pending(cluster).starting[0]
     statuses = {**cluster.gangs(), name: replace(cluster.gangs()[name], message="refused by a plugin")}
     report = gangproof.explain_pending(replace(cluster, statuses=tuple(statuses.values())), name if by_name else None)

@@ -19,7 +19,7 @@ spec:
     replicas: 6
     template:
       spec:
-        containers: [{name: main, image: train, resources: {requests: {cpu: "4"}, limits: {nvidia.com/gpu: "1"}}}]
+        containers: [{name: main, image: train, resources: {requests: {cpu: "4", nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}]
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -32,4 +32,4 @@ spec:
     replicas: 4
     template:
       spec:
-        containers: [{name: main, image: train, resources: {requests: {cpu: "4"}, limits: {nvidia.com/gpu: "1"}}}]
+        containers: [{name: main, image: train, resources: {requests: {cpu: "4", nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}]

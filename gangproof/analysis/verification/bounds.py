@@ -56,11 +56,18 @@ class Claim:
     asks: list[tuple[Shape, int]]
     bound: Sequence[RunningPod]
     quotas: tuple[Quota, ...]
+    held: Sequence[tuple[Shape, int]] = ()
+    """Pods that it has on nodes which are not known."""
 
     @cached_property
     def size(self) -> Resources:
         """The sum of all its pods."""
-        return total([*(shape.request * count for shape, count in self.asks), *(pod.resources for pod in self.bound)])
+        return total(
+            [
+                *(shape.request * count for shape, count in (*self.asks, *self.held)),
+                *(pod.resources for pod in self.bound),
+            ]
+        )
 
 
 class Room:
@@ -87,7 +94,9 @@ class Room:
     def _around(self) -> Neighbourhood:
         cluster, around = self.inventory.cluster, Neighbourhood()
         around.nodes.update((node.name, node) for node in cluster.nodes)
-        has_rules = any(group.neighbours.minds_others for app in cluster.applications for group in app.task_groups)
+        has_rules = any(
+            group.neighbours.has_required_rules for app in cluster.applications for group in app.task_groups
+        )
         for pod in (*self._fixed, *cluster.foreign):
             if (has_rules or pod.neighbours.anti_affinity) and pod.node in around.nodes:
                 around.change(pod.node, pod.neighbours, 1)
@@ -103,7 +112,7 @@ class Room:
         used = self._used.get(quota, NOTHING)
         return {name: limit - used.amount(name) for name, limit in quota.maximum.items()}
 
-    def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.most) -> Claim:
+    def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.max_pods) -> Claim:
         """Return the claim of a gang that asks for ``count`` pods of each task group."""
         app = self.inventory.left[name]
         asks = [(self._shape(group), count(group)) for group in app.task_groups if count(group)]
@@ -113,7 +122,7 @@ class Room:
     def _shape(self, group: TaskGroup) -> Shape:
         own = group.neighbours
         has_rules = (
-            own.minds_others
+            own.has_required_rules
             or any(selects(term.selector, own) for term in self._competing_terms)
             or any(self._around.anti_affinity.selecting(own))
         )
@@ -204,6 +213,7 @@ class Room:
         def taken(claim: Claim) -> tuple[int, int]:
             costs = [(share(other.request) * self._meet(shape, other), count) for other, count in claim.asks]
             whole = sum(cost * count for cost, count in costs) + sum(share(pod.resources) for pod in claim.bound)
+            whole += sum(share(other.request) * self._meet(shape, other) * count for other, count in claim.held)
             return whole, min(costs, default=(0, 0))[0]
 
         closing = (
@@ -250,13 +260,13 @@ class Room:
         slots, _, most = self._slots_of(shape)
         whole = sum(min(_ratio(pod.resources, shape.request), slots.get(pod.node, 0)) for pod in claim.bound)
         smallest = UNLIMITED if claim.asks else 0
-        for other, count in claim.asks:
+        for i, (other, count) in enumerate((*claim.asks, *claim.held)):
             if (cost := self._costs.get((shape, other))) is None:
                 cost = (
                     1 if other is shape else min(_ratio(other.request, shape.request), most) * self._meet(shape, other)
                 )
                 self._costs[shape, other] = cost
-            whole, smallest = whole + cost * count, min(smallest, cost)
+            whole, smallest = whole + cost * count, min(smallest, cost) if i < len(claim.asks) else smallest
         return whole, smallest
 
 

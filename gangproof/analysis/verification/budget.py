@@ -27,5 +27,19 @@ class Budget:
         self._spent += 1
         if self._spent > self._states:
             raise Exhausted(f"the limit of {self._states:,} states was reached")
+        self.check()
+
+    def check(self) -> None:
+        """Raise Exhausted if the time is up."""
         if not self.seconds_left:
             raise Exhausted(f"the time limit of {self._seconds:g} s was reached")
+
+    def renewed(self) -> Budget:
+        """Return a budget with the same limits that counts from now."""
+        return Budget(self._seconds, self._states)
+
+    def share(self, states: int) -> Budget:
+        """Return a budget of at most ``states`` with the same deadline."""
+        part = Budget(self._seconds, min(states, self._states))
+        part._deadline = self._deadline
+        return part

@@ -6,20 +6,80 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from gangproof.analysis.jobs import can_finish, needs_minimum
-from gangproof.analysis.verification.results import Event, Step, Violation
-from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod
-from reference.cluster.status import Lifetime, is_whole
-from reference.errors import sample
-from solver_placement.explain.edits import stays
+from gangproof.analysis.verification.results import Violation
+from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
+from reference.cluster.controller import Needs
+from reference.cluster.edits import leaves, stays, without_foreign
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model, state
+from reference.dynamics.events import Step, arriving, binding, finishing, listed
+from reference.dynamics.pods import refreshed
+from reference.dynamics.workloads import SPARK, is_spare, spark_role
+
+__all__ = ["Inventory", "arriving", "binding", "finishing", "has_minimum", "listed", "prefixed", "violation"]
+
+
+def needs_peers(gang: GangStatus) -> bool:
+    """Return whether the gang makes no progress below its minimum, with or without gang scheduling."""
+    return gang.definition.is_gang or (gang.controller is not None and gang.controller.needs is not Needs.ANY_POD)
 
 
 def has_minimum(gang: GangStatus, pods: Sequence[RunningPod]) -> bool:
-    """Return whether the gang can run to its end with these pods. Other workloads need only one."""
-    if not needs_minimum(gang):
-        return bool(pods)
-    counts = Counter(pod.task_group for pod in pods)
-    return len(pods) + gang.succeeded >= gang.minimum and (gang.succeeded > 0 or is_whole(gang.definition, counts))
+    """Return whether the gang has its minimum with these pods. Where pods are independent, one is enough."""
+    return state.has_minimum(gang, gang.definition, pods) if needs_peers(gang) else bool(pods)
+
+
+def may_stay(model: Model, name: str) -> bool:
+    """Return whether a workload of the snapshot may keep its pods even if the scheduler places all of them."""
+    workload, first = model.workloads[name], model.snapshot
+    gangs, pods = first.members[name][0], first.pods_of(name)
+    if workload.lifetime is not Lifetime.BATCH:
+        return True
+    if workload.kind == SPARK:
+        roles: list[RunningPod | TaskGroup] = [*pods, *(g for gang in gangs for g in gang.definition.task_groups)]
+        if not any(map(workload.is_essential, roles)) and not any(pod.is_placeholder for pod in pods):
+            return True
+    return name not in first.running and bool(pods) and any(g.status.hold and not g.uncreated for g in gangs)
+
+
+def at_worst(model: Model) -> Cluster:
+    """Return the snapshot in which all work that may keep its pods is a service."""
+    return _for_proofs(model, [name for name in model.snapshot.members if may_stay(model, name)])
+
+
+def at_best(model: Model) -> Cluster:
+    """Return the snapshot in which all work ends that may."""
+    cluster, ending = _for_proofs(model, []), {each.subjects[0] for each in model.endings(model.snapshot)}
+    done = {gang.name for name in ending - model.snapshot.running for gang in model.snapshot.members[name][0]}
+    return replace(cluster, applications=tuple(app for app in cluster.applications if app.name not in done))
+
+
+def _for_proofs(model: Model, staying: Collection[str]) -> Cluster:
+    """All pods exist, and the pods outside the queues that end are work like any other."""
+    first, labels = model.snapshot, {node.name: node.labels for node in model.cluster.nodes}
+    cut = (gang for gang in first.gangs.values() if gang.uncreated)
+    whole = (replace(gang, waiting=Counter(gang.waiting) + Counter(gang.uncreated), uncreated={}) for gang in cut)
+    cluster = model.cluster_of(first.with_gangs(refreshed(gang, labels) for gang in whole))
+    pods = {pod.name for name in staying for pod in first.pods_of(name)}
+    gangs = {gang.name for name in staying for gang in first.members[name][0]}
+
+    def adjusted(pod: RunningPod) -> RunningPod:
+        if is_spare(pod):  # it ends at its timeout
+            return replace(pod, is_terminating=True, lifetime=Lifetime.BATCH)
+        if pod.name not in pods or stays(pod):
+            return pod
+        if pod.is_terminating:  # it stays, but not as a member of its gang
+            pod = replace(pod, is_terminating=False, application="", task_group="")
+        return replace(pod, lifetime=Lifetime.SERVICE)
+
+    leaving = {
+        p.name: replace(p, queue="", application="") for p in cluster.foreign if leaves(p) and p.name not in pods
+    }
+    return replace(
+        without_foreign(cluster, leaving),
+        running=(*map(adjusted, cluster.running), *leaving.values()),
+        statuses=tuple(replace(g, lifetime=Lifetime.SERVICE) if g.name in gangs else g for g in cluster.statuses),
+    )
 
 
 class Inventory:
@@ -37,7 +97,7 @@ class Inventory:
             name: app
             for name, app in self.left.items()
             if name not in self.pods
-            or not (has_minimum(self.gangs[name], self.pods[name]) or can_finish(app, self.pods[name]))
+            or not (has_minimum(self.gangs[name], self.pods[name]) or _has_executor(self.pods[name]))
         }
         """The gangs that still need their minimum, oldest first."""
         self.holders = [name for name in self.waiting if name in self.pods]
@@ -85,35 +145,30 @@ class Inventory:
         self, summary: str, reasons: Mapping[str, Reason], steps: Iterable[Step] = (), *, in_snapshot: bool = False
     ) -> Violation:
         """Return a violation with the queues and resources that the reasons name."""
-        queues = {self.gangs[name].definition.queue for name in reasons}
-        queues.update(str(each.details.get("queue", "")) for each in reasons.values())
-        resources = {str(each.details["resource"]) for each in reasons.values() if "resource" in each.details}
-        return Violation(
-            summary, dict(reasons), tuple(steps), tuple(sorted(queues - {""})), tuple(sorted(resources)), in_snapshot
-        )
+        return violation(self.cluster, summary, reasons, steps, in_snapshot=in_snapshot)
 
 
-def listed(names: Collection[str], singular: str = "", plural: str = "") -> str:
-    """Return the first few names, followed by the verb that agrees with them."""
-    text = " and ".join(names) if len(names) == 2 else sample(list(names), 3)
-    return f"{text} {singular if len(names) == 1 else plural}".rstrip()
+def violation(
+    cluster: Cluster,
+    summary: str,
+    reasons: Mapping[str, Reason],
+    steps: Iterable[Step] = (),
+    *,
+    in_snapshot: bool = False,
+) -> Violation:
+    """Return a violation with the queues and resources that the reasons name."""
+    gangs = cluster.gangs()
+    queues = {gangs[name].definition.queue for name in reasons if name in gangs}
+    queues.update(str(each.details.get("queue", "")) for each in reasons.values())
+    resources = {str(each.details["resource"]) for each in reasons.values() if "resource" in each.details}
+    return Violation(
+        summary, dict(reasons), tuple(steps), tuple(sorted(queues - {""})), tuple(sorted(resources)), in_snapshot
+    )
 
 
-def finishing(names: Collection[str]) -> tuple[Step, ...]:
-    """Return the step in which these owners finish, or no step if there are none."""
-    return (Step(Event.FINISH, tuple(names), listed(names, "finishes", "finish")),) if names else ()
-
-
-def arriving(names: Collection[str]) -> tuple[Step, ...]:
-    """Return the step in which these gangs arrive, or no step if there are none."""
-    return (Step(Event.ARRIVE, tuple(names), listed(names, "arrives", "arrive in this order")),) if names else ()
-
-
-def binding(gang: str, group: str, nodes: Sequence[str], *, placeholders: bool = False) -> Step:
-    """Return the step in which a task group gets one pod on each of ``nodes``."""
-    noun = "placeholder" if placeholders else "pod"
-    text = f"{gang} gets {len(nodes)} {noun}{'s' * (len(nodes) > 1)} for {group} on {listed(dict.fromkeys(nodes))}"
-    return Step(Event.BIND, (gang,), text, group, tuple(nodes), placeholders)
+def _has_executor(pods: Iterable[RunningPod]) -> bool:
+    """A Spark application can finish with its driver and one executor, whatever its minimum."""
+    return {"driver", "executor"} <= {spark_role(pod) for pod in pods if not pod.is_placeholder}
 
 
 def prefixed(text: str, reason: str) -> Reason:

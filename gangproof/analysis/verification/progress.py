@@ -1,145 +1,263 @@
-"""Deadlock and starvation under a scheduler that tries a whole gang at a time: Volcano and kube-scheduler."""
+"""Deadlock and starvation in every order in which gangs arrive, get their pods and finish."""
 
 from __future__ import annotations
 
+import contextlib
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
-from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.jobs import needs_minimum
-from gangproof.analysis.verification.bounds import Claim, Room
-from gangproof.analysis.verification.budget import Exhausted
-from gangproof.analysis.verification.inventory import listed, prefixed
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.forecast import Outcomes
+from gangproof.analysis.verification.inventory import listed, needs_peers, prefixed, violation
+from gangproof.analysis.verification.parts import isolated, split
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
-from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.runs import Runs, State
+from gangproof.analysis.verification.runs import Order, Runs, cause_of
 from reference.cluster import Reason
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model, State
+from reference.dynamics.workloads import SPARK
 
 MAX_ORDERS: Final = 12
 """How many gangs are each tried as the first to arrive."""
+EVERY_ORDER: Final = "every order of arrival and completion was tried"
 
 
 class Progress:
-    """Rules out gangs by counting, and runs the scheduler on the rest."""
+    """Rules out gangs by counting, and searches the runs for the rest. Methods raise Exhausted.
 
-    def __init__(self, rules: Rules, runs: Runs) -> None:
-        self._rules, self._runs, self._now = rules, runs, runs.inventory
-        self._alone: dict[str, bool] = {}
+    With ``timed_gangs_are_covered``, another search covers the orders in which gangs with placeholders arrive.
+    """
+
+    def __init__(self, analysis: Analysis, budget: Budget, *, timed_gangs_are_covered: bool = False) -> None:
+        self._analysis, self._model, self._budget = analysis, analysis.model, budget
+        self._runs, self._suspects = Runs(analysis.model, budget), analysis.suspects(budget)
+        rules, state = analysis.rules, analysis.model.snapshot
+        assert rules is not None
+        self._rules = rules
+        timed = {g.workload for g in state.gangs.values() if g.name in rules.inventory.left and rules.has_timer(g.name)}
+        self._holders = [name for name in self._suspects.holders if name not in timed]
+        self._is_covered = timed_gangs_are_covered and not self._holders
+
+    # Starvation
 
     def never_starts(self) -> Result:
-        """Decide whether a gang can be left waiting with nothing left to finish. Raises Exhausted."""
-        question, (blocked, suspects) = Question.NEVER_STARTS, self._suspects
-        if not suspects:
-            return Result(question, Verdict.HOLDS, "each waiting gang fits once the running work has finished")
-        found: list[Violation] = []
-        try:
-            for state in self._likely_states(blocked, suspects):
-                if state.stuck.keys() - {name for each in found for name in each.reasons}:
-                    found = [each for each in found if each.reasons.keys() - state.stuck.keys()]
-                    found.append(self._starvation(state))
-                    if len(state.stuck) == len(suspects):
-                        break
-        except Exhausted:
-            if not found:
-                raise
-        if not found and (last := next((each for each in self._other_states(suspects) if each.stuck), None)):
-            found.append(self._starvation(last))
-        # The runs drop a gang whose pods are evicted, which must not hide that it could never have started.
-        for name in (name for name in self._now.holders if not found and not self._starts_alone(name)):
-            found.append(self._starvation_alone(name))
-        if found:
-            return Result.violated(question, *found)
-        return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+        """Decide whether a gang can be left waiting with nothing left to finish."""
+        question, analysis = Question.NEVER_STARTS, self._analysis
+        suspects, gap = self._suspects.gangs, analysis.gap
+        holds = Result(question, Verdict.HOLDS, "each waiting gang fits once the running work has finished")
+        if not suspects and gap is None:
+            return holds
+        names, forecast, outcomes = analysis.waiting(self._budget), analysis.forecast, Outcomes()
+        forecast.sample(names, self._budget)
+        is_complete = False
+        with contextlib.suppress(*(Exhausted,) if forecast.outcomes.bad or not suspects else ()):
+            if not self._is_covered and set(suspects) - forecast.outcomes.bad.keys():
+                for states in self._likely_runs():
+                    outcomes.follow(self._runs, states, names)
+            if not outcomes.bad and not forecast.outcomes.bad:
+                forecast.examine(names, self._budget)
+            if not outcomes.bad and not forecast.outcomes.bad:
+                is_complete = self._search(outcomes, names)
+        if bad := outcomes.bad | forecast.outcomes.bad:
+            return Result.violated(question, *self._starvations(bad, names))
+        for name, state in (outcomes.doubtful | forecast.outcomes.doubtful).items():
+            return Result(question, Verdict.UNKNOWN, f"{name} starts only if {condition(self._runs, state)}")
+        if is_complete and not self._is_covered:
+            return replace(holds, summary=EVERY_ORDER)
+        is_proved = is_complete and all(name in forecast.proved or name in forecast.outcomes.good for name in names)
+        return holds if gap is None or (is_proved and forecast.proved >= set(names)) else replace(holds, caveats=(gap,))
 
-    def never_admitted(self) -> Result:
-        """Decide whether a gang without pods is refused even on the empty cluster. Raises Exhausted."""
-        names = sorted(self._rules.not_admitted(self._now.uncreated, ()))
-        refused = {n: Reason.of(why) for n in names if (why := self._runs.alone(self._now, n).pending.get(n))}
-        if not refused:
-            return Result(Question.NEVER_STARTS, Verdict.HOLDS, "gangs without pods were checked for admission only")
-        text = f"{listed(refused, 'is', 'are')} not enqueued even on the empty cluster"
-        return Result.violated(Question.NEVER_STARTS, self._now.violation(text, refused))
+    def _search(self, outcomes: Outcomes, names: Sequence[str]) -> bool:
+        """Record all runs, or those up to the first bad one. Return whether the budget was enough."""
+        if self._is_covered:
+            return True
+        for runs, states, own in self._all_runs(self._suspects.gangs or names, is_needed=bool(self._suspects.gangs)):
+            for state in states:
+                outcomes.add(runs, state, [name for name in names if name in own])
+                if outcomes.bad:
+                    return True
+        return True
+
+    def _starvations(self, bad: dict[str, State], names: Sequence[str]) -> Iterator[Violation]:
+        states = {id(state): state for state in bad.values()}.values()
+        stuck = [(state, [n for n in names if n in bad and self._is_stuck(state, n)]) for state in states]
+        covered: set[str] = set()
+        for state, own in sorted(stuck, key=lambda each: -len(each[1])):
+            if not covered.issuperset(own):
+                covered.update(own)
+                yield self._starvation(state, own)
+
+    def _is_stuck(self, state: State, name: str) -> bool:
+        return not state.has_started(name) and (name in state.gangs or "not submitted" not in state.failed[name])
+
+    def _starvation(self, state: State, names: Sequence[str]) -> Violation:
+        reasons = {name: cause_of(state, name) for name in names}
+        workloads = list(dict.fromkeys(state.gangs[name].workload for name in names if name in state.gangs))
+        text = f"{listed(names)} can wait forever, even after all other work has finished"
+        rest, already = self._runs.rest(state), False
+        if state.looping:
+            text = f"{listed(sorted(state.looping))} can be evicted and placed again without end"
+        elif staged := _staged(self._model, state, workloads):
+            text, already = staged, self._is_in_snapshot(state, workloads)
+        elif rest and rest.timeouts and not self._analysis.forecast.hopeless.issuperset(names):
+            text = f"{listed(names)} may not start until a placeholder timeout passes"
+        return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+
+    # Deadlock
 
     def deadlock(self) -> Result:
-        """Decide whether partly placed gangs can block each other. Raises Exhausted."""
-        question, now = Question.DEADLOCK, self._now
-        if self._rules.is_atomic and sum(name in now.pods or not self._is_atomic(name) for name in now.waiting) < 2:
-            return Result(question, Verdict.HOLDS, "the scheduler binds a gang's minimum all at once", by_design=True)
-        blocked, suspects = self._suspects
-        if sum(name in now.pods or not self._is_atomic(name) for name in suspects) < 2:
+        """Decide whether workloads that each have a part of their pods can block each other."""
+        question, state = Question.DEADLOCK, self._model.snapshot
+        held = [n for n in holders(self._model, state) if any(g.status.hold for g in state.members[n][0])]
+        if self._is_covered and not held:
+            return Result(question, Verdict.HOLDS, "", by_design=True)
+        names = {*self._suspects.holders, *held}
+        if len(names) < 2:
+            workloads = [self._model.workloads[name] for name in state.members if name not in state.running]
+            is_atomic = all(
+                g.definition.is_gang for w in workloads if w.is_interdependent for g in state.members[w.name][0]
+            )
+            if (
+                self._rules.is_atomic
+                and is_atomic
+                and not any(w.kind for w in workloads)
+                and len(holders(self._model, state)) < 2
+            ):
+                return Result(
+                    question, Verdict.HOLDS, "the scheduler binds a gang's minimum all at once", by_design=True
+                )
             return Result(question, Verdict.HOLDS, "at most one gang can stay partly placed")
-        first = self._runs.play([()], drained=True)
-        for state in itertools.chain(first, self._likely_states(blocked, suspects), self._other_states(suspects)):
-            now, stuck = state.now, state.stuck
-            if stuck and len(now.holders) > 1 and any(self._grows_alone(state, name) for name in now.holders):
-                held = {name: f"holds {len(now.pods[name])} of {now.gangs[name].minimum} pods" for name in now.holders}
-                reasons = {name: prefixed(text, stuck[name]) for name, text in held.items()}
-                already = all(step.event is Event.FINISH for step in state.steps)
-                text = f"{listed(reasons)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
-                return Result.violated(question, now.violation(text, reasons, state.steps, in_snapshot=already))
-        return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+        gangs = [gang.name for name in sorted(names) for gang in state.members[name][0]]
+        own = [self._runs.play(self._runs.drained(self._analysis.start)), self._runs.play(self._analysis.start)]
+        every = (states for _, states, _ in self._all_runs(gangs, is_needed=True))
+        doubt = ""
+        for each in itertools.chain.from_iterable(itertools.chain(own, self._likely_runs(), every)):
+            if (rest := self._runs.rest(each)) and not rest.harmless and not (doubt and rest.optional):
+                if stuck := deadlocked(self._runs, each):
+                    if not rest.optional:
+                        return Result.violated(question, self._deadlock(each, stuck))
+                    doubt = (
+                        f"{listed(stuck)} can each hold a part, and then go on only if {condition(self._runs, each)}"
+                    )
+        return Result(question, Verdict.UNKNOWN, doubt) if doubt else Result(question, Verdict.HOLDS, EVERY_ORDER)
 
-    def _is_atomic(self, name: str) -> bool:
-        gang = self._now.gangs[name]
-        return self._rules.is_atomic and (gang.definition.is_gang or not needs_minimum(gang))
+    def _deadlock(self, state: State, workloads: Sequence[str]) -> Violation:
+        reasons: dict[str, Reason] = {}
+        for gang in (gang for name in workloads for gang in state.members[name][0] if gang.lacks_pods):
+            held = f"holds {len(gang.pods)} of {gang.status.minimum} pods"
+            is_part = gang.pods and not gang.has_minimum
+            reasons[gang.name] = prefixed(held, cause_of(state, gang.name)) if is_part else cause_of(state, gang.name)
+        already = self._is_in_snapshot(state, workloads)
+        text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+        text = _staged(self._model, state, workloads) or text
+        return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
 
-    def _grows_alone(self, state: State, name: str) -> bool:
-        return len(self._runs.alone(state.now, name).now.pods.get(name, ())) > len(state.now.pods[name])
+    def _is_in_snapshot(self, state: State, workloads: Collection[str]) -> bool:
+        first = self._model.snapshot
+        gangs = {gang.name for name in workloads for gang in state.members[name][0]}
+        is_changed = any(
+            step.event in (Event.BIND, Event.CREATE, Event.ARRIVE) and gangs & {*step.gangs} for step in state.steps
+        )
+        return not is_changed and all(first.pods_of(name) == state.pods_of(name) for name in workloads)
 
-    def _starvation(self, state: State) -> Violation:
-        text = f"{listed(state.stuck)} can wait forever, even after all other work has finished"
-        return self._now.violation(text, state.stuck, state.steps)
+    # Orders of arrival
 
-    def _starvation_alone(self, name: str) -> Violation:
-        reason = Reason.of(self._runs.alone(self._now, name).pending[name])
-        return self._now.violation(f"{name} does not start even after all other work has finished", {name: reason})
+    def _likely_runs(self) -> Iterator[Iterator[State]]:
+        """Yield the runs that most often get stuck. The running work finishes first, and only suspects arrive."""
+        runs, suspects = self._runs, self._suspects
+        state = runs.drained(self._model.unsubmitted())
+        firsts = [
+            (),
+            suspects.blocked if suspects.blocked != suspects.gangs else (),
+            tuple(self._rules.inventory.coming),
+        ]
+        for first in dict.fromkeys(firsts):
+            yield runs.play(state, waves=[first, suspects.gangs] if first else [suspects.gangs])
+        if len(suspects.holders) > 1:
+            yield runs.play(state, Order.INTERLEAVED, [suspects.gangs])
+        absent = {gang.name for gangs in state.absent.values() for gang in gangs}
+        for name in [name for name in suspects.gangs if name in absent][: MAX_ORDERS * (len(suspects.gangs) > 1)]:
+            if name not in self._analysis.forecast.hopeless and not self._analysis.forecast.outcomes.bad:
+                yield runs.play(state, waves=[[name], suspects.gangs])
 
-    def _likely_states(self, blocked: Sequence[str], suspects: Sequence[str]) -> Iterator[State]:
-        yield from self._runs.play([suspects], drained=True)
-        if blocked and blocked != suspects:
-            yield from self._runs.play([blocked, suspects], drained=True)
-        if self._now.coming:
-            yield from self._runs.play([self._now.coming, suspects], drained=True)
+    def _all_runs(self, gangs: Collection[str], *, is_needed: bool) -> Iterator[tuple[Runs, Iterator[State], set[str]]]:
+        """Yield the search of each part that has one of these gangs. One that is not needed gets a small budget."""
+        budget = self._budget if is_needed else self._budget.share(self._analysis.spare_cycles)
+        runs = Runs(self._model, budget)
+        for states, own in every_run(runs, gangs):
+            yield runs, states, own
 
-    def _other_states(self, suspects: Sequence[str]) -> Iterator[State]:
-        for name in [name for name in suspects if name in self._runs.initial.absent][:MAX_ORDERS]:
-            yield from self._runs.play([[name], suspects], drained=True)
-        yield from self._runs.explore()
 
-    @cached_property
-    def _suspects(self) -> tuple[list[str], list[str]]:
-        """The gangs that may find no room in a final state, and all gangs that may wait in one.
+def every_run(
+    runs: Runs, gangs: Collection[str], *, until_started: bool = True
+) -> Iterator[tuple[Iterator[State], set[str]]]:
+    """Yield the idle states of each part that has one of ``gangs``, with the part's gangs. Smaller parts go first."""
+    model = runs.model
+    first = model.unsubmitted()
+    for part in sorted(split(model, first), key=lambda part: len(part.workloads)):
+        if not part.gangs.isdisjoint(gangs):
+            # Later arrivals are the youngest, but in the snapshot a gang may be older than one that holds pods.
+            starts = [isolated(model, each, part) for each in (first, model.initial)]
 
-        A gang that is admitted and placed whichever of the suspects wait is no suspect. Removing it may clear others.
-        """
-        rules, room = self._rules, Room(self._now)
-        claims = [self._claim(room, name) for name in self._now.waiting]
-        piecemeal = {each.name for each in claims if not self._is_atomic(each.name) or rules.may_reserve(each.name)}
-        while True:
-            rivals = [each for each in claims if each.name in piecemeal]
-            rivals += [replace(each, asks=[]) for each in claims if each.bound and each.name not in piecemeal]
-            blocked = rules.short_of_quota(room, claims, rivals)
-            unproved = room.short_of_nodes(claims, rivals)
-            for name in (each.name for each in claims if each.name not in blocked):
-                if name in unproved or not rules.is_regular(self._now.left[name]):
-                    is_alone = rules.is_atomic and {*(r.name for r in rivals), *self._now.coming} <= {name}
-                    if not (is_alone and self._starts_alone(name)):
-                        blocked.add(name)
-            suspects = blocked | rules.not_admitted([c.name for c in claims if c.name not in blocked], blocked)
-            if len(suspects) == len(claims):
-                return [each.name for each in claims if each.name in blocked], [each.name for each in claims]
-            claims = [each for each in claims if each.name in suspects]
+            def is_open(state: State, own: set[str] = part.gangs) -> bool:
+                if until_started:
+                    return not all(map(state.has_started, own))
+                return bool(state.absent) or any(gang.lacks_pods for gang in state.gangs.values())
 
-    def _claim(self, room: Room, name: str) -> Claim:
-        """With several roles, pods above the minimum of one may be placed before the minimum of another."""
-        app = self._now.left[name]
-        if len(app.task_groups) > 1:
-            return room.claim(name)
-        return room.claim(name, lambda group: max(group.min_member, app.min_members or 1))
+            yield runs.explore(starts, part.workloads, is_open), part.gangs
 
-    def _starts_alone(self, name: str) -> bool:
-        if name not in self._alone:
-            self._alone[name] = name not in self._runs.alone(self._now, name).now.waiting
-        return self._alone[name]
+
+def holders(model: Model, state: State) -> list[str]:
+    """Return the workloads that have a part of the pods that they need. A pod that exists holds its ResourceQuota."""
+    found = []
+    for name, (gangs, _) in state.members.items():
+        workload = model.workloads[name]
+        if name in state.running or not workload.is_interdependent:
+            continue
+        if workload.lifetime is Lifetime.SERVICE and not any(needs_peers(gang.status) for gang in gangs):
+            continue
+        is_cut = any(g.waiting and g.uncreated and model.admission.quotas_of(g.name) for g in gangs)
+        if is_cut or state.pods_of(name):
+            found.append(name)
+    return found
+
+
+def deadlocked(runs: Runs, state: State) -> list[str]:
+    """Return the holders of a state at rest, if there are several and one would get further without the others."""
+
+    def pods(state: State, name: str) -> tuple[int, int]:
+        uncreated = sum(sum(gang.uncreated.values()) for gang in state.members.get(name, ((), ()))[0])
+        return len(state.pods_of(name)), -uncreated
+
+    names = holders(runs.model, state)
+    is_mutual = names[1:] and any(pods(runs.alone(state, name), name) > pods(state, name) for name in names)
+    return names if is_mutual else []
+
+
+def condition(runs: Runs, state: State) -> str:
+    """Say what must happen for a run to go on from a state in which no work is sure to finish."""
+    rest = runs.rest(state)
+    names = [each.subjects[0] for each in rest.optional] if rest else []
+    if partial := [name for name in names if name not in state.running]:
+        return f"{listed(partial)} can finish with only some of {'their' if partial[1:] else 'its'} pods"
+    if drivers := [name for name in names if runs.model.workloads[name].lifetime is Lifetime.BATCH]:
+        return f"the executors of {listed(drivers)}, which are not in the input, find room"
+    return f"{listed(names, 'ends', 'end')}, but that work may keep its resources"
+
+
+def _staged(model: Model, state: State, names: Sequence[str]) -> str:
+    """Describe workloads that each lack only their essential pod. Empty if any is in another situation."""
+    workloads = [model.workloads[name] for name in names if state.pods_of(name)]
+    if not workloads or not all(
+        each.kind and not any(map(each.is_essential, state.pods_of(each.name))) for each in workloads
+    ):
+        return ""
+    if any(each.kind != SPARK and not all(g.has_minimum for g in state.members[each.name][0]) for each in workloads):
+        return ""
+    kinds = " and ".join(kind + "s" * (len(workloads) > 1) for kind in dict.fromkeys(each.kind for each in workloads))
+    late = " or ".join(dict.fromkeys(each.essential_pod for each in workloads))
+    subject = listed([each.name for each in workloads], "leaves", "leave")
+    return f"the {kinds} {subject} no room for any {late}, and cannot finish without one"

@@ -8,6 +8,9 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import VCORE, Caveat, Reason
+from reference.dynamics.events import Event, Step
+
+__all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation"]
 
 
 class Question(enum.Enum):
@@ -46,29 +49,6 @@ class Verdict(enum.Enum):
     NOT_CHECKED = "not_checked"
 
 
-class Event(enum.Enum):
-    """The kind of a step."""
-
-    ARRIVE = "arrive"
-    ENQUEUE = "enqueue"
-    BIND = "bind"
-    EVICT = "evict"
-    FINISH = "finish"
-    TIMEOUT = "timeout"
-
-
-@dataclass(frozen=True, slots=True)
-class Step:
-    """One step of a counterexample. ``nodes`` has an entry for each pod that is bound or evicted."""
-
-    event: Event
-    gangs: tuple[str, ...]
-    text: str
-    task_group: str = ""
-    nodes: tuple[str, ...] = ()
-    placeholders: bool = False
-
-
 @dataclass(frozen=True, slots=True)
 class Violation:
     """A bad state, and the steps from the snapshot to it."""
@@ -94,6 +74,10 @@ class Result:
     """It holds for any workload under this scheduler configuration."""
     violations: tuple[Violation, ...] = ()
     caveats: tuple[Caveat, ...] = ()
+    depends_on_order: bool = False
+    """Whether some order of events avoids the violation. A review sets this and ``after_timeouts``."""
+    after_timeouts: tuple[str, ...] = ()
+    """The gangs whose timeout must pass before the gangs of the violations can go on."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

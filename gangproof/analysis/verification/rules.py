@@ -4,10 +4,23 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 from functools import cached_property
+from typing import Protocol
 
 from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
-from reference.cluster import NOTHING, Application, Resources, total
+from gangproof.analysis.verification.results import Question, Result
+from reference.cluster import NOTHING, Application, Caveat, Resources, total
+
+
+class Races(Protocol):
+    """A system's own search through orders of events that are too fine for ``Runs``. It is built from ``Rules``."""
+
+    def answer(self, question: Question, budget: Budget) -> Result:
+        """Decide a question other than that about quotas. Raises Exhausted."""
+
+    def may_preempt(self, budget: Budget) -> bool:
+        """Return False if no pod can evict another in those orders. Raises Exhausted."""
 
 
 class Rules:
@@ -44,6 +57,22 @@ class Rules:
         """Return the claims that a quota may stop if only they wait and only ``rivals`` have pods."""
         return room.short_of_quota(claims, rivals)
 
+    def short_to_finish(
+        self, room: Room, lacking: Sequence[Claim], rivals: Sequence[Claim], waiting: Sequence[Claim]
+    ) -> set[str]:
+        """Like ``short_of_quota`` for gangs that hold a part already, while the gangs in ``waiting`` wait."""
+        return room.short_of_quota(lacking, rivals, stuck=True)
+
+    def has_timer(self, name: str) -> bool:
+        """Return whether a timeout takes back what the gang holds while it waits."""
+        return False
+
+    def gap(self) -> Caveat | None:
+        """Return what can happen in this cluster that the proof by counting does not cover."""
+        if self.inventory.waiting and self.evicts() and self.contended:
+            return Caveat("evictions", "the return of evicted pods was tried in sample runs only")
+        return None
+
     def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
         """Return the gangs that may not pass admission while the ``blocked`` ones wait."""
         return set()
@@ -51,7 +80,7 @@ class Rules:
     @cached_property
     def contended(self) -> set[str]:
         """The gangs that may have to wait for resources in some run."""
-        room, left = Room(self.inventory, busy=True), self.inventory.left
+        room, left = self._room, self.inventory.left
         claims = [room.claim(name) for name in left]
         irregular = {name for name, app in left.items() if not self.is_regular(app)}
         return irregular | room.short_of_nodes(claims, claims) | self._contended_quota(room, claims)
@@ -81,7 +110,23 @@ class Rules:
         victims = [name for name, gang in present.items() if gang.definition.is_gang and self._can_break(name)]
         for app in now.left.values() if victims and self.evicts() else ():
             if app.name in self.contended:
-                yield from ((app.name, victim) for victim in victims if self.threatens(app, victim))
+                near = (victim for victim in victims if self._may_meet(app, victim))
+                yield from ((app.name, victim) for victim in near if self.threatens(app, victim))
+
+    @cached_property
+    def _room(self) -> Room:
+        return Room(self.inventory, busy=True)
+
+    def _may_meet(self, preemptor: Application, victim: str) -> bool:
+        """Return whether the victim holds a node or a quota that the preemptor could use."""
+        room, now = self._room, self.inventory
+        app = now.gangs[victim].definition
+        if set(room.quotas.of(app.queue, app.user)) & set(room.quotas.of(preemptor.queue, preemptor.user)):
+            return True
+        wanted = [room.eligible(group.constraints) for group in preemptor.task_groups]
+        held = [{pod.node for pod in now.pods.get(victim, ())}]
+        held += [set(room.eligible(group.constraints)) for group in app.task_groups if victim in now.left]
+        return any(not own.isdisjoint(other) for own in wanted for other in held)
 
     def _can_break(self, name: str) -> bool:
         gang = self.inventory.gangs[name]
@@ -96,4 +141,4 @@ class Rules:
 
 def full_size(app: Application) -> Resources:
     """Return the sum of all pods of a gang, including those above its minimum."""
-    return total(group.pod_resource * group.most for group in app.task_groups)
+    return total(group.pod_resource * group.max_pods for group in app.task_groups)

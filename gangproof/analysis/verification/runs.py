@@ -1,165 +1,271 @@
-"""Runs of a reference scheduler: gangs arrive, running work finishes, and the scheduler runs until it is idle."""
+"""Searches over the runs of the transition model: a few typical orders of events, or all of them."""
 
 from __future__ import annotations
 
-from collections import deque
-from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+import enum
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.inventory import Inventory, arriving, binding, finishing, has_minimum, listed
-from gangproof.analysis.verification.results import Event, Step
-from reference.cluster import Caveat, GangState, Reason, ReasonCode
-from reference.cluster.placement import Eviction, EvictionRule
-from reference.framework import Policy
-from solver_placement.binding import enqueued, nodes_by_group, with_bound
-from solver_placement.explain.edits import without_pods
+from reference.cluster import Reason
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Model, State
+from reference.dynamics.workloads import is_spare
 
 MAX_EXPLORED_GANGS: Final = 12
-"""Above this many gangs, an exhaustive search would only use up the time limit."""
+"""Above this many workloads that differ, an exhaustive search would only use up the time limit."""
 TOO_LARGE: Final = "no proof and no counterexample was found, and there are too many gangs to try every run"
+_MAX_EQUAL_WORKLOADS: Final = 48
+_OPENING: Final = (Event.CREATE, Event.CYCLE, Event.ENQUEUE, Event.BIND)
+
+
+class Order(enum.Enum):
+    """How a sample run chooses among the possible events."""
+
+    TOGETHER = enum.auto()
+    """All running work ends at once, in rounds."""
+    OLDEST_FIRST = enum.auto()
+    """Workloads end one after the other, and pod by pod."""
+    NEWEST_FIRST = enum.auto()
+    INTERLEAVED = enum.auto()
+    """Like TOGETHER, but pods that are created or placed singly take turns."""
 
 
 @dataclass(frozen=True, slots=True)
-class State:
-    """A point in a run. ``pending`` and ``broken`` are set only directly after the scheduler has run."""
+class Rest:
+    """What can still happen in a state in which no work is sure to finish."""
 
-    now: Inventory
-    absent: tuple[str, ...]
-    """The gangs that have not arrived."""
-    steps: tuple[Step, ...] = ()
-    pending: Mapping[str, str] = field(default_factory=dict)
-    broken: Mapping[str, Reason] = field(default_factory=dict)
-    """The gangs that the scheduler has just left below their minimum."""
-
-    @property
-    def stuck(self) -> dict[str, Reason]:
-        """The gangs that wait although no work is left to finish."""
-        names = () if self.now.running else self.now.waiting
-        return {name: Reason.of(self.pending[name]) for name in names if name in self.pending}
-
-    def key(self) -> Hashable:
-        """Return a value that is equal for states with the same future."""
-        now = self.now
-        gangs = sorted(now.gangs.values(), key=lambda gang: (gang.definition.submitted, gang.name))
-        pods = frozenset((pod.name, pod.node) for pod in (*now.cluster.running, *now.cluster.foreign))
-        left = {name: tuple(group.most for group in app.task_groups) for name, app in now.left.items()}
-        return self.absent, pods, tuple((gang.name, gang.holds_quota, left.get(gang.name)) for gang in gangs)
+    optional: tuple[Action, ...]
+    """The endings that may or may not come."""
+    harmless: tuple[Action, ...]
+    """The timeouts that only free room."""
+    timeouts: tuple[Action, ...]
 
 
 class Runs:
-    """The runs that start from one snapshot. Gangs with bound pods or reserved quota have arrived already."""
+    """Runs of one model that share a budget. Methods raise Exhausted when that is spent."""
 
-    def __init__(self, inventory: Inventory, policy: Policy, budget: Budget) -> None:
-        self.inventory, self._policy, self._budget = inventory, policy, budget
-        absent = [n for n in inventory.waiting if n not in inventory.pods and not inventory.gangs[n].holds_quota]
-        self.initial = State(Inventory(inventory.without([*absent, *inventory.uncreated])), tuple(absent))
-        self.caveats: dict[Caveat, None] = {}
-        """The caveats of all scheduler runs so far."""
+    def __init__(self, model: Model, budget: Budget) -> None:
+        self.model, self.budget = model, budget
 
-    def arrive(self, state: State, names: Iterable[str]) -> State:
-        """Submit those of the gangs that have not arrived, in order."""
-        absent, now = set(state.absent), state.now
-        new = dict.fromkeys(name for name in names if name in absent)
-        apps, gangs = list(now.left.values()), list(now.gangs.values())
-        for number, name in enumerate(new, 1 + max((gang.definition.submitted for gang in gangs), default=0)):
-            gang = self.inventory.gangs[name]
-            apps.append(replace(self.inventory.left[name], submitted=number))
-            whole = replace(gang.definition, submitted=number) if gang.succeeded else apps[-1]
-            gangs.append(replace(gang, definition=whole))
-        cluster = replace(now.cluster, applications=tuple(apps), statuses=tuple(gangs))
-        return State(Inventory(cluster), tuple(n for n in state.absent if n not in new), state.steps + arriving(new))
+    def step(self, state: State, action: Action) -> State:
+        """Return the state after an action."""
+        self.model.before_cycle = self.budget.spend
+        return self.model.next_state(state, action)
 
-    def finish(self, state: State, names: Sequence[str]) -> State:
-        """Let running work finish."""
-        return State(Inventory(state.now.without(names)), state.absent, state.steps + finishing(names))
+    def rest(self, state: State) -> Rest | None:
+        """Return None unless the run could stay in this state until a timeout or for ever."""
+        if not state.is_idle or state.absent or state.ending:
+            return None
+        actions = self.model.actions(state)
+        if any(each.is_certain and each.event is not Event.TIMEOUT for each in actions):
+            return None
+        timeouts = [each for each in actions if each.event is Event.TIMEOUT]
+        return Rest(
+            tuple(each for each in actions if each.event is Event.FINISH),
+            tuple(each for each in timeouts if each.is_certain),
+            tuple(each for each in timeouts if not each.is_certain),
+        )
 
-    def schedule(self, state: State) -> State:
-        """Run the scheduler until it is idle."""
-        now = state.now
-        if not now.left and not now.cluster.on_hold():
-            return state
-        self._budget.spend()
-        result = self._policy.schedule(now.cluster)
-        self.caveats.update(dict.fromkeys(result.caveats))
-        placement, steps = result.placement, list(state.steps)
-        if names := [name for name in enqueued(result.log) if name in now.gangs and not now.gangs[name].holds_quota]:
-            steps.append(Step(Event.ENQUEUE, tuple(names), listed(names, "is enqueued", "are enqueued")))
-        victims, lost = {each.victim: each for each in placement.evictions}, dict[str, Eviction]()
-        for owner, pods in now.pods.items() if victims else ():
-            if gone := [pod for pod in pods if pod.name in victims]:
-                first = lost[owner] = victims[gone[0].name]
-                text = f"{owner} loses {len(gone)} of {len(pods)} pods to {first.preemptor or 'a timeout'}"
-                steps.append(Step(Event.EVICT, (owner,), text, nodes=tuple(pod.node for pod in gone)))
-        # In order of arrival: a scheduler takes later pods for newer ones when it chooses victims.
-        bound = sorted((*placement.assignments, *placement.partial))
-        bound.sort(key=lambda each: now.gangs[each.application].definition.submitted)
-        grown = nodes_by_group(bound)
-        steps += [binding(name, group, where) for name, nodes in grown.items() for group, where in nodes.items()]
-        after = Inventory(with_bound(without_pods(now.cluster, victims), bound, names))
-        after, broken = _below_minimum(now, after, {**grown, **lost}, lost, placement.pending)
-        return State(after, state.absent, tuple(steps), placement.pending, broken)
+    def is_final(self, state: State) -> bool:
+        """Return whether nothing more happens, unless a gang times out."""
+        return (rest := self.rest(state)) is not None and not rest.optional and not rest.harmless
 
-    def play(self, waves: Iterable[Iterable[str]], *, drained: bool) -> Iterator[State]:
-        """Yield the states of one run. The gangs arrive in waves, and then all running work finishes in rounds."""
-        state = self.finish(self.initial, self.initial.now.running) if drained else self.initial
+    def settle(self, state: State, order: Order = Order.TOGETHER) -> State:
+        """Let the controllers and the scheduler run until nothing changes."""
+        turn, is_fresh = 0, order is Order.INTERLEAVED
+        while True:
+            if names := self.model.controllers.competing(state):
+                turn = turn + 1 if order is Order.INTERLEAVED else -(order is Order.NEWEST_FIRST)
+                state = self.step(state, Action(Event.CREATE, (names[turn % len(names)],)))
+            elif state.is_idle:
+                return state
+            elif is_fresh:
+                state, is_fresh = self._all_but_one(state), False
+            else:
+                state = self.step(state, Action(Event.CYCLE))
+
+    def _all_but_one(self, state: State) -> State:
+        state = self.model.controllers.create(state)
+        if self.model.scheduler.has_admission:
+            state = self.step(state, Action(Event.ENQUEUE))
+        for name in self.model.interleaved(state):
+            gangs = state.members[name][0] if name in state.members else []
+            if count := max(sum(sum(gang.waiting.values()) for gang in gangs) - 1, 0):
+                state = self.step(state, Action(Event.BIND, (name,), count))
+        return state
+
+    def submit(self, state: State, gangs: Iterable[str]) -> State:
+        """Submit the workloads of those gangs that are absent, in order."""
+        homes = {gang.name: name for name, own in state.absent.items() for gang in own}
+        names = tuple(homes[gang] for gang in gangs if gang in homes)
+        return self.step(state, Action(Event.ARRIVE, names)) if names else state
+
+    def drained(self, state: State) -> State:
+        """Let all work finish that is sure to, before the scheduler runs."""
+        names = tuple(each.subjects[0] for each in self.model.endings(state) if each.is_certain)
+        return self.step(state, Action(Event.FINISH, names)) if names else state
+
+    def play(self, state: State, order: Order = Order.TOGETHER, waves: Iterable[Iterable[str]] = ()) -> Iterator[State]:
+        """Yield the idle states of one run, until it is final. The gangs in ``waves`` arrive first, and no others."""
         for wave in waves:
-            yield (state := self.schedule(self.arrive(state, wave)))
-        while state.now.running and state.now.waiting:
-            yield (state := self.schedule(self.finish(state, state.now.running)))
+            yield (state := self.settle(self.submit(state, wave), order))
+        state = replace(state, absent={}, failed={**state.failed, **_never_submitted(state)})
+        while True:
+            yield (state := self.settle(state, order))
+            if state.ending:
+                state = self.step(state, Action(Event.POD_END))
+            elif (rest := self.rest(state)) is None:
+                state = self.step(state, self._next_ending(state, order))
+            elif rest.harmless:
+                state = self.step(state, rest.harmless[0])
+            elif rest.optional:
+                state = self.step(state, Action(Event.FINISH, tuple(each.subjects[0] for each in rest.optional)))
+            else:
+                return
 
-    def explore(self) -> Iterator[State]:
-        """Yield every reachable state in which the scheduler is idle. Raises Exhausted if there are too many."""
-        if len({*self.inventory.left, *self.inventory.running}) > MAX_EXPLORED_GANGS:
+    def _next_ending(self, state: State, order: Order) -> Action:
+        names = [each.subjects[0] for each in self.model.endings(state) if each.is_certain]
+        if order in (Order.TOGETHER, Order.INTERLEAVED):
+            return Action(Event.FINISH, tuple(names))
+        names = names[::-1] if order is Order.NEWEST_FIRST else names
+        if len(names) > MAX_EXPLORED_GANGS:
+            return Action(Event.FINISH, tuple(names[: len(names) // 3]))
+        is_gradual = order is Order.OLDEST_FIRST and len(state.pods_of(names[0])) > 1
+        return Action(Event.POD_END if is_gradual else Event.FINISH, (names[0],))
+
+    def past_timeouts(self, state: State) -> Iterator[tuple[State, tuple[str, ...]]]:
+        """Continue a final state through its timeouts. Yield each idle state with the gangs that have timed out."""
+        fired: tuple[str, ...] = ()
+        while (rest := self.rest(state)) and (due := [a for a in rest.timeouts if a.subjects[0] not in fired]):
+            fired += due[0].subjects
+            for state in self.play(self.step(state, due[0])):  # noqa: B020  # the run goes on from its last state
+                yield state, fired
+
+    def is_small(self, state: State, focus: Collection[str]) -> bool:
+        """Return whether every order of these workloads' events can be tried."""
+        acting = [n for n in focus if n in state.absent or (n in state.members and self._can_act(state, n))]
+        if len(acting) <= MAX_EXPLORED_GANGS or len(acting) > _MAX_EQUAL_WORKLOADS:
+            return len(acting) <= MAX_EXPLORED_GANGS
+        return len({_shape(state, name) for name in acting}) <= MAX_EXPLORED_GANGS // 2
+
+    def _can_act(self, state: State, name: str) -> bool:
+        is_service = self.model.workloads[name].lifetime is Lifetime.SERVICE
+        return not is_service or any(gang.lacks_pods for gang in state.members[name][0])
+
+    def explore(
+        self,
+        starts: Sequence[State],
+        focus: Collection[str],
+        is_open: Callable[[State], bool] = lambda state: True,
+        *,
+        as_observed: bool = False,
+    ) -> Iterator[State]:
+        """Yield every reachable idle state, depth first. No gang times out, and runs end where ``is_open`` is false.
+
+        The workloads outside ``focus`` arrive together and finish together. With ``as_observed``, the scheduler runs
+        before any work ends, and pods that exist keep their order if the scheduler has one.
+        """
+        if not self.is_small(starts[0], focus):
             raise Exhausted(TOO_LARGE)
-        # Later arrivals are the youngest, but in the snapshot a gang may be older than one that has arrived already.
-        snapshot = State(Inventory(self.inventory.without(self.inventory.uncreated)), (), arriving(self.initial.absent))
-        starts = {state.key(): state for state in (self.initial, snapshot)}
-        frontier, seen = deque(starts.values()), set(starts)
-        while frontier:
-            self._budget.spend()
-            state = frontier.popleft()
-            yield (scheduled := self.schedule(state))
-            arrivals = (self.arrive(state, [name]) for name in state.absent)
-            ends = (self.finish(state, [name]) for name in state.now.running)
-            for following in (scheduled, *arrivals, *ends):
-                if (key := following.key()) not in seen and (following.absent or following.now.left):
-                    seen.add(key)
-                    frontier.append(following)
-
-    def alone(self, now: Inventory, name: str) -> State:
-        """Schedule one gang beside nothing but the services that have started."""
-        return self.schedule(State(Inventory(now.only(name)), ()))
-
-
-def _below_minimum(
-    before: Inventory,
-    now: Inventory,
-    changed: Iterable[str],
-    losses: Mapping[str, Eviction],
-    pending: Mapping[str, str],
-) -> tuple[Inventory, dict[str, Reason]]:
-    """Find the gangs that are newly below their minimum. One that has lost pods stops waiting and can end."""
-    found, gangs, left = dict[str, Reason](), dict(now.gangs), dict(now.left)
-    for name in changed:
-        gang, pods = gangs.get(name), now.pods.get(name, ())
-        if gang is None or has_minimum(gang, pods) or (pods and not gang.definition.is_gang):
-            continue
-        size = f"runs {len(pods)} of the {gang.minimum} pods that it needs"
-        if len(pods) >= gang.minimum:
-            size = "runs with a role below its minimum"
-        cause, lost = Reason.of(pending.get(name, "")), losses.get(name)
-        if lost and lost.rule is not EvictionRule.PLACEHOLDER_TIMEOUT:
-            if pods and has_minimum(gang, before.pods[name]):
-                text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
-                found[name] = Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
-        elif now.cluster.system != "yunikorn":  # its timeouts here only mean that the cluster is busy
-            found[name] = Reason(f"{size}; {cause}", cause.code, **cause.details)
-            if cause.code is not ReasonCode.PREEMPTED:
+        stack: list[tuple[State, Action | None, bool]] = [(each, None, as_observed) for each in starts[::-1]]
+        seen: set[Hashable] = set()
+        while stack:
+            state, action, is_opening = stack.pop()
+            if action is not None:
+                self.budget.check()
+                state = self.step(state, action)
+            if state.is_idle and (state.broken or state.looping):
+                yield state  # what a cycle did is not part of the key
+            if (key := (self.model.key(state), state.is_idle, state.looping)) in seen:
                 continue
-        left.pop(name, None)
-        gangs[name] = replace(gang, state=GangState.RUNNING)
-        if not pods:
-            del gangs[name]
-    return Inventory(replace(now.without(()), applications=tuple(left.values()), statuses=tuple(gangs.values()))), found
+            seen.add(key)
+            if state.is_idle and not (state.broken or state.looping):
+                yield state
+            if not is_open(state):
+                continue
+            actions = self._reduced(state, focus)
+            if as_observed and not self.model.scheduler.interleaves:
+                actions = [each for each in actions if each.event is not Event.BIND]
+            if is_opening := is_opening and not state.is_idle:
+                actions = [each for each in actions if each.event in _OPENING]
+            stack += [(state, each, is_opening) for each in actions[::-1]]
+
+    def _reduced(self, state: State, focus: Collection[str]) -> list[Action]:
+        """Return the actions, with one for equal workloads and one for all workloads outside ``focus``."""
+        found: dict[Hashable, Action] = {}
+        for each in self.model.actions(state):
+            name = each.subjects[0] if each.subjects else ""
+            if each.event is Event.TIMEOUT and not each.is_certain:
+                continue
+            if each.event in (Event.CREATE, Event.TIMEOUT) or not name:
+                found[each] = each
+            elif name in focus:
+                found.setdefault((each.event, each.is_certain, _shape(state, name)), each)
+            elif each.event in (Event.ARRIVE, Event.FINISH):
+                earlier = found.get(key := (each.event, each.is_certain))
+                found[key] = replace(each, subjects=(*earlier.subjects, name)) if earlier else each
+        return list(found.values())
+
+    def alone(self, state: State, workload: str, staying: Collection[str] = ()) -> State:
+        """Schedule one workload beside nothing but the bound pods of services, and those of ``staying``."""
+        services = (name for name in state.members if self.model.workloads[name].lifetime is Lifetime.SERVICE)
+        staying = {name for name in (*services, *staying) if state.pods_of(name)}
+        state = state.without_workloads({*state.members, *state.absent} - staying - {workload})
+        state = state.without_pods({n for n, (own, pod) in state.others.items() if is_spare(pod) and own != workload})
+        idle = (g for g in state.gangs.values() if g.workload != workload and (g.waiting or g.uncreated))
+        state = state.with_gangs(replace(gang, left=None, waiting={}, uncreated={}) for gang in idle)
+        return self.settle(state.without_pods({pod.name for pods in state.ending for pod in pods}).changed())
+
+
+def cause_of(state: State, gang: str) -> Reason:
+    """Return why a gang lacks pods in an idle state."""
+    hold = state.gangs[gang].status.hold if gang in state.gangs else None
+    return state.failed.get(gang) or state.causes.get(gang) or hold or Reason("its workload waits for other pods")
+
+
+NOT_SUBMITTED: Final = Reason("it is not submitted in this run")
+
+
+def _never_submitted(state: State) -> dict[str, Reason]:
+    return {gang.name: NOT_SUBMITTED for gangs in state.absent.values() for gang in gangs}
+
+
+def _shape(state: State, name: str) -> Hashable:
+    """Return a value that is equal for workloads that differ only in name and age."""
+    gangs = state.absent.get(name) or state.members[name][0]
+    pods = state.pods_of(name)
+    if any(each.neighbours.has_required_rules for gang in state.gangs.values() for each in gang.definition.task_groups):
+        return name
+    if len(pods) > 1 or (pods and any(gang.lacks_pods for gang in gangs)):
+        return name  # their age decides which of them loses pods, or gets more
+    if gangs and not pods and name not in state.absent:
+        return name
+    apps = [(gang.definition, gang.status) for gang in gangs]
+    return (
+        tuple(
+            (p.node, p.queue, p.resources, p.priority, p.user, p.preemptable, p.neighbours.has_required_rules)
+            for p in pods
+        ),
+        tuple(
+            (
+                a.queue,
+                a.user,
+                a.priority,
+                a.min_resources,
+                a.style,
+                a.topology,
+                a.is_gang,
+                s.minimum,
+                s.lifetime,
+                a.namespace,
+            )
+            for a, s in apps
+        ),
+        tuple(
+            (g.min_resource, g.constraints, g.min_member, g.max_pods, g.neighbours.has_required_rules and name)
+            for a, _ in apps
+            for g in a.task_groups
+        ),
+    )

@@ -7,13 +7,16 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.verification.budget import Exhausted
-from gangproof.analysis.verification.inventory import has_minimum, listed, prefixed
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import listed, prefixed, violation
+from gangproof.analysis.verification.progress import EVERY_ORDER, every_run
 from gangproof.analysis.verification.quotas import exceeded, impossible_guarantees
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.runs import Runs, State
+from gangproof.analysis.verification.runs import Order, Runs, cause_of
 from reference.cluster import GangState, Reason, ReasonCode
+from reference.dynamics import State
 
 MAX_THREATS: Final = 12
 """How many pairs of preemptor and victim get runs of their own."""
@@ -21,7 +24,7 @@ MAX_THREATS: Final = 12
 
 def quota(rules: Rules, runs: Runs) -> Result:
     """Decide whether maxima and guarantees are honoured. Raises Exhausted."""
-    question, cluster = Question.QUOTA, runs.inventory.cluster
+    question, cluster = Question.QUOTA, rules.inventory.cluster
     if found := [*exceeded(cluster), *impossible_guarantees(cluster)]:
         return Result.violated(question, *found)
     if not any(queue.maximum or queue.guaranteed or queue.limits for queue in cluster.queues):
@@ -34,70 +37,97 @@ def quota(rules: Rules, runs: Runs) -> Result:
     ]
     if not exposed:
         return Result(question, Verdict.HOLDS, "usage stays within every maximum, and the guarantees fit")
-    waves = ([a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue}.")] for queue in exposed)
-    plays = (state for wave in waves for drained in (False, True) for state in runs.play([wave], drained=drained))
-    for state in itertools.chain(plays, runs.explore()):
-        for each in exceeded(state.now.cluster):
+    waves = [[a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue}.")] for queue in exposed]
+    first = runs.model.unsubmitted()
+    plays = (runs.play(state, waves=[wave]) for wave in waves for state in (first, runs.drained(first)))
+    every = (states for states, _ in every_run(runs, [name for wave in waves for name in wave], until_started=False))
+    for state in itertools.chain.from_iterable(itertools.chain(plays, every)):
+        for each in exceeded(runs.model.cluster_of(state)):
             text = f"the configured plugins allow a run in which {each.summary}"
             return Result.violated(question, replace(each, summary=text, steps=state.steps, in_snapshot=False))
-    return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+    return Result(question, Verdict.HOLDS, EVERY_ORDER)
 
 
-def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[], bool]) -> Result:
+def below_minimum(analysis: Analysis, budget: Budget, evicts_between_requests: Callable[[], bool]) -> Result:
     """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted.
 
-    In ``runs`` a gang requests all its pods at once. ``evicts_between_requests`` covers the other interleavings.
+    In the runs a gang requests all its pods at once. ``evicts_between_requests`` covers the other interleavings.
     """
-    question, now = Question.BELOW_MINIMUM, runs.inventory
-    if already := _already_below(runs):
+    question, rules, runs = Question.BELOW_MINIMUM, analysis.rules, Runs(analysis.model, budget)
+    assert rules is not None
+    if already := _already_below(analysis, budget):
         return Result.violated(question, already)
-    if rules.is_atomic and not rules.evicts():
-        return Result(question, Verdict.HOLDS, "this configuration never preempts a pod", by_design=True)
+    gangs = analysis.model.snapshot.gangs
+    singly = [
+        n for n, g in gangs.items() if g.definition.is_gang and g.status.minimum > 1 and n in rules.inventory.left
+    ]
+    singly = [
+        n
+        for n in singly
+        if not rules.is_atomic and not rules.has_timer(n) and (n in rules.contended or gangs[n].uncreated)
+    ]
+    if not singly and not rules.evicts():
+        text = "this configuration never preempts a pod"
+        return Result(
+            question,
+            Verdict.HOLDS,
+            text,
+            by_design=rules.is_atomic or bool(analysis.profile and analysis.profile.races),
+        )
     threats = list(itertools.islice(rules.threats(), MAX_THREATS))
-    if not threats and (rules.is_atomic or not any(now.gangs[name].minimum > 1 for name in rules.contended)):
+    if not threats and not singly:
         return Result(question, Verdict.HOLDS, "no waiting gang can evict a pod that another gang needs")
     at_risk, is_open = {victim for _, victim in threats}, False
-    for state in _eviction_states(runs, threats):
+    for state in _eviction_states(analysis, runs, threats, singly):
         if rules.picks_victims_at_random and any(step.event is Event.EVICT for step in state.steps):
-            is_open |= any(has_minimum(now.gangs[n], state.now.pods.get(n, ())) for n in at_risk)
+            is_open |= any(state.gangs[name].has_minimum for name in at_risk & state.gangs.keys())
         if state.broken:
             text = f"{listed(state.broken)} can be left running below the minimum"
-            return Result.violated(question, now.violation(text, state.broken, state.steps))
+            return Result.violated(question, violation(analysis.cluster, text, state.broken, state.steps))
     if is_open:
         raise Exhausted("no run breaks a gang, but pods are evicted and the scheduler may choose other victims")
     if evicts_between_requests():
         raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
-    return Result(question, Verdict.HOLDS, "every order of arrival and completion was tried")
+    return Result(question, Verdict.HOLDS, EVERY_ORDER)
 
 
-def _already_below(runs: Runs) -> Violation | None:
+def _already_below(analysis: Analysis, budget: Budget) -> Violation | None:
     """A gang that the scheduler is about to complete was only caught in the middle of binding."""
-    now = runs.inventory
     short = {
         name: gang
-        for name, gang in now.gangs.items()
+        for name, gang in analysis.model.snapshot.gangs.items()
         if gang.definition.is_gang
-        and (name in now.left or gang.hold or gang.state is GangState.SHORT_OF_PODS)
-        and any(not pod.is_placeholder for pod in now.pods.get(name, ()))
-        and not has_minimum(gang, now.pods[name])
+        and (gang.lacks_pods or gang.status.state is GangState.SHORT_OF_PODS)
+        and any(not pod.is_placeholder for pod in gang.pods)
+        and not gang.has_minimum
     }
-    pending = runs.schedule(State(now, ())).pending if short.keys() & now.left.keys() else {}
     reasons = {}
     for name, gang in short.items():
-        missing = Reason("its other pods do not exist", ReasonCode.SHORT_OF_PODS)
-        if cause := pending.get(name) if name in now.left else gang.hold or missing:
-            reasons[name] = prefixed(f"runs {len(now.pods[name])} of the {gang.minimum} pods that it needs", cause)
+        cause = analysis.cluster.on_hold().get(name) or Reason("its other pods do not exist", ReasonCode.SHORT_OF_PODS)
+        if gang.left or gang.uncreated:
+            present = analysis.present(budget)
+            if name in present.gangs and (present.gangs[name].was_admitted or not present.gangs[name].lacks_pods):
+                continue
+            cause = cause_of(present, name)
+        reasons[name] = prefixed(f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs", cause)
     text = f"{listed(reasons, 'is', 'are')} running below the minimum"
-    return now.violation(text, reasons, in_snapshot=True) if reasons else None
+    return violation(analysis.cluster, text, reasons, in_snapshot=True) if reasons else None
 
 
-def _eviction_states(runs: Runs, threats: Sequence[tuple[str, str]]) -> Iterator[State]:
-    """Yield the runs that most often evict, then all runs."""
-    left = runs.inventory.left
-    yield next(runs.play([left], drained=False))
+def _eviction_states(
+    analysis: Analysis, runs: Runs, threats: Sequence[tuple[str, str]], singly: Sequence[str]
+) -> Iterator[State]:
+    """Yield the runs that most often break a gang, then all runs."""
+    assert analysis.rules is not None
+    left, first = analysis.rules.inventory.left, runs.model.unsubmitted()
+    yield analysis.present(runs.budget)
     levels = sorted({app.priority for app in left.values()})
-    yield from runs.play(([n for n, app in left.items() if app.priority == level] for level in levels), drained=False)
-    for drained, (preemptor, victim) in itertools.product((False, True), threats):
+    yield from runs.play(first, waves=([n for n, app in left.items() if app.priority == level] for level in levels))
+    if singly:
+        yield from runs.play(analysis.start, Order.OLDEST_FIRST)
+    for state, (preemptor, victim) in itertools.product((first, runs.drained(first)), threats):
         waves = [[victim], [name for name in left if name != preemptor], [preemptor]]
-        yield from itertools.islice(runs.play(waves, drained=drained), len(waves))
-    yield from runs.explore()
+        yield from itertools.islice(runs.play(state, waves=waves), len(waves))
+    preemptors = {name for name, _ in analysis.rules.threats()}
+    for states, _ in every_run(runs, {*preemptors, *singly}, until_started=False):
+        yield from states

@@ -125,9 +125,11 @@ def _messages(pairs: Iterable[tuple[str, str]]) -> dict[str, str]:
 
 _DIAGNOSIS = View(
     "Diagnosis",
-    "The scheduler's reason for a pending gang, and whether waiting helps. message is the real scheduler's.",
+    """The present cause of a pending gang, and whether waiting helps. message is the real scheduler's.
+    depends_on_order is true if it starts in some orders of events only. after_timeouts are the gangs whose timeout
+    must pass first. holders have most of what it lacks. is_sampled is true if not every order was covered.""",
     _reason,
-    "outlook advice message bound minimum",
+    "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled",
 )
 _CONSTRAINT = View("Constraint", "A constraint that blocks a gang.", "kind where what text")
 _CORRECTION = View(

@@ -8,4 +8,5 @@ PROFILE = Profile(
     rules="gangproof.systems.kubernetes.rules:KubernetesRules",
     remedies="gangproof.systems.kubernetes.remedies:KubernetesRemedies",
     arrivals="gangproof.systems.kubernetes.arrivals:KubernetesArrivals",
+    scheduler="gangproof.systems.kubernetes.dynamics:KubernetesScheduler",
 )

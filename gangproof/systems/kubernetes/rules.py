@@ -6,7 +6,8 @@ from functools import cached_property
 
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import Application, PodAffinityTerm
+from reference.cluster import Application, Caveat, PodAffinityTerm
+from reference.cluster.edits import leaves, stays
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.framework.neighbourhood import selects
 
@@ -22,6 +23,18 @@ class KubernetesRules(Rules):
 
     def evicts(self) -> bool:
         return self._profile.pods_preempt or self._profile.groups_preempt
+
+    def gap(self) -> Caveat | None:
+        """Batch pods that return only make others wait longer. A service may return to another node."""
+        now = self.inventory
+        highest = max((app.priority for app in now.left.values() if app.can_preempt), default=None)
+        staying = [
+            pod.priority
+            for pod in (*now.cluster.running, *now.cluster.foreign)
+            if not leaves(pod) and (pod.queue == "" or stays(pod))
+        ]
+        staying += [now.left[name].priority for name in now.coming]
+        return super().gap() if highest is not None and min(staying, default=highest) < highest else None
 
     def may_reserve(self, name: str) -> bool:
         """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""

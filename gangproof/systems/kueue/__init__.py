@@ -7,4 +7,5 @@ PROFILE = Profile(
     "kueue",
     remedies="gangproof.systems.kueue.remedies:KueueRemedies",
     arrivals="gangproof.systems.kueue.arrivals:KueueArrivals",
+    scheduler="gangproof.systems.kueue.dynamics:KueueScheduler",
 )

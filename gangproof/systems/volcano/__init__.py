@@ -8,4 +8,5 @@ PROFILE = Profile(
     rules="gangproof.systems.volcano.rules:VolcanoRules",
     remedies="gangproof.systems.volcano.remedies:VolcanoRemedies",
     arrivals="gangproof.systems.volcano.arrivals:VolcanoArrivals",
+    scheduler="gangproof.systems.volcano.dynamics:VolcanoScheduler",
 )

@@ -137,10 +137,15 @@ class VolcanoRules(Rules):
         return self._by_queue((name, full_size(self.inventory.gangs[name].definition)) for name in gangs)
 
     def short_of_quota(self, room: Room, claims: Sequence[Claim], rivals: Sequence[Claim]) -> set[str]:
-        requests = self._requests([*(claim.name for claim in claims), *self._held])
+        return self.short_to_finish(room, claims, rivals, claims)
+
+    def short_to_finish(
+        self, room: Room, lacking: Sequence[Claim], rivals: Sequence[Claim], waiting: Sequence[Claim]
+    ) -> set[str]:
+        requests = self._requests([*(claim.name for claim in waiting), *self._held])
         sizes = {rival.name: rival.size for rival in rivals}
         used, found = self._by_queue(sizes.items()), set[str]()
-        for claim in claims:
+        for claim in lacking:
             leaf, more = self._queue(claim.name), claim.size - sizes.get(claim.name, NOTHING)
             if claim.name in self.inventory.coming:
                 more *= 0  # it is counted already
@@ -239,7 +244,9 @@ class VolcanoRules(Rules):
         """
         now = self.inventory
         gangs = [now.gangs[name] for name in self._all]
-        elastic = [gang for gang in gangs if sum(group.most for group in gang.definition.task_groups) > gang.minimum]
+        elastic = [
+            gang for gang in gangs if sum(group.max_pods for group in gang.definition.task_groups) > gang.minimum
+        ]
         is_rigid = not elastic and all(name in now.gangs or pods[0].is_terminating for name, pods in now.pods.items())
         has_roles = any(len(gang.definition.task_groups) > 1 for gang in elastic)
 

@@ -8,4 +8,6 @@ PROFILE = Profile(
     rules="gangproof.systems.yunikorn.rules:YuniKornRules",
     remedies="gangproof.systems.yunikorn.remedies:YuniKornRemedies",
     arrivals="gangproof.systems.yunikorn.arrivals:YuniKornArrivals",
+    scheduler="gangproof.systems.yunikorn.dynamics:YuniKornScheduler",
+    races="gangproof.systems.yunikorn.placeholders.analysis:Placeholders",
 )

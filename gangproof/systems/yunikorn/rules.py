@@ -8,7 +8,7 @@ from typing import NamedTuple
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quotas
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import NOTHING, Application, Resources
+from reference.cluster import NOTHING, Application, Caveat, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, YuniKornSettings
 
 
@@ -23,6 +23,8 @@ class Victim(NamedTuple):
 class YuniKornRules(Rules):
     """A pod within its queue's guarantee evicts pods of other queues that are above theirs."""
 
+    is_atomic = False
+
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
         self._settings = inventory.cluster.settings.yunikorn or YuniKornSettings()
@@ -35,6 +37,23 @@ class YuniKornRules(Rules):
     def evicts(self) -> bool:
         has_guarantee = any(not queue.guaranteed.is_zero() for queue in self.inventory.cluster.queues)
         return (self._settings.preemption and has_guarantee) or any(n in self._pinned for n in self.inventory.left)
+
+    def is_regular(self, app: Application) -> bool:
+        """A queue that sorts its applications fairly rejects gangs."""
+        is_rejected = app.is_gang and self._paths[app.queue][-1].sort_policy is SortPolicy.FAIR
+        return super().is_regular(app) and not is_rejected
+
+    def has_timer(self, name: str) -> bool:
+        pods = self.inventory.pods.get(name, ())
+        return self.inventory.left[name].is_gang and all(pod.is_placeholder for pod in pods)
+
+    def gap(self) -> Caveat | None:
+        if len(self.contended) > 1 and any(self.inventory.gangs[name].minimum > 1 for name in self.contended):
+            text = (
+                "placeholders and node reservations can block each other until a timeout, though not in the sample runs"
+            )
+            return Caveat("placeholderTimeoutInSeconds", text)
+        return super().gap()
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         app = self.inventory.gangs[victim].definition

@@ -59,3 +59,5 @@ class YuniKornSettings:
     """The node of each DaemonSet pod, by the name of the bound pod or of the waiting gang of one."""
     snapshot_time: int = 0
     """The latest timestamp of the input in microseconds since 1970. Placeholder timers have run until then."""
+    without_placeholders: tuple[str, ...] = ()
+    """The gangs that are scheduled pod by pod, because a ResourceQuota refuses a placeholder."""

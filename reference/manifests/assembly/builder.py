@@ -28,6 +28,7 @@ from reference.cluster import (
     Topology,
     total,
 )
+from reference.cluster.controller import JOB_LABELS, Controller, PodLoss, ResourceQuota
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
@@ -51,6 +52,7 @@ DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 _ONE_POD: Final = Resources({PODS: 1})
 _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
+_JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
@@ -89,6 +91,9 @@ class ClusterBuilder:
         """The bound pods of the queues, by name. A queue system may add or amend entries."""
         self.finished: set[tuple[str, str, str]] = set()
         """The namespace, kind and name of each workload that has finished."""
+        self.parts: dict[str, Sequence[Part]] = {}
+        """The parts of each gang."""
+        self.resource_quotas: tuple[ResourceQuota, ...] = ()
         self._entries: dict[str, _Entry] = {}
         self._latest = max((pod.created or 0 for pod in pods), default=0)
         self._exclusive_claims = ExclusiveClaims(pods, self.index)
@@ -172,7 +177,10 @@ class ClusterBuilder:
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
         if len(pods) > 1:
             self._note_taint_eviction(bound)
-        status = GangStatus(gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime)
+        status = GangStatus(
+            gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime, _controller(parts, pods)
+        )
+        self.parts[gang.name] = parts
         self.record(field, source.created, source.number, status, left)
         self.collection.members[gang.name] = pods
         return status
@@ -253,6 +261,7 @@ class ClusterBuilder:
             settings=self.settings,
             caveats=tuple(sorted(self.notices.caveats)),
             system=self.system,
+            resource_quotas=self.resource_quotas,
             taken_at=self.collection.taken_at,
         )
 
@@ -405,6 +414,17 @@ class ClusterBuilder:
             return pod.lifetime
         deadline = timestamp(pod.source.need("metadata", "metadata").get("deletionTimestamp")) or 0
         return Lifetime.UNCERTAIN if deadline + _OVERDUE_MICROSECONDS < self._latest else Lifetime.BATCH
+
+
+def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
+    workload = next((pod.workload for pod in pods if pod.workload), None)
+    if workload is None:
+        # Hand-written pods often leave out their owners.
+        is_bare = bool(pods) and all(not pod.owners and is_stored(pod.source) for pod in pods)
+        return Controller(on_pod_loss=PodLoss.IGNORE) if is_bare and _JOB_NAME.isdisjoint(pods[0].labels.raw) else None
+    roles = {each.name for each in workload.pod_sets if each.starts_late}
+    late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
+    return replace(workload.controller, late=late) if late else workload.controller
 
 
 def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:

@@ -103,19 +103,20 @@ def workload_parts(pods: Sequence[Pod], shapes: Shapes, *, may_shrink: bool = Fa
 
 
 def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
-    """Return a reason if a new gang needs pods that its controller creates only after the gang has started."""
-    if not pods or pods[0].workload is None or not all(pod.is_template for pod in pods):
+    """Return a reason if a gang needs pods that its controller creates only after the gang has started."""
+    workload = pods[0].workload if pods else None
+    if workload is None or not all(pod.is_waiting and pod.workload is workload for pod in pods):
         return None
-    if any(pod.workload is not pods[0].workload for pod in pods):
+    if any(each.completed and each.count for each in workload.pod_sets):
         return None
-    if any(each.completed and each.count for each in pods[0].workload.pod_sets):
-        return None
-    late = [each.name for each in pods[0].workload.pod_sets if each.starts_late]
-    early = pod_count(pod for pod in pods if pod.role not in late)
-    if any(each.in_order for each in pods[0].workload.pod_sets) and 1 < minimum <= pod_count(pods):
+    existing = [pod for pod in pods if not pod.is_template]
+    size = sum(each.count for each in workload.pod_sets)
+    if any(each.in_order for each in workload.pod_sets) and len(existing) <= 1 < minimum <= size:
         text = f"it needs {minimum} pods to start, but podManagementPolicy OrderedReady creates one at a time"
         return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=1, limit=1)
-    if not 0 < early < minimum <= pod_count(pods):
+    late = [each.name for each in workload.pod_sets if each.starts_late]
+    early = sum(each.count for each in workload.pod_sets if not each.starts_late)
+    if not 0 < early < minimum <= size or any(pod.role in late for pod in existing):
         return None
     text = (
         f"it needs {minimum} pods to start, but {', '.join(late)} is created only after the first {early} have started"

@@ -10,17 +10,16 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
+from reference.cluster.controller import DRIVER_LABEL
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import Pod, PodState, template_pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.parsing.document import Field, ManifestError
 
-DRIVER_LABEL: Final = "gangproof.dev/spark-driver"
-"""Added to a waiting Spark executor in client mode: the pod that owns it."""
 _MAX_DEPTH: Final = 16
 # These name an owner even if the objects between it and the pod are not in the input.
 _OWNER_LABELS: Final = {
@@ -119,11 +118,19 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
             )
             index.notices.add(source.field, text, "fewer pods than replicas")
             index.notices.caveats[_MISSING_PODS] = None
-        elif pod_set.count and not present[pod_set.name]:
+        missing = pod_set.count - present[pod_set.name]
+        if missing > 0 and (not present[pod_set.name] or _may_be_refused(workload, pod_set, index)):
             pod = template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
+            pod.count, pod.is_overdue = missing, bool(present[pod_set.name])
             if pod.is_waiting:
                 pod.hold = rejection(pod.spec, source.namespace, index) or pod.hold
             yield pod
+
+
+def _may_be_refused(workload: Workload, pod_set: PodSet, index: Index) -> bool:
+    """Return whether a ResourceQuota could be why the pod set lacks pods."""
+    is_due = not (pod_set.in_order or pod_set.starts_late or workload.suspended)
+    return is_due and bool(index.in_namespace(CORE, "ResourceQuota", workload.source.namespace))
 
 
 def _role(pod: Pod, workload: Workload) -> str:

@@ -76,6 +76,8 @@ class Pod:
     """Why a waiting pod cannot be scheduled yet: it is gated, or its workload is suspended."""
     is_template: bool = False
     count: int = 1
+    is_overdue: bool = False
+    """Whether other pods of this template exist. It then counts only if a ResourceQuota refuses it."""
     workload: Workload | None = None
     role: str = ""
     """The name of its pod set in ``workload``."""

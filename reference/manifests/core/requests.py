@@ -39,17 +39,24 @@ def effective_request(spec: Field, status: Field | None = None) -> Resources:
 
 def effective_limits(spec: Field) -> Resources:
     """Return a pod's limits, which add up as requests do."""
-
-    def without_requests(holder: Field) -> dict[str, object]:
-        resources = holder.optional("resources", Field.mapping, dict[str, object]())
-        return {**holder.mapping(), "resources": {"limits": resources.get("limits")}}
-
-    containers = {
-        key: [without_requests(each) for each in spec.list_of(key)] for key in ("containers", "initContainers")
-    }
     pod_level = spec.get("resources")
-    summed = effective_request(replace(spec, value=without_requests(spec) | containers))
-    return Resources({**summed, **kubernetes_resources(pod_level.get("limits") if pod_level else None)})
+    return Resources(
+        {**_stated(spec, "limits"), **kubernetes_resources(pod_level.get("limits") if pod_level else None)}
+    )
+
+
+def stated_requests(spec: Field) -> Resources:
+    """Return the requests of a template as written. Only a pod gets its limits as default requests."""
+    return _stated(spec, "requests")
+
+
+def _stated(spec: Field, section: str) -> Resources:
+    def only(holder: Field) -> dict[str, object]:
+        resources = holder.optional("resources", Field.mapping, dict[str, object]())
+        return {**holder.mapping(), "resources": {section: resources.get(section)}}
+
+    containers = {key: [only(each) for each in spec.list_of(key)] for key in ("containers", "initContainers")}
+    return effective_request(replace(spec, value=only(spec) | containers))
 
 
 def _resized(container: Field, status: Field | None) -> Resources:

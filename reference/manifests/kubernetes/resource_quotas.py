@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement
+from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.pods import Pod
@@ -37,13 +39,39 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
             count, hold = min(refusals, key=lambda each: each[0])
             held = replace(pod, count=pod.count - count, hold=hold)
             split[pod] = [replace(pod, count=count), replace(held, name=f"{pod.name}-over-quota")] if count else [held]
-        for quota in matching:
+        for quota in matching if refusals or not pod.is_overdue else ():
             quota.charge(pod, count)
-    return [each for pod in pods for each in split.get(pod, (pod,))]
+    return [each for pod in pods for each in split.get(pod, () if pod.is_overdue else (pod,))]
 
 
-def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Sequence[Pod]) -> None:
-    """Add a caveat if a quota has room for the new pods of a YuniKorn gang, but not for its placeholders as well."""
+def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
+    """Yield the quotas of the namespaces in which one refuses a pod, with what each gang counts against them."""
+    parts = [(gang, part) for gang, own in builder.parts.items() for part in own if part.pods]
+    refused = {pod: gang for gang, part in parts for pod in part.pods if is_over_quota(pod)}
+    for pod, gang in refused.items():
+        if pod.workload and pod.workload.source.group == "batch.volcano.sh":
+            text = "Volcano terminates a Job whose pods a ResourceQuota refuses for about three minutes"
+            builder.notices.caveat(pod.source, Caveat("refused pods", text, gang))
+    namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
+    for source in (each for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces):
+        quota, charges = _Quota(builder, source), []
+        for gang, part in parts:
+            if quota.covers(last := part.pods[-1]):
+                uncreated = pod_count(pod for pod in part.pods if pod.is_template and pod.is_waiting)
+                charges.append(Charge(gang, part.name, quota.amounts(last), uncreated))
+        others = (pod for pod in builder.pods if pod.is_bound and pod not in members and quota.covers(pod))
+        used = Resources({key: quota.used[key] for key in quota.hard})
+        pods = tuple((pod.full_name, quota.amounts(pod)) for pod in others)
+        yield ResourceQuota(quota.name, Resources(quota.hard), used, tuple(charges), pods)
+
+
+def is_over_quota(pod: Pod) -> bool:
+    """Return whether a ResourceQuota has no room for the pod."""
+    return pod.hold is not None and pod.hold.code is ReasonCode.QUOTA
+
+
+def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Sequence[Pod]) -> bool:
+    """Return whether a quota has no room for the placeholders of a YuniKorn gang beside its pods, and add a caveat."""
     for source in builder.index.in_namespace(CORE, "ResourceQuota", pods[0].namespace):
         quota = _Quota(builder, source)
         for pod in pods:
@@ -57,7 +85,8 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
                     "if YuniKorn cannot create a placeholder, it schedules the pods one by one"
                 )
                 builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name))
-                break
+                return True
+    return False
 
 
 def note_executor_quota(builder: ClusterBuilder) -> None:
@@ -112,6 +141,9 @@ class _Quota:
 
     def charge(self, pod: Pod, count: int) -> None:
         self.used.update({key: count * self._usage(pod, key) for key in self.hard})
+
+    def amounts(self, pod: Pod) -> Resources:
+        return Resources({key: self._usage(pod, key) for key in self.hard})
 
     def refusals(self, pod: Pod) -> list[tuple[int, Reason]]:
         """Return how many replicas each exceeded limit still allows, with the reason."""

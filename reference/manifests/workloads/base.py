@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Caveat, Reason, Resources, total
+from reference.cluster.controller import Controller
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object
 from reference.manifests.core.requests import effective_request
@@ -85,6 +86,8 @@ class Workload:
     caveats: tuple[Caveat, ...] = ()
     embedded: tuple[Object, ...] = ()
     """The workload objects that its controller creates from templates. Their caveats apply too."""
+    controller: Controller = field(default_factory=Controller)
+    """Its ``late`` is left empty, because the pod sets say that."""
 
     @property
     def full_name(self) -> str:
@@ -115,10 +118,12 @@ def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet,
     return tuple(found.values())
 
 
-def requests_of(counts: Iterable[tuple[PodSet, int]], most: int = 2**62) -> Resources:
+def requests_of(
+    counts: Iterable[tuple[PodSet, int]], most: int = 2**62, request: Callable[[Field], Resources] = effective_request
+) -> Resources:
     """Sum the requests of the given number of pods of each pod set, stopping after ``most`` pods."""
     amounts: list[Resources] = []
     for pod_set, count in counts:
-        amounts.append(effective_request(pod_set.template.need("spec", "the spec of the pods")) * min(count, most))
+        amounts.append(request(pod_set.template.need("spec", "the spec of the pods")) * min(count, most))
         most -= min(count, most)
     return total(amounts)

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from reference.cluster import Caveat
+from reference.cluster.controller import Controller, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
@@ -25,8 +26,16 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pods = PodSet("main", parallel_pods(spec, succeeded), pod_template(spec, job_labels(obj.name)))
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}
-    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats)
+    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats, controller=job_controller(spec))
     yield replace(workload, suspended=suspended, finished=finished, succeeded=succeeded)
+
+
+def job_controller(spec: Field) -> Controller:
+    """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
+    limit = whole_number(spec.get("backoffLimit"), 6)
+    if limit or spec.get("podFailurePolicy") or spec.get("backoffLimitPerIndex"):
+        return Controller()
+    return Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit: 0")
 
 
 def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:

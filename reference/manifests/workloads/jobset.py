@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
@@ -15,7 +16,7 @@ from reference.manifests.core.templates import (
     text_at,
 )
 from reference.manifests.workloads.base import MAX_GROUPS, PodSet, Workload, unique
-from reference.manifests.workloads.job import job_labels, parallel_pods
+from reference.manifests.workloads.job import job_controller, job_labels, parallel_pods
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
@@ -27,9 +28,17 @@ def job_set(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a pod set for each replicated job."""
     finished = bool(text_at(obj.status, "terminalState")) or any(map(obj.has_condition, ("Completed", "Failed")))
     suspended = obj.spec.optional("suspend", Field.boolean, False)
-    yield Workload(
-        obj, obj.name, replicated_jobs(obj, obj.field), None, {NAME: obj.name}, suspended=suspended, finished=finished
-    )
+    workload = Workload(obj, obj.name, replicated_jobs(obj, obj.field), None, {NAME: obj.name})
+    yield replace(workload, suspended=suspended, finished=finished, controller=job_set_controller(obj.spec))
+
+
+def job_set_controller(spec: Field) -> Controller:
+    """The Jobs of a JobSet usually need each other. If one fails, the JobSet restarts or fails."""
+    jobs = (job_controller(section(each, "template", "spec")) for each in spec.list_of("replicatedJobs"))
+    controller = next((each for each in jobs if each.on_pod_loss is PodLoss.ABORT), Controller())
+    if controller.loss_rule and whole_number(section(spec, "failurePolicy").get("maxRestarts"), 0):
+        controller = replace(controller, on_pod_loss=PodLoss.RESTART)
+    return replace(controller, may_need=Needs.ALL_PODS)
 
 
 def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:

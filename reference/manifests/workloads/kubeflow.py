@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
+from reference.cluster.controller import Controller, Needs
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
@@ -80,7 +81,13 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
     if has_servers and cleanup in ("", "None") and not expires:
         workload = replace(workload, keeps_pods=True, caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"),))
-    yield replace(workload, caveats=(*workload.caveats, *_elasticity(obj, pod_sets)))
+    doubts = tuple(_elasticity(obj, pod_sets))
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
+    if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
+        controller = Controller(Needs.ANY_POD, Needs.MINIMUM, is_elastic=True)
+    elif doubts:
+        controller = Controller(Needs.ANY_POD, Needs.ALL_PODS, is_elastic=True)
+    yield replace(workload, caveats=(*workload.caveats, *doubts), controller=controller)
 
 
 def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final
 
+from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
@@ -24,6 +26,9 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
     leader, first = group.get("leaderTemplate") or workers, {_PREFIX + "worker-index": "0"}
     is_late = text_at(obj.spec, "startupPolicy") == "LeaderReady"
     topology_key = obj.annotations().raw.get(_PREFIX + "exclusive-topology")
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
+    if (policy := text_at(group, "restartPolicy") or "RecreateGroupOnPodRestart").startswith("RecreateGroup"):
+        controller = replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=f"restartPolicy: {policy}")
     for i in range(obj.spec.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1)):
         name, selector = f"{obj.name}-{i}", {_PREFIX + "name": obj.name, _PREFIX + "group-index": str(i)}
         labels = {**selector, _PREFIX + "group-key": name}
@@ -36,4 +41,4 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
             PodSet("worker", size - 1, templates[1], 0 if is_late else None, starts_late=is_late or bool(topology_key)),
         )
         gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets))
-        yield Workload(obj, name, pod_sets, gang, selector)
+        yield Workload(obj, name, pod_sets, gang, selector, controller=controller)

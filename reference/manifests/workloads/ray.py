@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat
+from reference.cluster.controller import Controller, Needs
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, texts, whole_number
 from reference.manifests.core.templates import (
@@ -81,9 +82,12 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     is_elastic = any(each.required < each.count and not each.starts_late for each in workload.pod_sets)
     if obj.status.mapping():  # its PodGroup exists, and may have been sized by minReplicas
         is_elastic |= any((each.elastic_minimum or each.count) < each.count for each in workload.pod_sets)
+    workload = replace(workload, controller=Controller(Needs.MINIMUM, Needs.MINIMUM))
     if is_elastic and not finished and text_at(obj.status, "jobDeploymentStatus") != "Running":
         waits = needs_more("KubeRay submits the job only when all replicas run")
-        workload = replace(workload, caveats=(*workload.caveats, waits))
+        workload = replace(
+            workload, caveats=(*workload.caveats, waits), controller=Controller(Needs.MINIMUM, Needs.ALL_PODS)
+        )
     if spec is not None and not _deletes_cluster(obj):
         caveats = (*workload.caveats, kept_pods("spec.shutdownAfterJobFinishes"))
         workload = replace(workload, keeps_pods=True, caveats=caveats)

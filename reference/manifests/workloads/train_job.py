@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.controller import Controller, Needs
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, texts, whole_number
@@ -35,6 +36,7 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
     finished = any(map(obj.has_condition, ("Complete", "Failed")))
     suspended = obj.spec.optional("suspend", Field.boolean, False)
     workload = Workload(obj, obj.name, (), None, {NAME: obj.name}, suspended=suspended, finished=finished)
+    workload = replace(workload, controller=Controller(Needs.MINIMUM, Needs.ALL_PODS))
     if (created := index.find(*_JOB_SET, obj.name, obj.namespace)) and (obj.kind, obj.name) in created.owners():
         # The runtime may have been changed or deleted since.
         workload = replace(workload, pod_sets=replicated_jobs(obj, created.field), embedded=(created,))

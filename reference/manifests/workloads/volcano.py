@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Resources
+from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from reference.manifests.core.priorities import number
+from reference.manifests.core.requests import effective_request, stated_requests
 from reference.manifests.core.templates import (
     at,
     pod_template,
@@ -21,6 +23,10 @@ from reference.manifests.workloads.base import GangRequest, PodSet, Workload, ne
 from reference.parsing.document import Field
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
+_ON_EVICTION: Final = {
+    **dict.fromkeys(("AbortJob", "TerminateJob", "CompleteJob"), PodLoss.ABORT),
+    **dict.fromkeys(("RestartJob", "RestartTask", "RestartPartition"), PodLoss.RESTART),
+}
 
 
 def job(obj: Object, index: Index) -> Iterator[Workload]:
@@ -37,7 +43,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         minimum = sum(
             whole_number(task.get("minAvailable"), each.count) for task, each in zip(tasks, pod_sets, strict=True)
         )
-    resources = min_resources(pod_sets, minimum, index)
+    resources = min_resources(pod_sets, minimum, index, stated_requests)
     # The controller passes schedulerName on to the pods, and kube-scheduler binds them one by one.
     is_plain = all(text_at(each.template, "spec", "schedulerName") == DEFAULT_SCHEDULER for each in pod_sets)
     gang = GangRequest(
@@ -56,15 +62,38 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         if on_host and name in section(spec, "plugins").mapping()
     )
     frameworks = [name for name in ("mpi", "pytorch", "tensorflow") if name in section(spec, "plugins").mapping()]
+    controller = _on_eviction(spec)
+    if minimum < size and (frameworks or any(each.starts_late for each in pod_sets)):
+        controller = replace(controller, may_need=Needs.ALL_PODS)
     if minimum < size and frameworks:
         caveats += (needs_more(f"the {frameworks[0]} plugin counts all replicas"),)
     elif minimum < size and any(each.starts_late for each in pod_sets):
         caveats += (needs_more("it has a task with dependsOn"),)
-    workload = Workload(obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats)
+    workload = Workload(
+        obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats, controller=controller
+    )
     if not finished and _has_lasting_servers(spec, pod_sets):
         text = "no policy completes the Job, so its servers may keep their resources after the work is done"
         workload = replace(workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text)))
     yield replace(workload, finished=finished)
+
+
+def _on_eviction(spec: Field) -> Controller:
+    """Read the first policy for PodEvicted of each task, or else of the Job. The most severe one stands for all."""
+
+    def action(owner: Field) -> str:
+        own = (each for each in owner.list_of("policies") if {"PodEvicted", "*"} & _events(each))
+        return next((text_at(each, "action") for each in own), "")
+
+    actions = {action(task) or action(spec) for task in spec.list_of("tasks")}
+    for name, loss in _ON_EVICTION.items():
+        if name in actions:
+            return Controller(on_pod_loss=loss, loss_rule=f"PodEvicted: {name}")
+    return Controller()
+
+
+def _events(policy: Field) -> set[object]:
+    return {text_at(policy, "event"), *(each.string() for each in policy.list_of("events"))}
 
 
 def _has_lasting_servers(spec: Field, pod_sets: Sequence[PodSet]) -> bool:
@@ -77,13 +106,15 @@ def _has_lasting_servers(spec: Field, pod_sets: Sequence[PodSet]) -> bool:
         event in ("TaskCompleted", "*")
         for each in policies
         if text_at(each, "action") in ("AbortJob", "CompleteJob", "TerminateJob")
-        for event in (text_at(each, "event"), *(listed.value for listed in each.list_of("events")))
+        for event in _events(each)
     )
     size = sum(each.count for each in pod_sets)
     return has_servers and len(roles) > 1 and not ends and whole_number(spec.get("minSuccess"), size) >= size
 
 
-def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Resources:
+def min_resources(
+    pod_sets: Sequence[PodSet], minimum: int, index: Index, request: Callable[[Field], Resources] = effective_request
+) -> Resources:
     """Sum the requests of ``minimum`` pods: those of the highest priority, and each role's minimum first if all fit."""
 
     def priority(pod_set: PodSet) -> int:
@@ -92,9 +123,9 @@ def min_resources(pod_sets: Sequence[PodSet], minimum: int, index: Index) -> Res
 
     order = sorted(pod_sets, key=priority, reverse=True)
     if minimum < sum(each.required for each in order):
-        return requests_of(((each, each.count) for each in order), minimum)
+        return requests_of(((each, each.count) for each in order), minimum, request)
     extra = [(each, each.count - each.required) for each in order]
-    return requests_of([*((each, each.required) for each in order), *extra], minimum)
+    return requests_of([*((each, each.required) for each in order), *extra], minimum, request)
 
 
 def _task(obj: Object, task: Field, position: int) -> PodSet:

@@ -23,6 +23,7 @@ from reference.cluster import (
     User,
 )
 from reference.cluster.settings.yunikorn import UndersizedGroup
+from reference.cluster.status import Lifetime
 from reference.manifests.assembly.builder import ClusterBuilder, replicas
 from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import without_created
@@ -33,7 +34,7 @@ from reference.manifests.core.objects import CORE, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.shapes import Shape
-from reference.manifests.core.templates import section
+from reference.manifests.core.templates import section, text_at
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
 from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.yunikorn.labels import (
@@ -51,6 +52,7 @@ from reference.manifests.yunikorn.task_groups import read_policy, read_task_grou
 from reference.manifests.yunikorn.users import USER_LABEL, user_of
 from reference.parsing.document import Field, ManifestError
 
+_FAILURES: Final = ("ResourceReservationTimeout", "ApplicationRejected")
 _COMPLETING_MICROSECONDS: Final = 30_000_000
 """How long the core keeps an application after its last pod has ended."""
 
@@ -70,6 +72,7 @@ class ApplicationReader:
         self._opted_out = {each.name for each in classes if each.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
         self.names: set[str] = set()
         self.undersized: list[UndersizedGroup] = []
+        self.without_placeholders: list[str] = []
         self.required_nodes: dict[str, str] = {}
 
     def read(self, pods: Sequence[Pod]) -> None:
@@ -78,8 +81,8 @@ class ApplicationReader:
         for pod in pods:
             if stated := application_id(pod):
                 name = stated.string()
-            elif pod.workload and pod.workload.gang:
-                name = pod.workload.full_name
+            elif pod.workload and (pod.workload.gang or (pod.is_template and "spark-role" in pod.labels)):
+                name = pod.workload.full_name  # Spark labels the pods of each application with an ID of its own
             else:
                 name = "" if self._unique_ids else f"yunikorn-{pod.namespace}-autogen"
             if name and not name.endswith("-uniqueautogen"):
@@ -273,9 +276,23 @@ class ApplicationReader:
             parts += split_by_shape("(no task group)", others, 0, builder.shapes)
         else:
             parts, _ = workload_parts(pods, builder.shapes)
-        status = builder.add(pods[0], header, parts, active, finished=all(pod.is_terminating for pod in active))
-        if status.state is GangState.WAITING and status.hold is None and not any(map(is_placeholder, pods)):
-            note_placeholder_quota(builder, status.definition, active)
+        finished, hold = all(pod.is_terminating for pod in active), _in_failed_application(header.name, pods)
+        status = builder.add(pods[0], header, parts, active, hold=hold, finished=finished)
+        is_new = status.state is GangState.WAITING and not any(map(is_placeholder, active))
+        if is_new and (status.hold is None or status.hold.code is ReasonCode.QUOTA):
+            if note_placeholder_quota(builder, status.definition, active):
+                self.without_placeholders.append(status.name)
+        if any(pod.is_waiting and is_placeholder(pod) for pod in pods):
+            self._note_namespace_quota(status.definition, origin)
+
+    def _note_namespace_quota(self, gang: Application, pod: Pod) -> None:
+        namespace = self._namespaces.get(pod.namespace)
+        if namespace and namespace.maximum and gang.queue in self._queues.dynamic:
+            text = (
+                f"queue {gang.queue} may still have an older maximum: YuniKorn reads the quota annotation of "
+                f"namespace {namespace.name} only for a new application"
+            )
+            self._notices.caveats[Caveat("namespace.quota", text, gang.name)] = None
 
     def _part(self, gang: Application, group: TaskGroup, pods: list[Pod], started: bool) -> Part:
         """A bound placeholder stands for the pod that will replace it, unless it is too small for that pod."""
@@ -290,19 +307,22 @@ class ApplicationReader:
             self.undersized.append(UndersizedGroup(gang.name, group.name, group.min_resource, released))
             shape = replace(shape, request=reduce(largest, requests, group.min_resource))
             placeholders = [] if waiting else placeholders
+        reserving = [pod for pod in pods if is_placeholder(pod) and pod.is_waiting]
+        if started and not waiting and real and (len(real) >= group.min_member or real[0].lifetime is Lifetime.SERVICE):
+            placeholders, reserving = [], []  # no pod will replace them, so they stay until their timeout
         if waiting and started and not placeholders:
             shape = replace(shapes[0], request=reduce(largest, requests))
         if waiting:
-            own = self._binding_rules(shape, shapes, bool(placeholders))
+            own = self._binding_rules(shape, shapes, placeholders)
             self._note_differences(gang.name, group.name, shape, waiting, own)
             if own is not None:
-                shape, placeholders = own, []
-        expected = len(placeholders) + sum(is_placeholder(pod) and pod.is_waiting for pod in pods)
+                shape, placeholders = own, self._usable(placeholders, own)
+        expected = len(placeholders) + len(reserving)
         size = pod_count(real) + max(expected - pod_count(waiting), 0)
         size = size if started else max(size, group.min_member)
         return Part(group.name, min(group.min_member, size), size, shape, pods=(*placeholders, *real))
 
-    def _binding_rules(self, assumed: Shape, shapes: list[Shape], has_placeholders: bool) -> Shape | None:
+    def _binding_rules(self, assumed: Shape, shapes: list[Shape], placeholders: list[Pod]) -> Shape | None:
         """Return ``assumed`` with the pods' own rules, if those are stricter and decide whether the gang runs.
 
         A pod that may not take its placeholder's node needs another one.
@@ -310,15 +330,20 @@ class ApplicationReader:
         own = shapes[0]
         if len({(each.constraints, each.neighbours.host_ports) for each in shapes}) > 1:
             return None
-        if has_placeholders and any(node.admits(own.constraints) for node in self._builder.nodes.values()):
+        if placeholders and len(self._usable(placeholders, own)) == len(placeholders):
             return None
         shape = assumed
         is_narrower = self._is_narrower(own.constraints, assumed.constraints)
-        if is_narrower and not self._is_narrower(assumed.constraints, own.constraints):
+        if is_narrower and (placeholders or not self._is_narrower(assumed.constraints, own.constraints)):
             shape = replace(shape, constraints=own.constraints)
-        if _adds_rules(own, assumed) and not assumed.neighbours.minds_others:
+        if _adds_rules(own, assumed) and not assumed.neighbours.has_required_rules:
             shape = replace(shape, neighbours=own.neighbours)
         return None if shape is assumed else shape
+
+    def _usable(self, placeholders: list[Pod], shape: Shape) -> list[Pod]:
+        """Return the placeholders on nodes that the pods may use."""
+        nodes = self._builder.nodes
+        return [pod for pod in placeholders if pod.node in nodes and nodes[pod.node].admits(shape.constraints)]
 
     def _note_differences(
         self, gang: str, group: str, assumed: Shape, waiting: list[Pod], applied: Shape | None
@@ -343,7 +368,21 @@ class ApplicationReader:
 
 def _adds_rules(shape: Shape, assumed: Shape) -> bool:
     own, stated = shape.neighbours, assumed.neighbours
-    return (own.minds_others and not stated.minds_others) or own.host_ports != stated.host_ports
+    return (own.has_required_rules and not stated.has_required_rules) or own.host_ports != stated.host_ports
+
+
+def _in_failed_application(name: str, pods: list[Pod]) -> Reason | None:
+    """Return a reason if the waiting pods joined an application that had failed. The shim then ignores them.
+
+    In a new application they would have placeholders.
+    """
+    reasons = (text_at(pod.source, "status", "reason") for pod in pods if pod.state is PodState.FAILED)
+    failure = next((each for each in reasons if each in _FAILURES), None)
+    active = [pod for pod in pods if pod.is_active and not pod.is_terminating and not pod.is_template]
+    if failure is None or not active or any(pod.is_bound or is_placeholder(pod) for pod in active):
+        return None
+    text = f"its pods joined application {name} after it had failed ({failure}), and YuniKorn ignores them"
+    return Reason(text, ReasonCode.REJECTED, application=name, failure=failure)
 
 
 def _current_run(pods: list[Pod]) -> list[Pod]:

@@ -67,6 +67,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         snapshot_time=max([builder.collection.dump.time, *(pod.created or 0 for pod in builder.pods)]),
         undersized=(*from_pods.undersized, *from_dump.undersized),
         required_nodes=tuple((from_pods.required_nodes | from_dump.required_nodes).items()),
+        without_placeholders=tuple(from_pods.without_placeholders),
     )
     if builder.system or pods:
         builder.settings = replace(builder.settings, yunikorn=settings)

@@ -63,7 +63,7 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
 def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     if placement.evictions:
-        text = "Volcano visits pods in random order, so victims can differ; evicted pods are assumed not to return"
+        text = "Volcano visits pods in random order, so victims can differ"
         yield Caveat("victims", text)
     if placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
         text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"

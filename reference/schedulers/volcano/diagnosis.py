@@ -223,6 +223,10 @@ class Diagnosis:
         elif not outranks:
             return "preempt finds no job of lower priority in its queue"
         point = Point.PREEMPTABLE if action == "preempt" else Point.RECLAIMABLE
-        is_gang_asked = action == "preempt" and self._session.plugins.get("Gang") in self._session.at(point)
+        is_gang_asked = self._session.plugins.get("Gang") in self._session.at(point)
         note = " (the gang plugin protects minMember)" if is_gang_asked else ""
+        if is_gang_asked and action == "reclaim":
+            jobs = (each for each in self._session.jobs.values() if each.queue != job.queue)
+            names = [each.name for each in jobs if 0 < each.ready_task_num <= each.min_available]
+            note = f" (the gang plugin protects the minMember of {sample(names)})" if names else ""
         return f"the pods that {action} may evict do not make enough room{note}"

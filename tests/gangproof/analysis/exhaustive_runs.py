@@ -6,6 +6,7 @@ here. Everything else calls the reference scheduler in every state.
 
 from __future__ import annotations
 
+import functools
 import itertools
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
@@ -22,16 +23,41 @@ from reference.schedulers.yunikorn.current.snapshot import start
 DEADLOCK, MINIMUM, QUOTA, START = "no_deadlock", "gangs_keep_minimum", "quotas_honoured", "every_gang_can_start"
 
 
-def violated(cluster: Cluster) -> set[str]:
+def violated(cluster: Cluster) -> tuple[set[str], set[str]]:
+    """Return the questions that some run violates, and those that a run which is not tried here may violate too."""
     found = {QUOTA} if over_maximum(cluster, cluster.running) or over_promised(cluster) else set()
     if cluster.system != "yunikorn":
-        return found | Sessions(cluster, cluster.system).search()
-    if cluster.settings.yunikorn.preemption and any(queue.guaranteed for queue in cluster.queues):
+        return found | Sessions(cluster, cluster.system).search(), set()
+    may_preempt = cluster.settings.yunikorn.preemption and any(queue.guaranteed for queue in cluster.queues)
+    if may_preempt:
         found |= Sessions(cluster, "yunikorn-current").search() & {MINIMUM}
+    elif any(stuck for stuck in own_order(cluster)):
+        found.add(START)
     found |= Interleavings(cluster).search() | set(behind_reservations(cluster))
     bound = cluster.pods_by_gang()
     partly_placed = [s for s in cluster.statuses if s.name in bound and not whole(s.definition, bound[s.name])]
-    return found | {START} if DEADLOCK in found and partly_placed[1:] else found
+    if DEADLOCK in found and partly_placed[1:]:
+        found.add(START)
+    # Evicted pods return and pods end one by one, which the searches of YuniKorn above leave out.
+    return found, {START, MINIMUM, DEADLOCK} if may_preempt else {START} if DEADLOCK in found else set()
+
+
+def own_order(cluster: Cluster, ended: tuple[str, ...] = ()) -> Iterator[set[str]]:
+    """Yield the gangs that never start, for each order in which work can finish. One core runs throughout."""
+    left, bound = {app.name for app in cluster.applications}, cluster.pods_by_gang()
+    run = start(replace(cluster, running=tuple(p for p in cluster.running if p.application in left)))
+    for name in sorted(bound.keys() - left):
+        run.recover(name, bound[name])
+    started = {name for name, pods in bound.items() if not pods[0].is_placeholder}
+    for name in (*ended, ""):
+        run.finish(timeouts=False)
+        started |= {each for each, gang in run.gangs.items() if gang.is_running}
+        run.withdraw(name)
+        run.partition.remove_application(name)
+    if not (running := sorted(started - services(cluster) - set(ended))):
+        yield left - started
+    for name in running:
+        yield from own_order(cluster, (*ended, name))
 
 
 def behind_reservations(cluster: Cluster) -> Iterator[str]:
@@ -186,12 +212,14 @@ class Interleavings:
 
 
 class Job(NamedTuple):
-    """A gang that has arrived. ``rest`` is None once it asks for nothing more."""
+    """A gang that has arrived. It ``runs`` from getting what it needs until it has no pod left."""
 
     name: str
     pods: tuple[RunningPod, ...]
-    rest: Application | None
     enqueued: bool
+    runs: bool = False
+    has_started: bool = False
+    has_late_pods: bool = False
 
 
 class Sessions:
@@ -200,84 +228,135 @@ class Sessions:
     def __init__(self, cluster: Cluster, policy: str) -> None:
         self.cluster, self.policy, self.found = cluster, get_policy(policy), set()
         self.gangs = {each.name: each.definition for each in cluster.statuses}
+        self.statuses, self.labels = cluster.gangs(), {node.name: node.labels for node in cluster.nodes}
+        self.stuck: set[str] = set()
+        self.scheduled = functools.cache(self.run_scheduler)
+
+    def first_jobs(self) -> list[Job]:
+        pods = self.cluster.pods_by_gang()
+        return [self.noted(Job(s.name, tuple(pods.get(s.name, ())), s.holds_quota)) for s in self.cluster.statuses]
 
     def search(self) -> set[str]:
-        left, pods = {app.name: app for app in self.cluster.applications}, self.cluster.pods_by_gang()
-        jobs = [
-            Job(s.name, tuple(pods.get(s.name, ())), left.get(s.name), s.holds_quota) for s in self.cluster.statuses
-        ]
-        short = {job.name for job in jobs if job.pods and self.waits(job) and not job.pods[0].is_placeholder}
-        if short and short & self.policy.schedule(self.cluster).placement.pending.keys():
+        jobs = self.first_jobs()
+        short = {job.name for job in jobs if job.pods and self.is_short(job) and not job.pods[0].is_placeholder}
+        if short & {
+            job.name for job in self.settle(tuple(jobs), set())[0] if self.is_short(job) and not job.has_started
+        }:
             self.found.add(MINIMUM)
-        staying = [job for job in jobs if job.pods and not self.waits(job) and not self.can_end(job)]
-        for job in (job for job in jobs if job.name in short):
-            if any(each.name == job.name and self.waits(each) for each in self.schedule([*staying, job], set())):
-                self.found.add(START)
         present = tuple(job for job in jobs if job.pods or job.enqueued)
         visit((present, frozenset(jobs) - set(present)), self.successors)
         if present != tuple(jobs[: len(present)]):  # the snapshot's own order
             visit((tuple(jobs), frozenset()), self.successors)
         return self.found
 
-    def waits(self, job: Job) -> bool:
-        return job.rest is not None and not whole(self.gangs[job.name], job.pods)
+    def own_order(self) -> set[str]:
+        """Return the gangs that stay pending in some order of the snapshot as it is."""
+        visit((self.settle(tuple(self.first_jobs()), set())[0], frozenset()), self.successors)
+        return self.stuck
 
-    def can_end(self, job: Job) -> bool:
-        return not self.waits(job) and job.name not in services(self.cluster)
+    def is_short(self, job: Job) -> bool:
+        return self.gangs[job.name].is_gang and not whole(self.gangs[job.name], job.pods)
+
+    def noted(self, job: Job) -> Job:
+        """Spark and Ray create their late pods once the others are bound, and need one of them."""
+        gang, late = self.gangs[job.name], late_group(self.gangs[job.name])
+        first = sum(group.max_pods for group in gang.task_groups if group.name != late)
+        is_due = sum(pod.task_group != late for pod in job.pods) == first
+        is_ready = whole(gang, job.pods) and (not late or any(pod.task_group == late for pod in job.pods))
+        runs = is_ready or (job.runs and bool(job.pods))
+        return job._replace(runs=runs, has_started=job.has_started or runs, has_late_pods=job.has_late_pods or is_due)
 
     def successors(self, state: tuple) -> Iterator[tuple]:
         jobs, coming = state
         yield from (((*jobs, job), coming - {job}) for job in coming)
-        yield from ((tuple(each for each in jobs if each is not job), coming) for job in jobs if self.can_end(job))
-        if not any(job.rest for job in jobs):
-            return
-        after = self.schedule(jobs, self.found)
+        for job in (job for job in jobs if job.runs and job.name not in services(self.cluster)):
+            others = tuple(each for each in jobs if each is not job)
+            yield others, coming
+            for count in range(1, len(job.pods) + 1) if job.pods[1:] else ():
+                others = self.settle(others, self.found, job.pods[count:])[0]
+            yield others, coming
+        singly = [job for job in jobs if not self.gangs[job.name].is_gang and not job.has_started]
+        yield from ((self.cycle(jobs, self.found, only=job.name)[0], coming) for job in singly if singly[1:])
+        after, looping = self.settle(jobs, self.found)
         yield after, coming
         if over_maximum(self.cluster, [pod for job in after for pod in job.pods]):
             self.found.add(QUOTA)
-        if any(map(self.waits, after)) and not any(map(self.can_end, after)):
-            self.found.add(START)
-            holders, staying = [j for j in after if j.pods and self.waits(j)], [j for j in after if not self.waits(j)]
-            alone = (n for job in holders for n in self.schedule([*staying, job], set()) if n.name == job.name)
-            if holders[1:] and any(len(n.pods) > len(job.pods) for n, job in zip(alone, holders, strict=False)):
-                self.found.add(DEADLOCK)
+        if not any(job.runs and job.name not in {*services(self.cluster), *looping} for job in after):
+            stuck = {job.name for job in after if not job.has_started or job.name in looping}
+            stuck -= {job.name for job in self.first_jobs() if job.has_started}
+            self.stuck |= stuck
+            self.found |= {START} if stuck else set()
+            holders = [job for job in after if job.pods and not job.runs]
+            for job in holders if holders[1:] else ():
+                staying = (j for j in after if j is job or (j.pods and j.name in services(self.cluster)))
+                if any(
+                    j.name == job.name and len(j.pods) > len(job.pods) for j in self.settle(tuple(staying), set())[0]
+                ):
+                    self.found.add(DEADLOCK)
 
-    def schedule(self, jobs: Iterable[Job], found: set[str]) -> tuple[Job, ...]:
-        result = self.policy.schedule(self.as_cluster(jobs))
-        placement, is_volcano = result.placement, self.cluster.system == "volcano"
-        enqueued = {step.job for step in result.log if is_volcano and step.kind.name == "ENQUEUE"}
-        evicted, after = {each.victim for each in placement.evictions}, []
-        labels = {node.name: node.labels for node in self.cluster.nodes}
+    def settle(self, jobs: tuple, found: set[str], ending: tuple = ()) -> tuple[tuple[Job, ...], set[str]]:
+        """Let evicted pods return until nothing changes. Return the jobs, and those in an eviction loop."""
+        history: list[tuple[tuple, set[str]]] = []
+        while True:
+            after, victims, ending = self.cycle(jobs, found, ending)
+            if after == jobs and not victims:
+                return jobs, set()
+            history.append((jobs, victims))
+            if after in (earlier := [each for each, _ in history]):
+                return after, set().union(*(each for _, each in history[earlier.index(after) :]))
+            jobs = after
+
+    def cycle(self, jobs: tuple, found: set[str], ending: tuple = (), only: str = "") -> tuple[tuple, set[str], tuple]:
+        placement, enqueued = self.scheduled(jobs, ending, only)
+        evicted, after, victims = {each.victim for each in placement.evictions}, [], set()
         for job in jobs:
-            gang, kept, new = self.gangs[job.name], [pod for pod in job.pods if pod.name not in evicted], []
-            for group in job.rest.task_groups if job.rest else ():
-                cells = (*placement.assignments, *placement.partial)
-                own = [cell for cell in cells if (cell.application, cell.task_group) == (job.name, group.name)]
-                nodes = [cell.node for cell in own for _ in range(cell.count)]
-                # Volcano orders victims by the number in their name, which counts from 0 in each role.
-                first = next(each.max_pods for each in gang.task_groups if each.name == group.name) - group.max_pods
-                made = (bound_pod(gang, group, i, node) for i, node in enumerate(nodes, first))
-                new += [replace(pod, name=pod.name.replace("-", "-new-", 1)) for pod in made]
-            where = {pod.task_group: labels[pod.node] for pod in new}
-            rest = job.rest and remainder(job.rest, Counter(pod.task_group for pod in new), where)
-            pods = (*kept, *new)
-            if pods != job.pods and not whole(gang, pods):
-                has_lost, is_yunikorn = len(kept) < len(job.pods), self.cluster.system == "yunikorn"
-                if pods and (whole(gang, job.pods) if has_lost else not is_yunikorn):
+            gang, pods = self.gangs[job.name], [pod for pod in job.pods if pod.name not in evicted]
+            has_lost = len(pods) < len(job.pods)
+            victims |= {job.name} if has_lost else set()
+            if any(pod.task_group == "driver" and pod.name in evicted for pod in job.pods):
+                continue  # Spark fails without its driver
+            job = job if pods else job._replace(runs=False)
+            for cell in sorted(c for c in (*placement.assignments, *placement.partial) if c.application == job.name):
+                group = next(each for each in gang.task_groups if each.name == cell.task_group)
+                for _ in range(cell.count):
+                    # Volcano orders victims by the number in their name, which counts from 0 in each role.
+                    made = (
+                        bound_pod(gang, group, i, cell.node)
+                        for i in itertools.count(sum(p.task_group == group.name for p in pods))
+                    )
+                    named = (replace(pod, name=pod.name.replace("-", "-new-", 1)) for pod in made)
+                    pods.append(next(pod for pod in named if all(pod.name != each.name for each in pods)))
+            new = job._replace(pods=tuple(pods), enqueued=job.enqueued or job.name in enqueued)
+            if pods and new.pods != job.pods and self.is_short(new):
+                if whole(gang, job.pods) if has_lost else self.cluster.system != "yunikorn":
                     found.add(MINIMUM)
-                if has_lost or is_yunikorn or placement.pending[job.name].code.name == "PREEMPTED":
-                    rest = None
-            if pods or rest:
-                after.append(Job(job.name, pods, rest, job.enqueued or job.name in enqueued))
-        return tuple(after)
+            if self.cluster.system != "yunikorn" or whole(gang, pods) or new.pods == job.pods:
+                after.append(self.noted(new))  # YuniKorn's policy runs past its timeouts, so a broken gang is dropped
+        return tuple(after), victims, tuple(pod for pod in ending if pod.name not in evicted)
 
-    def as_cluster(self, jobs: Iterable[Job]) -> Cluster:
-        statuses, settings, pods = [], self.cluster.settings, tuple(pod for job in jobs for pod in job.pods)
+    def run_scheduler(self, jobs: tuple, ending: tuple, only: str) -> tuple[Any, set[str]]:
+        statuses, left, settings = [], [], self.cluster.settings
         for i, job in enumerate(jobs):
             gang = replace(self.gangs[job.name], submitted=i)
-            state = GangState.WAITING if not job.pods else GangState.PARTLY_PLACED if job.rest else GangState.RUNNING
+            if not job.has_late_pods:
+                gang = replace(gang, task_groups=tuple(g for g in gang.task_groups if g.name != late_group(gang)))
+            where = {pod.task_group: self.labels[pod.node] for pod in job.pods}
+            rest = remainder(gang, Counter(pod.task_group for pod in job.pods), where)
+            state = GangState.WAITING if not job.pods else GangState.PARTLY_PLACED if rest else GangState.RUNNING
             statuses.append(GangStatus(gang, state, gang.members, holds_quota=job.enqueued))
+            if rest and job.name == only:
+                left.append(replace(rest, task_groups=(replace(rest.task_groups[0], min_member=1, size=None),)))
+            elif rest and not only:
+                left.append(rest)
+        pods = (*(pod for job in jobs for pod in job.pods), *ending)
         if settings.kubernetes:
             settings = replace(settings, kubernetes=with_units(settings.kubernetes, pods))
-        left = tuple(replace(job.rest, submitted=i) for i, job in enumerate(jobs) if job.rest)
-        return replace(self.cluster, applications=left, running=pods, statuses=tuple(statuses), settings=settings)
+        cluster = replace(
+            self.cluster, applications=tuple(left), running=pods, statuses=tuple(statuses), settings=settings
+        )
+        result, is_volcano = self.policy.schedule(cluster), self.cluster.system == "volcano"
+        return result.placement, {step.job for step in result.log if is_volcano and step.kind.name == "ENQUEUE"}
+
+
+def late_group(gang: Application) -> str:
+    return next((group.name for group in gang.task_groups if group.name in ("executor", "submitter")), "")

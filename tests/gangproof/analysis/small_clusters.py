@@ -24,6 +24,7 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.cluster.controller import Controller, Needs
 from reference.cluster.gang import User
 from reference.cluster.neighbours import HostPort, PodAffinityTerm, SpreadConstraint
 from reference.cluster.node import Operator, Requirement, Taint, TaintEffect, Toleration
@@ -39,7 +40,8 @@ TAINT = Taint("dedicated", "", TaintEffect.NO_SCHEDULE)
 Pick = Callable[[Sequence[Any]], Any]
 
 
-def snapshot(system: str, pick: Pick) -> Cluster:
+def snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cluster:
+    """With ``operators``, most gangs are Spark, Ray or training jobs."""
     nodes = tuple(
         Node(
             f"n{i}",
@@ -57,11 +59,12 @@ def snapshot(system: str, pick: Pick) -> Cluster:
     )
     queues = _queues(system, pick)
     gangs = [_gang(system, i, pick(queues.leaves()).name, pick) for i in range(pick([2, 2, 3, 3]))]
+    gangs = [_operated(system, gang, pick) for gang in gangs] if operators else gangs
     cluster = Cluster(nodes, queues, (), system=system, node_sort_policy=pick(["fair", "fair", "binpacking"]))
     progress = pick(["", "", "", "r", "r", "p", "pp", "rp"])
     for gang, kind in zip(gangs, progress.ljust(len(gangs)), strict=True):
         cluster = _with_gang(cluster, gang, kind, pick)
-    if pick([False] * 5 + [True]):
+    if pick([False] * 5 + [True]) and not controller_of(gangs[0]):
         cluster = _with_service(cluster, gangs[0].name)
     return replace(cluster, settings=_settings(cluster, gangs, pick))
 
@@ -113,6 +116,42 @@ def _gang(system: str, number: int, queue: str, pick: Pick) -> Application:
     return replace(gang, user=User(pick(["ann", "bob"])))
 
 
+def _operated(system: str, gang: Application, pick: Pick) -> Application:
+    """Make it a job whose operator labels its pods. Under YuniKorn, placeholders reserve room for all roles."""
+    kind, first = pick(["spark", "ray", "training", "plain"]), replace(gang.task_groups[0], size=None)
+
+    def role(name: str, least: int, size: int, **labels: str) -> TaskGroup:
+        pods = InterPodConstraints(tuple(sorted({"app": gang.name, **labels}.items())))
+        request = Resources({**first.min_resource, "vcore": pick([1000, 1300, 2000])})
+        least = size if system == "yunikorn" else least
+        return TaskGroup(name, least, request, first.constraints, None if least == size else size, neighbours=pods)
+
+    if kind == "spark":
+        ids = {"spark-app-selector": gang.name}
+        groups = [role(n, k, size, **ids, **{"spark-role": n}) for n, k, size in (("driver", 1, 1), ("executor", 0, 2))]
+    elif kind == "ray":
+        groups = [
+            role("head", first.max_pods, first.max_pods, **{"ray.io/cluster": gang.name}),
+            role("submitter", 0, 1),
+        ]
+    elif kind == "training":
+        groups = [
+            role("worker", first.max_pods + 1, first.max_pods + 1, **{"training.kubeflow.org/job-name": gang.name})
+        ]
+    else:
+        return gang
+    gang = replace(gang, task_groups=tuple(groups), topology=(), is_gang=(kind, system) != ("training", "kubernetes"))
+    size = Resources({name: amount for name, amount in gang.placeholder_ask.items() if name != "pods"})
+    return replace(gang, min_resources=gang.min_resources and size)
+
+
+def controller_of(gang: Application) -> Controller | None:
+    names = [group.name for group in gang.task_groups]
+    if "driver" in names or "head" in names:
+        return Controller(late=(names[1],))
+    return Controller(Needs.MINIMUM, Needs.ALL_PODS) if "worker" in names else None
+
+
 def _with_gang(cluster: Cluster, gang: Application, kind: str, pick: Pick) -> Cluster:
     """Add a gang that waits, runs (r) or is partly placed (p), as far as the nodes have room."""
     wanted = [group for group in gang.task_groups for _ in range(group.min_member)]
@@ -132,7 +171,10 @@ def _with_gang(cluster: Cluster, gang: Application, kind: str, pick: Pick) -> Cl
         cluster,
         applications=(*cluster.applications, *filter(None, [rest])),
         running=(*cluster.running, *pods),
-        statuses=(*cluster.statuses, GangStatus(gang, state, gang.members, holds_quota=enqueued)),
+        statuses=(
+            *cluster.statuses,
+            GangStatus(gang, state, gang.members, holds_quota=enqueued, controller=controller_of(gang)),
+        ),
     )
 
 
@@ -149,7 +191,7 @@ def services(cluster: Cluster) -> set[str]:
 def bound_pod(gang: Application, group: TaskGroup, index: int, node: str) -> RunningPod:
     name = f"{gang.name}-{group.name}-{index}"
     pod = RunningPod(name, node, gang.queue, group.pod_resource, gang.name, group.name, gang.priority, group.neighbours)
-    return replace(pod, user=gang.user)
+    return replace(pod, user=gang.user, constraints=group.constraints)
 
 
 def _settings(cluster: Cluster, gangs: Sequence[Application], pick: Pick) -> Settings:

@@ -6,31 +6,37 @@ from collections import Counter
 from random import Random
 
 import pytest
-from exhaustive_runs import violated
+from exhaustive_runs import Sessions, own_order, violated
 from small_clusters import snapshot
 
 from gangproof.analysis.diagnosis import Outlook, diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
-from gangproof.analysis.verification.deadlocked import reconciled
 
 SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 
 
-def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
-    """Return the verdicts for each cluster, after checking them."""
-    found = []
+def check(system: str, seed: int, operators: bool = False) -> tuple[Verdict, ...]:
+    """Return the verdicts of one cluster, after checking them and the outlooks."""
     # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
-    for seed in range(examples):
-        cluster = snapshot(system, Random(seed).choice)
-        verified, expected = verify(cluster, time_limit=200), violated(cluster)
-        results = verified.results
-        for each in results:
-            wrong = Verdict.HOLDS if each.question.value in expected else Verdict.VIOLATED
-            assert each.verdict is not wrong, (seed, each)
-        if verified[Question.NEVER_STARTS].verdict is Verdict.HOLDS:
-            assert reconciled(cluster, results, diagnose(cluster, verified.policy, time_limit=200)) == results, seed
-        found.append(tuple(each.verdict for each in results))
-    return found
+    cluster = snapshot(system, Random(seed).choice, operators=operators)
+    verified, (expected, possible) = verify(cluster, time_limit=200), violated(cluster)
+    for each in verified.results:
+        if each.question.value in expected:
+            assert each.verdict is not Verdict.HOLDS, (seed, each)
+        elif each.question.value not in possible:
+            assert each.verdict is not Verdict.VIOLATED, (seed, each)
+    outlooks = {each.gang: each for each in diagnose(cluster, verified.policy, time_limit=200)}
+    if system != "yunikorn":
+        stuck = Sessions(cluster, system).own_order()
+    else:
+        stuck = set() if Question.BELOW_MINIMUM.value in possible else set().union(*own_order(cluster))
+    assert not [name for name in stuck & outlooks.keys() if outlooks[name].outlook is Outlook.WAIT], seed
+    return tuple(each.verdict for each in verified.results)
+
+
+def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
+    """A third of the clusters have Spark, Ray and training jobs."""
+    return [check(system, seed, operators=seed % 3 == 2) for seed in range(examples)]
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
@@ -54,45 +60,19 @@ def test_a_thousand_clusters(system: str) -> None:
     assert unknown <= 20
 
 
-def test_pods_that_volcano_binds_singly_do_not_make_a_gang_stuck() -> None:
-    cluster = snapshot("volcano", Random(297032).choice)
-    assert Question.NEVER_STARTS.value not in violated(cluster)
-    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.WAIT}
-
-
-def test_the_pods_of_a_later_gang_are_the_newer_victims() -> None:
-    cluster = snapshot("yunikorn", Random(787).choice)
-    assert Question.BELOW_MINIMUM.value not in violated(cluster)
-    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is not Verdict.VIOLATED
-
-
-def test_a_partly_placed_service_keeps_the_quota_of_its_bound_pods() -> None:
-    cluster = snapshot("volcano", Random(2589).choice)
-    assert Question.NEVER_STARTS.value in violated(cluster)
-    assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
-
-
-def test_a_gang_that_loses_its_pods_in_the_first_run_is_not_stuck() -> None:
-    cluster = snapshot("volcano", Random(4017).choice)
-    assert Question.NEVER_STARTS.value not in violated(cluster)
-    assert {each.outlook for each in diagnose(cluster, "volcano")} == {Outlook.EXTERNAL}
-
-
-@pytest.mark.parametrize("seed", [5573, 7938])
-def test_an_older_service_can_go_before_an_enqueued_gang(seed: int) -> None:
-    cluster = snapshot("volcano", Random(seed).choice)
-    assert Question.NEVER_STARTS.value in violated(cluster)
-    assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
-
-
-def test_volcano_takes_victims_by_their_number_within_a_role() -> None:
-    cluster = snapshot("volcano", Random(11990).choice)
-    assert Question.BELOW_MINIMUM.value in violated(cluster)
-    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is Verdict.VIOLATED
-
-
-@pytest.mark.parametrize(("system", "seed"), [("volcano", 10428), ("kubernetes", 14850)])
-def test_a_gang_may_get_the_room_of_an_evicted_service(system: str, seed: int) -> None:
-    cluster = snapshot(system, Random(seed).choice)
-    assert Question.NEVER_STARTS.value not in violated(cluster)
-    assert {each.gang: each.outlook for each in diagnose(cluster, system)}["g2"] is Outlook.UNKNOWN
+@pytest.mark.parametrize(
+    ("system", "seed"),
+    [
+        pytest.param("volcano", 297032, id="pods that Volcano binds singly"),
+        pytest.param("yunikorn", 787, id="the pods of a later gang are the newer victims"),
+        pytest.param("volcano", 2589, id="a partly placed service keeps its quota"),
+        pytest.param("volcano", 4017, id="a gang loses its pods in the first cycle"),
+        pytest.param("volcano", 5573, id="an older service goes before an enqueued gang"),
+        pytest.param("volcano", 7938, id="another older service"),
+        pytest.param("volcano", 11990, id="victims go by their number within a role"),
+        pytest.param("volcano", 10428, id="a gang gets the room of an evicted service"),
+        pytest.param("kubernetes", 14850, id="a gang gets the room of a preempted service"),
+    ],
+)
+def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
+    assert check(system, seed)[list(Question).index(Question.NEVER_STARTS)] is not Verdict.UNKNOWN

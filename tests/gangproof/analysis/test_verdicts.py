@@ -60,11 +60,11 @@ def verdicts(found: Cluster) -> str:
 @pytest.mark.parametrize(
     ("found", "expected"),
     [
-        (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(8)), "VVHH"),
+        (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(8)), "VVHV"),
         (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(9)), "HHHH"),
         (cluster("yunikorn", [99], gang(1, 6), gang(1, 6, "b"), maximum=cpu(8)), "HHHH"),
         (cluster("yunikorn", [4, 16], gang(3, pool="n0"), gang(3, pool="n0")), "VVHH"),
-        (cluster("yunikorn", [4], *[gang(3, style=GangStyle.HARD)] * 2), "VHHH"),
+        (cluster("yunikorn", [4], *[gang(3, style=GangStyle.HARD)] * 2), "VHHV"),
         (cluster("yunikorn", [3, 3], gang(3, 2)), "HVHV"),
         (cluster("yunikorn", [7] * 30, *[gang(8)] * 30), "VVHH"),
         (cluster("yunikorn", [7] * 30 + [1], *[gang(8)] * 30), "HHHH"),
@@ -134,7 +134,7 @@ def test_a_snapshot_that_is_deadlocked_already() -> None:
 def test_one_application_at_a_time_rules_out_deadlock_and_preemption() -> None:
     found = load(EXAMPLES / "spark-gangs").cluster
     root = replace(found.queues.root, max_applications=1)
-    assert (verdicts(found), verdicts(replace(found, queues=QueueTree(root)))) == ("VVHH", "HHHH")
+    assert (verdicts(found), verdicts(replace(found, queues=QueueTree(root)))) == ("VVHV", "HHHH")
 
 
 def test_a_waiting_group_that_is_disrupted_whole_keeps_its_minimum(tmp_path: Path) -> None:

@@ -143,14 +143,15 @@ def test_a_job_may_have_lost_its_succeeded_pods(tmp_path):
     ("mode", "pods", "expected"),
     [
         ("ReadWriteOncePod", 2, Verdict.UNKNOWN),
-        ("ReadWriteOncePod", 1, Verdict.HOLDS),
+        ("ReadWriteOncePod", 1, Verdict.UNKNOWN),  # a node attaches only so many disks
         ("ReadWriteMany", 2, Verdict.HOLDS),
     ],
 )
 def test_a_claim_for_one_pod_may_not_serve_a_gang(mode, pods, expected, tmp_path):
-    claim = obj("v1", "PersistentVolumeClaim", "c", spec={"accessModes": [mode]})
+    volume = obj("v1", "PersistentVolume", "v", spec={"accessModes": [mode]})
+    claim = obj("v1", "PersistentVolumeClaim", "c", spec={"accessModes": [mode], "volumeName": "v"})
     gang = volcano_group("g", pods, pods, volumes=[{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}])
-    cluster = load(written(tmp_path / "cluster.json", [node(4), queue("a"), claim, *gang])).cluster
+    cluster = load(written(tmp_path / "cluster.json", [node(4), queue("a"), volume, claim, *gang])).cluster
     assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is expected
 
 

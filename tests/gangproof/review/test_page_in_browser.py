@@ -120,7 +120,7 @@ def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) ->
 def test_each_counterexample_has_its_own_cursor(visit: Visit) -> None:
     page = visit("plain")
     page.get_by_role("slider").last.fill("1")
-    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == ["4", "1"]
+    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == ["4", "8", "1"]
 
 
 def test_names_with_markup_stay_text(visit: Visit) -> None:

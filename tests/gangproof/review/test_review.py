@@ -74,7 +74,7 @@ def test_review_of_the_example(tmp_path: Path, capsys: pytest.CaptureFixture[str
     parsed = json.loads(capsys.readouterr().out)
     validator("review").validate(parsed)
     assert parsed["gap"] > 0
-    assert [c["verdict"] for c in parsed["checks"]] == ["violated", "violated", "holds", "holds"]
+    assert [c["verdict"] for c in parsed["checks"]] == ["violated", "violated", "holds", "violated"]
     assert parsed["checks"][0]["trace_property"] == "no_deadlock"
     assert "root.spark" in parsed["checks"][0]["queues"]
     assert parsed["checks"][0]["resources"] == ["cpu"]

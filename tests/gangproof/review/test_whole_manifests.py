@@ -25,13 +25,9 @@ from review_objects import (
 )
 
 from gangproof import explain_pending
-from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.verification import verify
-from gangproof.analysis.verification.deadlocked import reconciled
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.fixes import find_fixes
 from gangproof.review import changes, review, with_fixes
-from reference.cluster import Reason
-from reference.manifests import load
 
 VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]
 AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")
@@ -177,7 +173,7 @@ CASES = {
     "the cluster refuses a claim": (
         [node(4), pod_group("g", 1, 0), {**pod("p", **CLAIM), "status": REFUSED}],
         "HHHU",
-        [],
+        ["unknown"],
     ),
     "a gang runs on a lost node": (
         [{**node(4), "spec": {"taints": [LOST]}}, queue("a"), volcano_group("g", 2, 2, nodeName="n1")],
@@ -197,17 +193,17 @@ CASES = {
         ["wait"],
     ),
     "waiting drivers may fill the node": ([node(2), queue("a"), *(spark_group(n, "driver") for n in "xy")], "UHHU", []),
-    "SparkApplications without gangs": ([spark_node(3), *map(spark_application, "xyz")], "VHHV", ["wait"] * 2),
+    "SparkApplications without gangs": ([spark_node(3), *map(spark_application, "xyz")], "VHHV", ["unknown"] * 3),
     "their drivers leave room": ([spark_node(4), *map(spark_application, "xyz")], "HHHH", ["wait"] * 2),
     "only the two large drivers deadlock": (
         [spark_node(6), spark_application("x", 3), spark_application("y"), spark_application("z", 3)],
         "VHHV",
-        ["wait"] * 2,
+        ["unknown"] * 3,
     ),
     "Volcano admits drivers without enqueue": (
         [spark_node(3), volcano_conf("allocate"), *(spark_application(n, batchScheduler="volcano") for n in "xyz")],
         "VHHV",
-        [],
+        ["stuck"] * 3,
     ),
     "enqueue reserves room for executors": (
         [spark_node(3), *(spark_application(n, batchScheduler="volcano") for n in "xyz")],
@@ -217,9 +213,9 @@ CASES = {
     "RayClusters leave no room for submitters": (
         [spark_node(2), volcano_conf("allocate"), *map(ray_job, "xy")],
         "VHHV",
-        [],
+        ["stuck"] * 2,
     ),
-    "one submitter fits": ([spark_node(3), volcano_conf("allocate"), *map(ray_job, "xy")], "HHHH", []),
+    "one submitter fits": ([spark_node(3), volcano_conf("allocate"), *map(ray_job, "xy")], "HHHH", ["wait"]),
     "a Job's pods make room for each other": ([node(4), plain_job("g", 4, 2)], "HHHH", ["wait"]),
     "a JobSet's pods may not": (
         [node(4), plain_job("g", 4, 2, **{"jobset.sigs.k8s.io/jobset-name": "s"})],
@@ -272,7 +268,7 @@ CASES = {
         "HHHU",
         [],
     ),
-    "an unmodelled plugin may refuse": ([*VOLCANO, with_plugin("nodegroup"), volcano_job("g", 2)], "HHHU", []),
+    "an unmodelled plugin may refuse": ([*VOLCANO, with_plugin("nodegroup"), volcano_job("g", 2)], "HHHU", ["unknown"]),
     "an unmodelled plugin only scores": ([*VOLCANO, with_plugin("task-topology"), volcano_job("g", 2)], "HHHH", []),
     "no pod shares a device": ([*VOLCANO, with_plugin("deviceshare"), volcano_job("g", 2)], "HHHH", []),
     "late tasks find no room": ([*VOLCANO, late_job("g"), late_job("h")], "UHHU", []),
@@ -304,13 +300,17 @@ CASES = {
     "a gang above its ResourceQuota": ([*VOLCANO, resource_quota(3), volcano_job("g", 4)], "HHHV", ["external"]),
     "gangs share a ResourceQuota": (
         [*VOLCANO, resource_quota(4), volcano_job("g", 3), volcano_job("h", 3)],
-        "UHHU",
-        ["external"],
+        "VHHV",
+        ["unknown"] * 2,
     ),
     "a task waits for its own gang": ([*VOLCANO, volcano_job("g", 1, LATE)], "HHHV", ["external"]),
     "too few pods exist": ([node(4), pod_group("g", 3, 2)], "HHHU", ["external"]),
-    "an unmodelled action evicts": ([*VOLCANO, volcano_conf("allocate, shuffle"), volcano_job("g", 2)], "HUHH", []),
-    "devices are claimed": ([*VOLCANO, volcano_job("g", 2, resourceClaims=[{"name": "gpu"}])], "HHHU", []),
+    "an unmodelled action evicts": (
+        [*VOLCANO, volcano_conf("allocate, shuffle"), volcano_job("g", 2)],
+        "HUHU",
+        ["unknown"],
+    ),
+    "devices are claimed": ([*VOLCANO, volcano_job("g", 2, resourceClaims=[{"name": "gpu"}])], "HHHU", ["unknown"]),
     "a task group lacks the selector": (
         [*YUNIKORN, yunikorn_pod("g", members=2, nodeSelector={"a": "b"})],
         "UUHV",
@@ -318,8 +318,8 @@ CASES = {
     ),
     "training without gangs": (
         [node(4), *(obj("kubeflow.org/v1", "PyTorchJob", name, spec=WORKERS) for name in "gh")],
-        "UHHU",
-        ["wait"],
+        "VHHV",
+        ["unknown"] * 2,
     ),
     "such jobs are deadlocked": (
         [node(4), *(training(name, 2, 1, is_defined=True) for name in "gh")],
@@ -417,12 +417,6 @@ def test_pods_without_requests_get_the_backfill_action(tmp_path: Path) -> None:
     objects = [*VOLCANO, volcano_conf("enqueue, allocate"), volcano_job("g", 2, containers=[{"name": "c"}])]
     (problem,) = find_fixes(written(tmp_path / "cluster.json", objects), quick=True).problems
     assert 'actions: \\"enqueue, allocate, backfill' in problem.fixes[0].diff
-
-
-def test_no_check_holds_for_a_gang_that_the_scheduler_leaves_pending_forever(tmp_path: Path) -> None:
-    cluster = load(written(tmp_path / "cluster.json", [node(4), pod_group("g", 2, 2)])).cluster
-    never = Diagnosis("default/g", Reason.of("no node"), Outlook.NEVER, "No.")
-    assert [each.verdict.name[0] for each in reconciled(cluster, verify(cluster).results, [never])] == list("HHHU")
 
 
 def test_elastic_jobs_below_their_placeholder_minimum_are_not_called_deadlocked(tmp_path: Path) -> None:

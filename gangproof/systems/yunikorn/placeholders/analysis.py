@@ -40,20 +40,26 @@ class Placeholders:
         """The gangs that counting cannot prove to fit on their own."""
         self._rejected: set[str] = set()
         self._unreplayed = False
+        self._answers: dict[Question, Result] = {}
         self._replay: Replay | None = None
         self._hopeless = list(self._try_alone())
 
     def _claim(self, name: str) -> Claim:
         reserves = self._now.left[name].is_gang and name not in self._resumed
-        return self._room.claim(name, lambda group: group.min_member if reserves else group.most)
+        return self._room.claim(name, lambda group: group.min_member if reserves else group.max_pods)
 
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide one question. Raises Exhausted."""
+        if question not in self._answers:
+            self._answers[question] = self._answer(question, budget)
+        return self._answers[question]
+
+    def _answer(self, question: Question, budget: Budget) -> Result:
         if question is Question.NEVER_STARTS and self._hopeless:
             return Result.violated(question, *self._hopeless)
         found = self._search(question, budget)
-        if not found and question is Question.NEVER_STARTS and len(self._now.holders) > 1:
-            found = [_until_timeout(each) for each in self.answer(Question.DEADLOCK, budget).violations]
+        if not found and question is Question.NEVER_STARTS:
+            found = [_until_timeout(each) for each in self._fatal_deadlocks(budget)]
         if not found and question is not Question.NEVER_STARTS and self._may_reserve:
             names = tuple(self._now.left)
             orders = itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]
@@ -64,6 +70,13 @@ class Placeholders:
         has_soft = question is not Question.BELOW_MINIMUM or self._soft(self._divisible)
         summary = _HOLDS[question] if has_soft else "no Soft gang can hold a part"
         return Result(question, Verdict.HOLDS, summary, caveats=tuple(self._caveats(question)))
+
+    def _fatal_deadlocks(self, budget: Budget) -> list[Violation]:
+        """Return the deadlocks of gangs that are partly placed already, and those in which a Hard gang can fail."""
+        hard = {claim.name for claim in self._suspects if self._now.left[claim.name].style is GangStyle.HARD}
+        is_begun = len(self._now.holders) > 1
+        found = self.answer(Question.DEADLOCK, budget).violations if hard or is_begun else ()
+        return [each for each in found if is_begun or not hard.isdisjoint(each.reasons)]
 
     def _require_exact_placeholders(self) -> None:
         settings = self._now.cluster.settings.yunikorn or YuniKornSettings()

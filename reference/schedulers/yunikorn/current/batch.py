@@ -15,7 +15,7 @@ from reference.framework.options import check_names
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.neighbourhood import with_lasting_company
 from reference.schedulers.result import ScheduleResult
-from reference.schedulers.yunikorn.current.gangs import Gang
+from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
 from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import NodeOrder, Options
 
@@ -43,18 +43,22 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 def _run(cluster: Cluster, order: NodeOrder) -> tuple[ScheduleResult, dict[str, str]]:
     run = start(cluster, order)
     run.finish()
+    lost = {name: why for name, gang in (run.ended | run.gangs).items() if (why := gang.timed_out or gang.preempted)}
+    return ScheduleResult(NAME, placement_of(run), tuple(run.steps)), {**lost}
+
+
+def placement_of(run: Gangs) -> Placement:
+    """Return what has changed in a run since its snapshot."""
     gangs = dict(sorted((run.ended | run.gangs).items()))
     admitted = tuple(name for name, gang in gangs.items() if gang.is_running)
     pending = {name: run.why(name) for name, gang in gangs.items() if not gang.is_running}
-    placement = Placement(
+    return Placement(
         _assignments(gangs[name] for name in admitted),
         admitted,
         pending,
         evictions=tuple(sorted(run.evictions)),
         partial=_assignments(gangs[name] for name in pending),
     )
-    lost = {name: why for name, gang in gangs.items() if (why := gang.timed_out or gang.preempted)}
-    return ScheduleResult(NAME, placement, tuple(run.steps)), {**lost}
 
 
 def _assignments(gangs: Iterable[Gang]) -> tuple[Assignment, ...]:

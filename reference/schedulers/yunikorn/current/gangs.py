@@ -262,16 +262,23 @@ class Gangs:
         self.listen()
         return sum(iter(self.step, False)) > 0
 
-    def finish(self) -> None:
-        """Advance the clock until no timer, reservation or preemption can change anything."""
+    def finish(self, *, timeouts: bool = True) -> None:
+        """Advance the clock until no timer, reservation or preemption can change anything.
+
+        Without ``timeouts``, the timers of applications never fire.
+        """
         partition, changed = self.partition, 0
         while True:
-            if self.fire(partition.now) | self.decide():
+            if (timeouts and self.fire(partition.now)) | self.decide():
                 changed = partition.now
-            times = [time for time in (self.next_timer(), *self._ask_deadlines(changed)) if time is not None]
+            due = self.next_timer() if timeouts else min(self._shim_deadlines(), default=None)
+            times = [time for time in (due, *self._ask_deadlines(changed)) if time is not None]
             if not times:
                 return
             partition.set_clock(min(times))
+
+    def _shim_deadlines(self) -> list[int]:
+        return [each[0][0] for each in (self._going, self._starting) if each]
 
     def _ask_deadlines(self, changed: int) -> Iterator[int]:
         """Yield the future times at which an ask may reserve a node, or preempt in a state that it has not tried."""
@@ -288,7 +295,7 @@ class Gangs:
 
     def next_timer(self) -> int | None:
         """Return the time of the next timer, release or submission in milliseconds, or None."""
-        times = [timers.next_due(self.partition), *(each[0][0] for each in (self._going, self._starting) if each)]
+        times = [timers.next_due(self.partition), *self._shim_deadlines()]
         return min((time for time in times if time is not None), default=None)
 
     def fire(self, until: int | None = None) -> bool:
@@ -439,7 +446,7 @@ class Gangs:
         for group in left.values():
             defined = gang.groups.get(group.name, group)
             gang.groups[group.name] = replace(group, min_member=defined.min_member, size=defined.size)
-            gang.real_pods[group.name] = group.most
+            gang.real_pods[group.name] = group.max_pods
         for name, group in gang.groups.items():
             useless = (app.name, name) in self._undersized
             own = [pod for pod in pods if pod.task_group == name and not (useless and pod.is_placeholder)]

@@ -1,0 +1,94 @@
+"""Names the workloads that hold what a pending gang lacks."""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter
+from dataclasses import dataclass
+from fractions import Fraction
+from typing import Final
+
+from reference.cluster import MEMORY, PODS, VCORE, Constraints, Reason, ReasonCode, User
+from reference.dynamics import Gang, State
+from reference.schedulers.amounts import show
+
+MAX_HOLDERS: Final = 5
+_QUOTAS: Final = (ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT, ReasonCode.MAX_APPLICATIONS)
+_NODES: Final = (
+    ReasonCode.FAIR_SHARE, ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.NODE_RESERVED,
+    ReasonCode.OVERCOMMIT,
+)  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class Holder:
+    """A workload that holds ``amount`` of ``resource``, in the units of ``Resources``.
+
+    That is in the queue whose limit stops the gang, or else on the nodes that the gang may use.
+    """
+
+    workload: str
+    resource: str
+    amount: int
+
+
+def in_words(resource: str, amount: int) -> str:
+    """Return an amount with its unit, such as ``4 CPUs``."""
+    number = show(resource, amount)
+    if resource in (VCORE, PODS):
+        return f"{number} {'CPU' if resource == VCORE else 'pod'}{'s' * (number != '1')}"
+    return f"{number} of {resource}" if resource == MEMORY else f"{number} {resource}"
+
+
+class Holders:
+    """The holders in one state."""
+
+    def __init__(self, state: State) -> None:
+        self._state = state
+        self._owners = {pod.name: name for name in state.members for pod in state.pods_of(name)}
+        self._ranked = functools.cache(self._rank)
+        self._nodes = functools.cache(self._admitting)
+
+    def of(self, gang: Gang, reason: Reason) -> list[Holder]:
+        """Return the other workloads that hold the resource in ``reason``, largest first."""
+        app = gang.left or gang.definition
+        resource, queue = str(reason.details.get("resource", "")), str(reason.details.get("queue", ""))
+        constraints: frozenset[Constraints] = frozenset()
+        if reason.code in _NODES:
+            groups = [group for group in app.task_groups if group.name == reason.details.get("task_group")]
+            constraints, queue = frozenset(group.constraints for group in groups or app.task_groups), ""
+        elif reason.code not in _QUOTAS or "quota" in reason.details:
+            return []
+        elif not self._state.base.queues.find(queue):
+            queue = app.queue
+        asked = (
+            app.placeholder_ask
+            if any(app.placeholder_ask.values())
+            else app.task_groups[0].pod_resource
+            if app.task_groups
+            else {}
+        )
+        if resource not in asked:
+            resource = PODS if reason.code is ReasonCode.MAX_APPLICATIONS else self._scarcest(dict(asked), constraints)
+        user = app.user if reason.code is ReasonCode.USER_LIMIT and "user" in reason.details else None
+        return [each for each in self._ranked(resource, queue, user, constraints) if each.workload != gang.workload]
+
+    def _admitting(self, constraints: frozenset[Constraints]) -> frozenset[str]:
+        return frozenset(n.name for n in self._state.base.nodes if not constraints or any(map(n.admits, constraints)))
+
+    def _scarcest(self, asked: dict[str, int], constraints: frozenset[Constraints]) -> str:
+        nodes = [node for node in self._state.base.nodes if node.name in self._nodes(constraints)]
+
+        def pressure(name: str) -> Fraction:
+            used = sum(each.amount for each in self._ranked(name, "", None, constraints))
+            return Fraction(used + asked[name], max(sum(node.capacity.amount(name) for node in nodes), 1))
+
+        return max((name for name in asked if name != PODS and asked[name]), key=pressure, default=PODS)
+
+    def _rank(self, resource: str, queue: str, user: User | None, constraints: frozenset[Constraints]) -> list[Holder]:
+        state, amounts, nodes = self._state, Counter[str](), self._nodes(constraints)
+        for pod in (*state.pods.values(), *state.base.foreign):
+            if pod.node in nodes and f"{pod.queue}.".startswith(f"{queue}." * bool(queue)) and user in (None, pod.user):
+                amounts[self._owners.get(pod.name) or f"pod {pod.name}"] += pod.resources.amount(resource)
+        ranked = sorted(amounts.items(), key=lambda pair: (-pair[1], pair[0]))
+        return [Holder(name, resource, amount) for name, amount in ranked if amount]

@@ -1,0 +1,386 @@
+"""Turns the runs of a snapshot into an outlook and advice for each pending gang."""
+
+# float: seconds only
+from __future__ import annotations
+
+import contextlib
+import itertools
+from collections import Counter
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects
+from gangproof.analysis.holders import MAX_HOLDERS, Holders, in_words
+from gangproof.analysis.support import NODE_CONDITIONS, exceeds_limit, is_permanent, unhealthy_nodes
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import listed, prefixed
+from gangproof.analysis.verification.progress import condition, holders
+from gangproof.analysis.verification.runs import TOO_LARGE, Runs, cause_of
+from reference.cluster import Assignment, Placement, Reason, ReasonCode
+from reference.cluster.controller import Needs
+from reference.cluster.status import Lifetime
+from reference.dynamics import Event, Gang, Model, State, Timer
+from reference.errors import sample
+from reference.schedulers.amounts import show
+from solver_placement.explain.minimal import minimal_subset
+
+_MAX_STATES: Final = 10**9
+_MAX_EVENTS: Final = 5
+_PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", "volcano.sh/job-name"})
+_NEXT_STEP: Final = {
+    ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
+    ReasonCode.SUSPENDED: "No. The workload must be resumed.",
+    ReasonCode.SHORT_OF_PODS: "Only if its controller creates the missing pods.",
+    ReasonCode.MISSING_QUEUE: "No. Submit the gang to a leaf queue that exists, or create one.",
+    ReasonCode.MISSING_OBJECT: "Only if the missing object is created.",
+    ReasonCode.QUOTA: "Only if enough of that quota becomes free.",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class _Answer:
+    outlook: Outlook
+    advice: str
+    depends_on_order: bool = False
+    after_timeouts: tuple[str, ...] = ()
+    is_sampled: bool = False
+
+
+class Outlooks:
+    """The outlooks of one analysis, within one time limit."""
+
+    def __init__(self, analysis: Analysis, time_limit: float) -> None:
+        self._analysis, self._model, self._forecast = analysis, analysis.model, analysis.forecast
+        self._present = analysis.present(Budget(time_limit, _MAX_STATES))
+        self._budget = Budget(time_limit, _MAX_STATES)
+        self._runs, self._support = Runs(analysis.model, self._budget), analysis.support
+        self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
+        self._holders = Holders(self._present)
+        self._timeouts: dict[int, dict[str, tuple[str, ...]]] = {}
+        self._without: dict[frozenset[str], State] = {}
+
+    def prospects(self, only: Collection[str] | None = None) -> Prospects:
+        """Diagnose all gangs that lack pods, or ``only`` those."""
+        analysis, present, outcomes = self._analysis, self._present, self._forecast.outcomes
+        lacking = (n for n, gang in self._first.items() if gang.lacks_pods or n in present.looping)
+        names = sorted(name for name in lacking if only is None or name in only)
+        starting = {name for name in names if self._starts_now(name)}
+        waiting = [n for n in analysis.waiting(self._budget) if n in names]
+        self._forecast.examine([n for n in waiting if analysis.has_races or not present.has_started(n)], self._budget)
+        starting -= {n for n in waiting if n in outcomes.bad and n in outcomes.good and present.has_started(n)}
+        pending = []
+        for name in names:
+            if name not in starting:
+                pending.append(self._diagnosis(name, self._cause(name), self._answer(name, name in waiting)))
+            elif doubt := self._support.against_starting_now(name):
+                answer = _Answer(
+                    Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported."
+                )
+                pending.append(self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer))
+        admitted = starting - {each.gang for each in pending}
+        return Prospects(self._placement(admitted), tuple(pending), analysis.caveats, analysis.first_cycle)
+
+    def _starts_now(self, name: str) -> bool:
+        present, model = self._present, self._model
+        gang = present.gangs.get(name)
+        if gang is None or name in present.looping:
+            return False
+        workload = model.workloads[gang.workload]
+        return gang.was_admitted and (gang.has_started or model.controllers.has(present, workload, workload.needs))
+
+    def _placement(self, admitted: Collection[str]) -> Placement:
+        cells: Counter[tuple[str, str, str]] = Counter()
+        for step in (step for step in self._present.steps if step.event is Event.BIND and step.gangs[0] in admitted):
+            cells.update((step.gangs[0], step.task_group, node) for node in step.nodes)
+        assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
+        return Placement(assignments, tuple(sorted(admitted)), evictions=tuple(sorted(self._present.evictions)))
+
+    def _cause(self, name: str) -> Reason:
+        gang, hold = self._present.gangs.get(name), self._holds.get(name)
+        if hold is not None and (is_permanent(hold) or (hold.code is ReasonCode.QUOTA and gang and gang.uncreated)):
+            return hold
+        if gang is not None and not gang.lacks_pods and name not in self._present.looping:
+            return Reason("its pods compete one by one with those of other workloads", ReasonCode.QUEUE_ORDER)
+        cause, first = cause_of(self._present, name), self._first[name]
+        if gang and first.pods and first.pods == gang.pods and all(pod.is_placeholder for pod in gang.pods):
+            return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} placeholders", cause)
+        return cause
+
+    def _diagnosis(self, name: str, reason: Reason, answer: _Answer) -> Diagnosis:
+        gang = self._first[name]
+        found = self._holders.of(self._present.gangs.get(name, gang), reason)[:MAX_HOLDERS]
+        return Diagnosis(
+            name,
+            reason,
+            answer.outlook,
+            answer.advice,
+            gang.status.message,
+            self._bound[name],
+            gang.status.minimum,
+            answer.depends_on_order,
+            answer.after_timeouts,
+            tuple(found),
+            answer.is_sampled,
+        )
+
+    @cached_property
+    def _bound(self) -> Counter[str]:
+        return Counter(pod.application for pod in self._analysis.cluster.running if not pod.is_terminating)
+
+    # The answer to "will waiting help?"
+
+    def _answer(self, name: str, is_waiting: bool) -> _Answer:
+        cause, hold = self._cause(name), self._holds.get(name)
+        if cause.code is ReasonCode.UNSUPPORTED:
+            return _Answer(Outlook.UNKNOWN, "Unknown: gangproof does not model this gang.")
+        if hold is not None and (is_permanent(hold) or not (is_waiting or self._first[name].uncreated)):
+            return _Answer(Outlook.EXTERNAL, _next_step(hold))
+        try:
+            if name in self._present.looping and not is_waiting:
+                answer = _Answer(Outlook.STUCK, "No. The scheduler evicts its pods again whenever they return.")
+            elif self._present.has_started(name) and name not in self._forecast.outcomes.bad:
+                answer = self._growth(name)
+            else:
+                answer = self._start(name, cause)
+        except Exhausted as error:
+            return _Answer(Outlook.UNKNOWN, f"Unknown: {error}.")
+        if answer.outlook is Outlook.WAIT and (
+            doubt := self._support.against_start(name) or self._behind_doubts.get(name)
+        ):
+            if hold is not None:
+                return _Answer(Outlook.EXTERNAL, _next_step(hold))
+            return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}.")
+        if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and (doubt := self._support.against_refusal(name, cause)):
+            return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
+        return answer
+
+    @cached_property
+    def _behind_doubts(self) -> dict[str, str]:
+        """A gang that something unmodelled may block can keep its quota or its placeholders from others."""
+        analysis = self._analysis
+        with contextlib.suppress(Exhausted):
+            if unsure := [n for n in analysis.waiting(self._budget) if self._support.against_start(n)]:
+                names = set(analysis.suspects(self._budget, unsure).gangs) - set(analysis.suspects(self._budget).gangs)
+                return dict.fromkeys(names, f"{listed(unsure)} may never start, and keep what it needs")
+        return {}
+
+    def _start(self, name: str, cause: Reason) -> _Answer:
+        forecast, outcomes = self._forecast, self._forecast.outcomes
+        good, bad, doubtful = (each.get(name) for each in (outcomes.good, outcomes.bad, outcomes.doubtful))
+        if good and bad:
+            orders = f"It starts if {_order(good, bad)}. It does not if {_order(bad, good)}"
+            return _Answer(
+                Outlook.UNKNOWN, f"That depends on the order of events. {orders}: {self._blockers(name, bad)}.", True
+            )
+        if bad:
+            return self._refusal(name, cause, bad)
+        if doubtful:
+            return _Answer(Outlook.UNKNOWN, f"Only if {condition(self._runs, doubtful)}.")
+        limit = "" if name in forecast.proved else forecast.limits.get(name, TOO_LARGE)
+        if limit and (
+            (limit != TOO_LARGE and not good and self._analysis.rules is None)
+            or name in self._analysis.suspects(self._budget).gangs
+        ):
+            raise Exhausted(limit)
+        advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
+        if delayed := outcomes.delayed.get(name):
+            timers = [each for each in self._model.scheduler.timers(delayed) if each.is_harmless]
+            advice = f"Yes, after {_timeouts(timers)}. No pod uses those placeholders."
+        elif self._is_independent(self._first[name]):
+            advice = "Yes. Its pods start one by one as running pods finish."
+        for each in self._model.scheduler.timers(self._present):
+            if each.gang == name and not each.is_harmless:
+                advice += f" That must happen before its own {each.name} ({_duration(each)})."
+        if gap := self._analysis.gap if limit else None:
+            advice += f" This is not proved for every order: {gap.text}."
+        return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
+
+    def _refusal(self, name: str, cause: Reason, bad: State) -> _Answer:
+        """Answer for a gang that starts in no run that was tried."""
+        gang, forecast = self._first[name], self._forecast
+        if name not in forecast.sampled:
+            raise Exhausted(forecast.limits[name])
+        is_hopeless = name in forecast.hopeless
+        if sick := self._awaited_nodes(gang) if is_hopeless else ():
+            return _Answer(Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}.")
+        if is_hopeless and cause.code is ReasonCode.PREEMPTED and not bad.looping:
+            return _Answer(Outlook.EXTERNAL, "Only if its controller creates the evicted pods again.")
+        fired = self._after_timeouts(bad).get(name, ())
+        if is_hopeless and not fired:
+            text = "No. It stays pending on the current nodes even after all other gangs have finished"
+            lasting = cause_of(self._analysis.alone(name, self._budget), name)
+            return _Answer(Outlook.NEVER, f"{text}." if cause.endswith(lasting) else f"{text}: {lasting}.")
+        if advice := self._awaited_gates(name):
+            return _Answer(Outlook.EXTERNAL, advice)
+        blockers = holders(self._model, bad)
+        is_blocked_now = all(self._present.pods_of(each) == bad.pods_of(each) for each in blockers) and (
+            blockers
+            or any(g.status.holds_quota and not g.has_started for g in self._present.gangs.values() if g.name != name)
+        )
+        if name not in forecast.proved and not is_blocked_now:
+            raise Exhausted(
+                f"it stays pending in every order that was tried, but {forecast.limits.get(name, TOO_LARGE)}"
+            )
+        advice = f"No. {_capitalised(self._blockers(name, bad))}."
+        timers = {each.gang: each for each in self._model.scheduler.timers(bad)}
+        if not fired and name in timers and len(blockers) > 1:  # a timeout ends the deadlock, but not well for it
+            fired = (min(timers.values(), key=lambda each: (each.remaining, each.gang)).gang,)
+        if fired:
+            known = [
+                timers.get(each) or Timer(each, (n := self._first[each].definition.placeholder_timeout_seconds), n)
+                for each in fired
+            ]
+            advice = f"Not before {_timeouts(known)}. {advice.removeprefix('No. ')}"
+        return _Answer(Outlook.STUCK, advice, False, fired, name not in forecast.proved)
+
+    def _blockers(self, name: str, state: State) -> str:
+        """Say what keeps a gang from starting in a final state."""
+        cause, gang = cause_of(state, name), state.gangs.get(name)
+        if gang is None or name in state.looping:
+            return str(cause)
+        partial = holders(self._model, state)
+        found = [each for each in Holders(state).of(gang, cause) if each.workload in partial]
+        if not found:
+            text = "it would start alone, but workloads that cannot finish block it"
+            return text if cause == self._cause(name) else f"{text} ({cause})"
+        names = [each.workload for each in found]
+        workloads = [self._model.workloads[each] for each in names]
+        verb = "is deadlocked with" if gang.workload in partial else "is blocked by"
+        text = f"it {verb} {listed(names)}, which {'hold' if names[1:] else 'holds'} "
+        resource, amount = found[0].resource, sum(each.amount for each in found)
+        queue = state.base.queues.find(str(cause.details.get("queue", "")))
+        if queue and cause.code is ReasonCode.QUOTA and resource in queue.maximum:
+            text += f"{show(resource, amount)} of the queue's {in_words(resource, queue.maximum[resource])}"
+        else:
+            text += in_words(resource, amount)
+        if (kinds := {each.kind for each in workloads}) != {""} and len(kinds) == 1:
+            return f"{text}. A {workloads[0].kind} cannot finish without its {workloads[0].essential_pod}"
+        return f"{text} and cannot finish without more"
+
+    def _after_timeouts(self, state: State) -> dict[str, tuple[str, ...]]:
+        """Return, for each gang that starts after the timeouts of a final state, those that have passed by then."""
+        if id(state) not in self._timeouts:
+            found: dict[str, tuple[str, ...]] = {}
+            waiting = [name for name in state.gangs if not state.has_started(name)]
+            for later, fired in self._runs.past_timeouts(state):
+                found.update((name, fired) for name in waiting if name not in found and later.has_started(name))
+            self._timeouts[id(state)] = found
+        return self._timeouts[id(state)]
+
+    def _awaited_nodes(self, gang: Gang) -> list[str]:
+        """Return the unhealthy nodes, if the gang would start after they recover."""
+        cluster = self._analysis.cluster
+        if not (sick := unhealthy_nodes(cluster)):
+            return []
+        nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in NODE_CONDITIONS)) for n in cluster.nodes)
+        model = Model(replace(cluster, nodes=tuple(nodes)), self._model.scheduler)
+        return sick if Runs(model, self._budget).alone(model.initial, gang.workload).has_started(gang.name) else []
+
+    def _awaited_gates(self, name: str) -> str:
+        """Return advice that names the gated gangs whose quota the gang needs, or "" if they do not block it."""
+
+        def starts_without(gone: frozenset[str]) -> bool:
+            if gone and gone not in self._without:
+                state = self._analysis.start.without_workloads({self._first[each].workload for each in gone})
+                *_, self._without[gone] = self._runs.play(state)
+            return bool(gone) and self._without[gone].has_started(name)
+
+        holds = (each for each, hold in self._holds.items() if hold.code is ReasonCode.GATED and each in self._first)
+        gated = frozenset(each for each in holds if self._first[each].status.lifetime is not Lifetime.SERVICE) - {name}
+        if not starts_without(gated):
+            return ""
+        try:
+            enough = minimal_subset(gated, starts_without)
+            if any(starts_without(gated - {each}) for each in sorted(enough)):
+                return f"Only after a controller lets gated gangs start, for example {sample(sorted(enough))}."
+        except Exhausted:
+            return "Only after a controller lets gated gangs start."
+        return f"Only after a controller lets {sample(sorted(enough))} start."
+
+    # Gangs that have what they need, and want more
+
+    def _growth(self, name: str) -> _Answer:
+        gang, counting = self._first[name], self._analysis.counting
+        if self._is_independent(gang):
+            return _Answer(Outlook.WAIT, "Yes. Its pods start one by one as running pods finish.")
+        grows = _Answer(Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone.")
+        if counting and gang.left and counting.can_grow(name):
+            return grows
+        alone = self._analysis.alone(name, self._budget)
+        if name not in alone.gangs or alone.gangs[name].was_admitted or not alone.gangs[name].lacks_pods:
+            return grows
+        if "volcano.sh/job-name" in gang.definition.task_groups[0].neighbours.label_map:
+            return _Answer(Outlook.UNKNOWN, "Only if some of its own running pods finish first.")
+        text = "No. Its remaining pods stay pending on the current nodes even after all other gangs have finished"
+        lasting = cause_of(alone, name)
+        return _Answer(Outlook.NEVER, f"{text}." if lasting == self._cause(name) else f"{text}: {lasting}.")
+
+    def _is_independent(self, gang: Gang) -> bool:
+        """Return whether it is a plain Job of several pods, which finish one by one and so make room for the rest."""
+        workload, groups = self._model.workloads[gang.workload], gang.definition.task_groups
+        if not groups or workload.may_need is Needs.ALL_PODS or workload.lifetime is Lifetime.SERVICE:
+            return False
+        is_uniform = len({group.role or group.name for group in groups}) == 1
+        is_free = not gang.definition.is_gang or gang.status.minimum <= max(len(gang.pods), 1)
+        has_several = sum(group.max_pods for group in groups) > 1
+        return is_uniform and is_free and has_several and not _PLAIN_JOB.isdisjoint(groups[0].neighbours.label_map)
+
+
+def _next_step(hold: Reason) -> str:
+    if exceeds_limit(hold):
+        return "No. The workload or its limit must be changed."
+    if "until" in hold.details:
+        return "It may. The workload is requeued automatically at that time."
+    if "failure" in hold.details:
+        return "No. Delete the workload, wait until its pods are gone, and submit it again."
+    return _NEXT_STEP.get(hold.code, "No. The workload or its queue must be changed.")
+
+
+def _order(state: State, other: State) -> str:
+    """Describe the choices in the run to ``state``. Bindings are named only if ``other`` has the same endings."""
+    events = _endings(state)
+    if any(step.event is Event.ARRIVE for step in state.steps):
+        events = ["each gang makes all its requests before the next one", *events]
+    elif any(step.event is Event.ARRIVE for step in other.steps):
+        events = ["the gangs make their requests together", *events]
+    elif events[: len(_endings(other))] == _endings(other) or _endings(other)[: len(events)] == events:
+        mine, theirs = ([step for step in each.steps if step.event is Event.BIND] for each in (state, other))
+        moves = mine if mine and theirs else [step for step in state.steps if step.event in (Event.BIND, Event.CREATE)]
+        turns = itertools.groupby(moves, lambda step: (step.gangs[0], step.event))
+        counts = ((name, event, sum(len(step.nodes) or step.count for step in own)) for (name, event), own in turns)
+        events = [
+            f"{name} gets {count} pod{'s' * (count > 1)} {'placed' if event is Event.BIND else 'created'}"
+            for name, event, count in counts
+        ] + events
+    shown = ", then ".join(events[:_MAX_EVENTS]) or "nothing else happens first"
+    return f"{shown}, and so on" if events[_MAX_EVENTS:] else shown
+
+
+def _endings(state: State) -> list[str]:
+    """Endings with no step of the scheduler between them have the effect of one."""
+    texts: list[str] = []
+    for event, steps in itertools.groupby(state.steps, lambda step: step.event):
+        names = list(dict.fromkeys(name for step in steps for name in step.gangs))
+        if event is Event.FINISH:
+            texts.append(listed(names, "finishes", "finish together"))
+        elif event is Event.POD_END:
+            texts += [text for name in names if (text := f"{name} ends pod by pod") not in texts]
+    return texts
+
+
+def _timeouts(timers: Sequence[Timer]) -> str:
+    longest = max(timers, key=lambda each: each.remaining)
+    return f"the {longest.name} of {listed([each.gang for each in timers])} ({_duration(longest)})"
+
+
+def _duration(timer: Timer) -> str:
+    return f"{timer.seconds} s" + (
+        f", of which at most {timer.remaining} s remain" if timer.remaining < timer.seconds else ""
+    )
+
+
+def _capitalised(text: str) -> str:
+    return text[:1].upper() + text[1:] if text.startswith("it ") else text

@@ -1,0 +1,201 @@
+"""Decides whether the model supports an answer about a gang. Every command asks here.
+
+Whatever is not modelled arrives as a caveat. By default a caveat may block the gang that it names, or every gang if it
+names none, and then no reassuring answer is supported. The tables below list the caveats that are known to do less.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from functools import cached_property
+from typing import Final
+
+from reference.cluster import Caveat, Cluster, Reason, ReasonCode, TaintEffect
+from reference.cluster.features import Feature
+from reference.cluster.status import Lifetime
+from reference.framework.neighbourhood import selects
+
+PATIENCE_MINUTES: Final = 5
+"""A scheduler that leaves a gang pending for longer does not think that it fits."""
+
+_HARMLESS: Final = frozenset({
+    # These change only the order of gangs, or the choice of nodes or victims.
+    "affinity", "minimum", "minResource", "percentage-nodes-to-find", "percentageOfNodesToScore", "role minimum",
+    "victims", "spec.podManagementPolicy", "spec.initializer", "vcore in minResource",
+    *(f"plugin {name}" for name in (
+        "cdp", "rescheduling", "sla", "task-topology", "LoadVariationRiskBalancing", "LowRiskOverCommitment",
+        "NodeResourcesAllocatable", "Peaks", "PodState", "PreemptionToleration", "QOSSort", "SySched",
+        "TargetLoadPacking", "TopologicalSort",
+    )),
+    # These describe something that the model has.
+    "container status", "spec.policies", "spec.runPolicy.cleanPodPolicy", "spec.shutdownAfterJobFinishes", "PodGroup",
+    "pod-group label", "spec.scheduling", "pod template", "--policy", "--system", "preemption loop", "pod loss",
+    # These can only add room, or concern gangs that run.
+    "node autoscaler", "plugin predicates", "tolerationSeconds", "foreign preemptor", "unenforced maximum",
+})  # fmt: skip
+_MODELLED_BY_CONTROLLER: Final = frozenset({
+    "elastic job", "job minimum", "launcher command", "spec.elasticPolicy", "spec.launcherCreationPolicy",
+    "spec.replicatedJobs.dependsOn", "spec.startupPolicy.startupPolicyOrder", "spec.tasks.dependsOn",
+})  # fmt: skip
+"""Harmless for a gang that has a ``Controller``. Older files have only the caveat."""
+_ASSUMED: Final = frozenset({
+    "CapacityScheduling", "cluster-info dump", "Coscheduling", "duplicate object", "ExtendedResourceToleration", "kind",
+    "KubeSchedulerConfiguration", "kueue-manager-config", "missing pods", "Namespace", "other schedulers", "preemption",
+    "profiles", "Queue", "queues.yaml", "replicas", "REST dump", "scheduler", "sidecar injection", "skipped files",
+    "status", "submitacl", "unreadable object", "usergroupresolver", "v1alpha1", "volcano-scheduler.conf",
+    "yunikorn.apache.org/username", *(feature.value for feature in Feature),
+})  # fmt: skip
+"""The input lacks something, and the usual default stands in. The answer holds for that default."""
+_ASSUMED_KINDS: Final = ("PriorityClass ", "WorkloadPriorityClass ", "Topology ", "volcano.sh/oversubscription-")
+_STALE: Final = frozenset({"namespace.quota"})
+"""The scheduler may have an older value. That shows if it leaves a gang pending which fits the new one."""
+_EVICTING: Final = (
+    "action gangpreempt",
+    "action gangreclaim",
+    "action shuffle",
+    "foreign preemptor",
+    "tolerationSeconds",
+)
+_SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
+_REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
+_NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+NODE_CONDITIONS: Final = frozenset(
+    {
+        *_NODE_LOSS,
+        *(
+            f"node.kubernetes.io/{n}"
+            for n in ("disk-pressure", "memory-pressure", "network-unavailable", "pid-pressure")
+        ),
+    }
+)
+"""The taints that Kubernetes removes when a node recovers."""
+
+
+class Support:
+    """The doubts about one cluster. Each is a sentence without its full stop, and an empty one means none."""
+
+    def __init__(self, cluster: Cluster, caveats: Iterable[Caveat]) -> None:
+        self._cluster, self._gangs = cluster, cluster.gangs()
+        self._caveats: dict[str, list[Caveat]] = {}
+        for each in caveats:
+            self._caveats.setdefault(each.gang, []).append(each)
+
+    def _about(self, gang: str) -> list[Caveat]:
+        return [*self._caveats.get(gang, ()), *self._caveats.get("", ())]
+
+    @cached_property
+    def _waiting(self) -> set[str]:
+        real = {pod.application for pod in self._cluster.running if not pod.is_placeholder}
+        reserving = {pod.application for pod in self._cluster.running if pod.is_placeholder} - real
+        return {*(app.name for app in self._cluster.applications), *self._cluster.on_hold(), *reserving}
+
+    def is_waiting(self, gang: str) -> bool:
+        """Return whether a gang has pods that need a node, or only placeholders."""
+        return gang in self._waiting or any(each.subject == "spec.completions" for each in self._caveats.get(gang, ()))
+
+    def against_start(self, gang: str) -> str:
+        """Return why we cannot say that the gang starts, now or later."""
+        return next((each.text for each in self._about(gang) if self._may_block(each, gang)), "")
+
+    def _may_block(self, caveat: Caveat, name: str) -> bool:
+        subject, gang = caveat.subject, self._gangs[name]
+        if subject in _HARMLESS or subject in _STALE or _is_assumed(caveat):
+            return False
+        if subject in _MODELLED_BY_CONTROLLER:
+            return gang.controller is None
+        if subject == "plugin deviceshare":
+            return any(key.startswith(_SHARED_DEVICES) for g in gang.definition.task_groups for key in g.min_resource)
+        if subject == "plugin resourcequota":
+            return not gang.holds_quota
+        yunikorn = self._cluster.settings.yunikorn
+        return not (subject == "ResourceQuota" and yunikorn and name in yunikorn.without_placeholders)
+
+    def against_starting_now(self, name: str) -> str:
+        """Return why we cannot say that the gang starts at once, although it does in the model."""
+        if doubt := self.against_start(name):
+            return doubt
+        gang, now = self._gangs[name], self._cluster.taken_at
+        report = f", and reports: {gang.message}" if gang.message else ""
+        created = gang.definition.created
+        if (
+            now
+            and created
+            and (minutes := (now - created) // 60_000_000) >= PATIENCE_MINUTES
+            and self._has_waited(name)
+        ):
+            return f"{name} fits in the model, but the cluster has left it pending for {minutes} minutes{report}"
+        for each in self._about(name):
+            if each.subject in _STALE or (
+                gang.message and _is_assumed(each) and (each.gang or each.subject in _HIDING)
+            ):
+                return f"{name} fits in the model, but the cluster has left it pending{report} ({each.text})"
+        return ""
+
+    def _has_waited(self, name: str) -> bool:
+        """The remainder of an old gang may be new, unless the scheduler has refused it."""
+        return bool(self._gangs[name].message) or all(pod.application != name for pod in self._cluster.running)
+
+    def against_refusal(self, name: str, reason: Reason) -> str:
+        """Return why we cannot say that the gang stays pending for this reason."""
+        if reason.code is ReasonCode.UNSUPPORTED:
+            return f"{name} is not modelled: {reason}"
+        for each in self._about(name) if reason.code is ReasonCode.NO_NODE_FITS else ():
+            if each.subject == "plugin predicates":
+                return each.text
+        selectors = [
+            t.selector for group in self._gangs[name].definition.task_groups for t in group.neighbours.affinity
+        ]
+        if selectors:
+            others = [
+                p.neighbours
+                for p in self._cluster.running
+                if p.application != name and p.lifetime is not Lifetime.SERVICE
+            ]
+            others += [g.neighbours for app in self._cluster.applications if app.name != name for g in app.task_groups]
+            if any(selects(selector, other) for selector in selectors for other in others):
+                return f"{name} has pod affinity to other work, so the answer depends on timing"
+        return ""
+
+    def about_evictions(self) -> Iterator[str]:
+        """Yield why we cannot say that every gang keeps its minimum."""
+        yield from (each.text for own in self._caveats.values() for each in own if each.subject in _EVICTING)
+        # Pods tolerate an unreachable node for five minutes by default.
+        nodes = self._cluster.nodes
+        lost = {
+            n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in _NODE_LOSS
+        }
+        for pod in self._cluster.running if lost else ():
+            gang = self._gangs.get(pod.application)
+            if pod.node in lost and gang and gang.definition.is_gang and gang.minimum > 1 and not pod.is_terminating:
+                yield f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"
+
+    def about_quotas(self) -> Iterator[str]:
+        """Yield why we cannot say that every quota is honoured."""
+        return (each.text for each in self._caveats.get("", ()) if each.subject == "unenforced maximum")
+
+
+_HIDING: Final = frozenset({"REST dump", "missing pods", "sidecar injection", "unreadable object"})
+
+
+def _is_assumed(caveat: Caveat) -> bool:
+    return caveat.subject in _ASSUMED or caveat.subject.startswith(_ASSUMED_KINDS)
+
+
+def exceeds_limit(hold: Reason) -> bool:
+    """Return whether the hold is for a limit that the gang would exceed even on its own."""
+    return "limit" in hold.details and int(hold.details["needed"]) > int(hold.details["limit"])
+
+
+def is_permanent(hold: Reason) -> bool:
+    """Return whether the gang cannot start unless someone changes it or its queue."""
+    return hold.code in _REFUSALS or exceeds_limit(hold)
+
+
+def is_deliberate(hold: Reason) -> bool:
+    """Return whether a user or a controller keeps the gang back on purpose."""
+    return hold.code in (ReasonCode.GATED, ReasonCode.SUSPENDED)
+
+
+def unhealthy_nodes(cluster: Cluster) -> list[str]:
+    """Return the nodes with a taint that Kubernetes removes when the node recovers."""
+    return [node.name for node in cluster.nodes if any(taint.key in NODE_CONDITIONS for taint in node.taints)]

@@ -1,0 +1,190 @@
+"""One snapshot under one scheduler. Verdicts and outlooks share its model, its proof and its searches."""
+
+# float: seconds only
+from __future__ import annotations
+
+import contextlib
+import functools
+import pkgutil
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.support import Support
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.forecast import Forecast
+from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
+from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.suspects import Counting, Suspects
+from gangproof.systems import profile_of, scheduler_of, stand_in_caveats
+from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster.features import reduce_with_caveats
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Model, State
+from reference.framework import PolicyRun
+
+_SPARE_WORK: Final = 20_000
+"""The pods and nodes, summed over all cycles, that a search may spend on gangs that counting clears."""
+_UNPROVED: Final = Caveat("orders", "no proof covers this policy, so a large cluster is tried in sample runs only")
+
+
+class Analysis:
+    """``known`` is the policy's result on the cluster, if the caller has it."""
+
+    def __init__(
+        self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
+    ) -> None:
+        self.cluster, self.policy = cluster, policy
+        self.profile = None if options else profile_of(policy)
+        self.model = Model(cluster, scheduler_of(policy, options), known)
+        self.forecast = Forecast(self)
+        self._suspects: Suspects | None = None
+        self._alone: dict[str, State] = {}
+        self._present: State | None = None
+        self._budget = Budget(0, 0)
+        self.first_cycle = Placement((), ())
+        """The decisions that led towards ``present``, once that has been asked for."""
+
+    @cached_property
+    def _reduced(self) -> tuple[Cluster, tuple[Caveat, ...]]:
+        scheduler = self.model.scheduler
+        return reduce_with_caveats(self.cluster, scheduler.policy.supported(scheduler.options), self.policy)
+
+    @property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """The caveats of the input, and of all runs so far."""
+        own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats)
+        return tuple(dict.fromkeys((*own, *self._reduced[1], *self.model.caveats)))
+
+    @property
+    def support(self) -> Support:
+        """Whether answers are supported, given the caveats so far."""
+        return Support(self.cluster, self.caveats)
+
+    def rules_for(self, cluster: Cluster) -> Rules:
+        """Return the rules of the profile for a variant of the snapshot."""
+        assert self.profile is not None
+        scheduler = self.model.scheduler
+        reduced, _ = reduce_with_caveats(cluster, scheduler.policy.supported(), self.policy)
+        rules: Rules = pkgutil.resolve_name(self.profile.rules)(Inventory(reduced))
+        return rules
+
+    @cached_property
+    def rules(self) -> Rules | None:
+        """What proofs may assume if all work stays that is not sure to end. None for a policy without rules."""
+        return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
+
+    @cached_property
+    def counting(self) -> Counting | None:
+        """The proof by counting."""
+        if self.rules is None:
+            return None
+        model = self.model
+        unsure = [
+            n
+            for n in model.snapshot.members
+            if model.workloads[n].lifetime is not Lifetime.SERVICE and may_stay(model, n)
+        ]
+
+        @functools.cache
+        def starts_alone(name: str) -> bool:
+            if not unsure:
+                return self.alone(name, self._budget).has_started(name)
+            return (
+                Runs(model, self._budget)
+                .alone(model.initial, model.initial.gangs[name].workload, unsure)
+                .has_started(name)
+            )
+
+        return Counting(self.rules, model, starts_alone)
+
+    def suspects(self, budget: Budget, blocked: Collection[str] = ()) -> Suspects:
+        """Return the gangs that counting does not clear, given that the ``blocked`` ones may never start."""
+        self._budget = budget
+        if self.counting is None:
+            return Suspects((), (), ())
+        if blocked:
+            return self.counting.suspects(blocked)
+        if self._suspects is None:
+            found, state = self.counting.suspects(), self.model.snapshot
+            unknown = [g.name for g in state.gangs.values() if self.model.workloads[g.workload].awaits_admission]
+            refused = sorted(self.rules.not_admitted(unknown, found.blocked)) if unknown and self.rules else ()
+            self._suspects = replace(found, gangs=(*found.gangs, *refused))
+        return self._suspects
+
+    @cached_property
+    def gap(self) -> Caveat | None:
+        """What can happen in this cluster that counting does not cover."""
+        return self.rules.gap() if self.rules else _UNPROVED
+
+    @cached_property
+    def spare_cycles(self) -> int:
+        """How many cycles a search may use to close the ``gap``."""
+        cluster = self.cluster
+        return _SPARE_WORK // (50 + len(cluster.running) + len(cluster.nodes) + 2 * len(cluster.applications))
+
+    @cached_property
+    def start(self) -> State:
+        """The first state of the runs of the snapshot as it is.
+
+        If every late pod is sure to find room, it makes no difference when it is created. The snapshot's first cycle is
+        then the run of the policy that the caller may have made already.
+        """
+        model = self.model
+        staged = {g.workload for n, g in model.initial.gangs.items() if g is not model.snapshot.gangs[n]}
+        if staged and self.counting and all(len(model.workloads[name].gangs) == 1 for name in staged):
+            with contextlib.suppress(Exhausted):
+                if staged.isdisjoint(self.suspects(self._budget).holders):
+                    return model.snapshot
+        return model.initial
+
+    @cached_property
+    def has_races(self) -> bool:
+        """Whether the order in which pods are created or placed is open, even though they have been submitted."""
+        model = self.model
+        if model.scheduler.has_admission or model.controllers.competing(self.start):
+            return True
+        return model.scheduler.interleaves and bool(model.interleaved(self.start))
+
+    def present(self, budget: Budget) -> State:
+        """Return the state after all that happens with no timeout and no work ending.
+
+        The first cycle runs whatever the budget. If a later one does not, the state is not idle.
+        """
+        if self._present is None:
+            self._budget, model = budget, self.model
+            state = self.start
+            while names := model.controllers.competing(state):
+                state = model.next_state(state, Action(Event.CREATE, (names[0],)))
+            model.before_cycle = lambda: None
+            self.first_cycle = model.cycle(model.controllers.create(state)).placement
+            with contextlib.suppress(Exhausted):
+                for self._present in model.cycles(state):  # the last one counts
+                    model.before_cycle = budget.spend
+                assert self._present is not None
+                self._present = Runs(model, budget).settle(self._present)
+        assert self._present is not None
+        return self._present
+
+    def alone(self, gang: str, budget: Budget) -> State:
+        """Return the state after a gang's workload has been scheduled beside nothing but the services."""
+        workload = self.model.initial.gangs[gang].workload
+        if workload not in self._alone:
+            self._alone[workload] = Runs(self.model, budget).alone(self.model.initial, workload)
+        return self._alone[workload]
+
+    def waiting(self, budget: Budget) -> list[str]:
+        """Return the gangs that have yet to start and that the model can start, oldest first."""
+        gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
+        names = [gang.name for gang in gangs if gang.left or gang.uncreated]
+        # A gang whose pods are unknown waits only for admission, and only if the scheduler has refused that.
+        unknown = [gang for gang in gangs if self.model.workloads[gang.workload].awaits_admission]
+        present = self.present(budget) if unknown else self.model.snapshot
+        names += [
+            gang.name
+            for gang in unknown
+            if cause_of(present, gang.name) != gang.status.hold and not present.has_started(gang.name)
+        ]
+        return sorted(names, key=lambda name: (self.model.snapshot.gangs[name].definition.submitted, name))

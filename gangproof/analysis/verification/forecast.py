@@ -1,0 +1,142 @@
+"""What becomes of each gang in the snapshot as it is, in every order in which the work can finish."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final
+
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.parts import Part, isolated, split
+from gangproof.analysis.verification.runs import NOT_SUBMITTED, TOO_LARGE, Order, Runs
+from reference.dynamics import State
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.analysis import Analysis
+
+_SAMPLED_PODS: Final = 600
+"""Above this many pods, no run is spent on the effect of evictions on gangs that counting clears."""
+
+
+@dataclass(slots=True)
+class Outcomes:
+    """For each gang, the first state of each kind that a search has met."""
+
+    good: dict[str, State] = field(default_factory=dict)
+    """It has started."""
+    bad: dict[str, State] = field(default_factory=dict)
+    """It has not, and nothing more happens before a timeout."""
+    doubtful: dict[str, State] = field(default_factory=dict)
+    """It has not, and it is not known whether the remaining work ends."""
+    delayed: dict[str, State] = field(default_factory=dict)
+    """It has not, and placeholders that no pod needs have yet to time out."""
+
+    def add(self, runs: Runs, state: State, names: Iterable[str]) -> list[str]:
+        """Record an idle state. Return those of the gangs that have not started in it."""
+        waiting = []
+        for name in names:
+            if state.has_started(name):
+                self.good.setdefault(name, state)
+            elif state.failed.get(name) is not NOT_SUBMITTED:
+                waiting.append(name)
+        if waiting and (rest := runs.rest(state)):
+            found = self.delayed if rest.harmless else self.doubtful if rest.optional else self.bad
+            for name in waiting:
+                found.setdefault(name, state)
+        return waiting
+
+    def follow(self, runs: Runs, states: Iterable[State], names: Collection[str]) -> None:
+        """Record one run, until all these gangs have started."""
+        for state in states:
+            if not self.add(runs, state, names) and not state.absent:
+                return
+
+    def is_settled(self, name: str) -> bool:
+        """Return whether more runs cannot change the answer."""
+        return name in self.good and name in self.bad
+
+
+class Forecast:
+    """Searches the runs for the gangs that counting does not clear. Its results last across calls."""
+
+    def __init__(self, analysis: Analysis) -> None:
+        self._analysis, self._model = analysis, analysis.model
+        self.outcomes = Outcomes()
+        self.proved: set[str] = set()
+        """The gangs for which ``outcomes`` has every kind of state that can occur, or that start in every run."""
+        self.hopeless: set[str] = set()
+        """The gangs that start in no run that was tried, and not on their own either."""
+        self.limits: dict[str, str] = {}
+        """Why the search for a gang is incomplete."""
+        self.sampled: set[str] = set()
+        """The gangs that have been tried in one run, and alone if they did not start in it."""
+
+    def sample(self, names: Collection[str], budget: Budget) -> list[str]:
+        """Try one order for the gangs that need a search, and return those. Raises Exhausted."""
+        analysis, runs = self._analysis, Runs(self._model, budget)
+        suspects, gap = set(analysis.suspects(budget).gangs), analysis.gap
+        has_timers = any(each.is_harmless for each in self._model.scheduler.timers(analysis.start))
+        if gap is None:
+            self.proved.update(name for name in names if name not in suspects)
+        is_large = (
+            len(analysis.start.pods) + sum(sum(g.waiting.values()) for g in analysis.start.gangs.values())
+            > _SAMPLED_PODS
+        )
+        is_open = has_timers or (gap is not None and not (gap.subject == "evictions" and is_large))
+        todo = [name for name in names if is_open or name in suspects]
+        if new := [name for name in todo if name not in self.sampled]:
+            self.outcomes.follow(runs, runs.play(analysis.start), new)
+            for name in (name for name in new if name not in self.outcomes.good):
+                if not analysis.alone(name, budget).has_started(name):
+                    self.hopeless.add(name)
+            self.sampled.update(new)
+        return todo
+
+    def examine(self, names: Collection[str], budget: Budget) -> None:
+        """Search for these gangs as far as the budget allows."""
+        names = [name for name in names if name not in self.proved and name not in self.limits]
+        try:
+            todo = set(self.sample(names, budget))
+            parts = [part for part in split(self._model, self._analysis.start) if part.gangs & todo] if todo else []
+            for part in sorted(parts, key=lambda part: len(part.workloads)):
+                self._examine_part(part, sorted(part.gangs & todo), budget)
+        except Exhausted as error:
+            self.limits.update((name, str(error)) for name in names if name not in self.proved | self.limits.keys())
+
+    def _examine_part(self, part: Part, names: list[str], budget: Budget) -> None:
+        analysis, outcomes = self._analysis, self.outcomes
+        state, runs = isolated(self._model, analysis.start, part), Runs(self._model, budget)
+        suspects = set(analysis.suspects(budget).gangs).intersection(names) - self.hopeless
+        is_small = runs.is_small(state, part.workloads)
+        if not suspects:  # an answer stands without the search, which only looks for surprises
+            runs = Runs(self._model, budget.share(analysis.spare_cycles))
+        orders = [Order.OLDEST_FIRST, Order.NEWEST_FIRST] + [Order.INTERLEAVED] * analysis.has_races
+        with contextlib.suppress(*() if suspects else (Exhausted,)):
+            for order in orders if is_small or suspects else ():
+                if not all(map(outcomes.is_settled, names)):
+                    outcomes.follow(runs, runs.play(state, order), names)
+            if is_small:
+                unsettled = [name for name in names if not outcomes.is_settled(name)]
+                for each in runs.explore(
+                    [state], part.workloads, lambda s: not all(map(s.has_started, unsettled)), as_observed=True
+                ):
+                    outcomes.add(runs, each, unsettled)
+                    unsettled[:] = [name for name in unsettled if not outcomes.is_settled(name)]
+                    if not unsettled:
+                        break
+                self.proved.update(names)
+        if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
+            self._model.scheduler.requests_race
+        ):
+            self._stagger(part, stuck, budget)
+        self.hopeless -= outcomes.good.keys()
+        self.limits.update((name, TOO_LARGE) for name in names if name not in self.proved)
+
+    def _stagger(self, part: Part, names: list[str], budget: Budget) -> None:
+        """Gangs that get their first pods in the same cycle have only just arrived, and one may be ahead."""
+        present, runs = self._analysis.present(budget), Runs(self._model, budget)
+        first = isolated(self._model, self._model.unsubmitted(), part)
+        absent = [gang.name for gangs in first.absent.values() for gang in gangs]
+        if len(racing := [name for name in absent if name in present.gangs and present.gangs[name].pods]) > 1:
+            self.outcomes.follow(runs, runs.play(first, waves=[*([name] for name in racing), absent]), names)

@@ -1,0 +1,114 @@
+"""Splits the waiting work into parts that share no node and no quota, so that each can be searched on its own."""
+
+from __future__ import annotations
+
+import functools
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable
+from dataclasses import dataclass, field, replace
+
+from gangproof.analysis.verification.quotas import Quota, Quotas
+from reference.cluster import Constraints, Resources
+from reference.cluster.status import Lifetime
+from reference.dynamics import Gang, Model, State
+
+
+@dataclass(slots=True)
+class Part:
+    """Waiting gangs that compete, and all workloads that hold or want their nodes and quotas."""
+
+    gangs: set[str] = field(default_factory=set)
+    workloads: set[str] = field(default_factory=set)
+    places: set[Hashable] = field(default_factory=set)
+    """The names of its nodes, and its quotas."""
+
+
+def split(model: Model, state: State) -> list[Part]:
+    """Return the parts of a state. A running workload can be in several, because it ends regardless of them."""
+    footprints = _Footprints(model, state)
+    parts: list[Part] = []
+    members = {**{name: own for name, (own, _) in state.members.items()}, **state.absent}
+    running = []
+    for name, gangs in members.items():
+        if not (waiting := [gang for gang in gangs if gang.lacks_pods]):
+            running.append(name)
+            continue
+        part = Part({gang.name for gang in waiting}, {name}, footprints.held(name, gangs) | footprints.wanted(waiting))
+        touching = [each for each in parts if not each.places.isdisjoint(part.places)]
+        if touching:
+            parts = [each for each in parts if each is touching[0] or not any(each is other for other in touching)]
+            for each in (part, *touching[1:]):
+                touching[0].gangs |= each.gangs
+                touching[0].workloads |= each.workloads
+                touching[0].places |= each.places
+        else:
+            parts.append(part)
+    for name in running:
+        places = footprints.held(name, members[name])
+        for part in parts:
+            if not part.places.isdisjoint(places):
+                part.workloads.add(name)
+    return parts
+
+
+def isolated(model: Model, state: State, part: Part) -> State:
+    """Return the state without the work that cannot affect ``part``."""
+    gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
+    if model.scheduler.is_coupled([gang for gang in gangs if gang.name in part.gangs]):
+        return state
+    others = {*state.members, *state.absent} - part.workloads
+    gone = [n for n in others if model.workloads[n].lifetime is not Lifetime.SERVICE or not state.pods_of(n)]
+    return replace(state.without_workloads(gone), is_idle=False) if gone else state
+
+
+class _Footprints:
+    def __init__(self, model: Model, state: State) -> None:
+        self._model, self._state, self._quotas = model, state, Quotas(model.cluster)
+        self._nodes = functools.cache(self._usable_nodes)
+        gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
+        demand = self._quotas.usage(state.pods.values())
+        applications = Counter(
+            quota
+            for queue, user, _ in {(pod.queue, pod.user, pod.application) for pod in state.pods.values()}
+            for quota in self._quotas.of(queue, user)
+        )
+        for app in (gang.definition for gang in gangs if gang.lacks_pods):
+            for quota in self._quotas.of(app.queue, app.user):
+                applications[quota] += 1
+                for group in app.task_groups:
+                    demand[quota] = demand.get(quota, Resources()) + group.pod_resource * group.max_pods
+        self._binding = {
+            quota
+            for quota, used in demand.items()
+            if not used.fits_in_limit(quota.maximum)
+            or applications[quota] > (quota.applications or applications[quota])
+        }
+        """A quota that has room for everything at once connects nothing."""
+        self._pod_quotas = {pod: quota.name for quota in model.cluster.resource_quotas for pod, _ in quota.pods}
+
+    def _usable_nodes(self, request: Resources, constraints: Constraints) -> frozenset[str]:
+        nodes = (node for node in self._state.base.nodes if node.admits(constraints))
+        return frozenset(node.name for node in nodes if node.counted(request).fits_in(node.capacity))
+
+    def _limits(self, quotas: Iterable[Quota]) -> set[Hashable]:
+        return {each for each in quotas if each in self._binding}
+
+    def held(self, name: str, gangs: Collection[Gang]) -> set[Hashable]:
+        pods = self._state.pods_of(name)
+        found: set[Hashable] = {pod.node for pod in pods}
+        found |= self._limits(
+            quota for key in {(pod.queue, pod.user) for pod in pods} for quota in self._quotas.of(*key)
+        )
+        found |= self._limits(q for gang in gangs for q in self._quotas.of(gang.definition.queue, gang.definition.user))
+        found.update(("quota", each) for gang in gangs for each in self._model.admission.quotas_of(gang.name))
+        found.update(("quota", self._pod_quotas[pod.name]) for pod in pods if pod.name in self._pod_quotas)
+        return found
+
+    def wanted(self, gangs: Iterable[Gang]) -> set[Hashable]:
+        found: set[Hashable] = set()
+        for group in (group for gang in gangs for group in gang.definition.task_groups):
+            rules = group.neighbours
+            if rules.affinity or rules.spread or rules.anti_affinity:  # their domains may be wider than its nodes
+                return {node.name for node in self._state.base.nodes}
+            found |= self._nodes(group.pod_resource, group.constraints)
+        return found

@@ -1,0 +1,144 @@
+"""Qualifies a verdict by what the runs leave out. If that could overturn it, the answer is UNKNOWN."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import listed, may_stay, violation
+from gangproof.analysis.verification.results import Question, Result, Verdict
+from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.runs import Runs
+from reference.cluster import Caveat, Reason, ReasonCode, RunningPod
+from reference.cluster.status import Lifetime
+from reference.dynamics.pods import is_transient
+from reference.dynamics.workloads import SPARK
+
+_OPERATED = frozenset({"ray.io/cluster", "training.kubeflow.org/job-name"})
+
+
+def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
+    """Return the result with the gangs on hold, the unmodelled parts of the input and all caveats accounted for."""
+    question, rules = result.question, analysis.rules
+    assert rules is not None
+    gangs = analysis.model.snapshot.gangs
+    holds = {n: hold for n, hold in analysis.cluster.on_hold().items() if n in gangs and not gangs[n].has_started}
+    refused = {name: hold for name, hold in holds.items() if is_permanent(hold)}
+    holds = {
+        n: hold for n, hold in holds.items() if n not in refused and not (gangs[n].uncreated and is_transient(hold))
+    }
+    if result.verdict is Verdict.HOLDS:
+        doubt = next(_against_holding(question, analysis, rules, holds, budget), "")
+    else:
+        doubt = _against_violation(result, analysis.support)
+    if doubt:
+        result = Result(question, Verdict.UNKNOWN, doubt, caveats=result.caveats)
+    if refused and question is Question.NEVER_STARTS:
+        first = violation(analysis.cluster, f"{listed(refused)} cannot start as submitted", refused, in_snapshot=True)
+        others = (each for each in result.violations if not refused.keys() >= each.reasons.keys())
+        result = Result.violated(question, first, *others)
+    unsure = (each for each in analysis.model.workloads.values() if each.lifetime is not Lifetime.SERVICE)
+    uncertain = {name for each in unsure for name in (each.name, *each.gangs)}
+    every = (*result.caveats, *_assumptions(result, rules, list(holds), uncertain), *analysis.caveats)
+    return replace(result, caveats=tuple(dict.fromkeys(every)))
+
+
+def _against_holding(
+    question: Question, analysis: Analysis, rules: Rules, holds: dict[str, Reason], budget: Budget
+) -> Iterator[str]:
+    support, gangs = analysis.support, analysis.model.snapshot.gangs
+    if question is Question.QUOTA:
+        yield from support.about_quotas()
+        return
+    if question is Question.BELOW_MINIMUM:
+        yield from support.about_evictions()
+    waiting = [gang for gang in gangs.values() if support.is_waiting(gang.name) and gang.name not in holds]
+    if question is not Question.NEVER_STARTS:  # an atomic scheduler binds no part of a gang that something blocks
+        several = (gang for gang in waiting if gang.status.minimum > 1)
+        waiting = [
+            g for g in several if not rules.is_atomic or (question is Question.DEADLOCK and not g.definition.is_gang)
+        ]
+    yield from filter(None, (support.against_start(gang.name) for gang in waiting))
+    if question is Question.BELOW_MINIMUM:
+        return
+    yield from _unserved_drivers(analysis, budget)
+    short = [
+        n for n, hold in holds.items() if hold.code is ReasonCode.SHORT_OF_PODS and gangs[n].definition.task_groups
+    ]
+    if question is Question.DEADLOCK:
+        spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
+        if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
+            yield f"{listed(names)} each have only some of their pods; a ResourceQuota may keep it that way"
+        return
+    for name, hold in holds.items():
+        if gangs[name].pods:
+            yield f"{name} is on hold with a part of its minimum bound, and may never get the rest"
+        if not is_deliberate(hold) and (name in short or hold.code is not ReasonCode.SHORT_OF_PODS):
+            yield f"{name} has not reached the scheduler: {hold}"
+    if suspicious := [gang.name for gang in waiting if support.against_starting_now(gang.name)]:
+        with contextlib.suppress(Exhausted):
+            present = analysis.present(budget)
+            starting = (name for name in suspicious if name in present.gangs and present.gangs[name].was_admitted)
+            yield from map(support.against_starting_now, starting)
+
+
+def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
+    """The runs have no executors for a Spark driver whose executors are not in the input."""
+    model, runs = analysis.model, Runs(analysis.model, budget)
+    batch = [name for name in model.initial.members if model.workloads[name].lifetime is Lifetime.BATCH]
+    drivers = {name for name in batch if model.workloads[name].kind == SPARK and may_stay(model, name)}
+    try:
+        for state in runs.play(model.initial.without_workloads(set(batch) - drivers)) if len(drivers) > 1 else ():
+            rest = runs.rest(state)
+            if (
+                len(
+                    names := [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
+                )
+                > 1
+            ):
+                text = f"{listed(names)} are Spark drivers whose executors are not in the input"
+                yield f"{text}; executors as large as the drivers can find no room"
+    except Exhausted as error:
+        yield str(error)
+
+
+def _against_violation(result: Result, support: Support) -> str:
+    if result.question is not Question.NEVER_STARTS or not result.violations:
+        return ""
+    doubts = [support.against_refusal(name, why) for each in result.violations for name, why in each.reasons.items()]
+    return doubts[0] if doubts and all(doubts) else ""
+
+
+def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: set[str]) -> Iterator[Caveat]:
+    now, question = rules.inventory, result.question
+    if question is Question.QUOTA:
+        return
+    if held and not result.by_design:
+        yield Caveat("on hold", f"{listed(held, 'is', 'are')} on hold and assumed to stay so")
+    if result.violations and question is not Question.BELOW_MINIMUM:
+        if services := sorted(now.services - uncertain):
+            yield Caveat("services", f"{listed(services, 'is a service', 'are services')}, assumed never to end")
+        if sick := unhealthy_nodes(now.cluster):
+            yield Caveat("nodes", f"{listed(sick, 'has', 'have')} a node condition taint, assumed to stay")
+    if result.verdict is not Verdict.HOLDS:
+        return
+    rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
+    unclear = [name for name in (*now.running, *sorted(rivals)) if _looks_long_running(rules, name)]
+    if unclear and not result.by_design and now.waiting.keys() & rules.contended:
+        yield Caveat("services", f"{listed(unclear, 'is', 'are')} assumed to finish, but may be long-running")
+
+
+def _looks_long_running(rules: Rules, name: str) -> bool:
+    """Return whether work that is not known to finish is a single pod, or an operator's cluster."""
+    now = rules.inventory
+    gang, pods = now.gangs.get(name), now.pods.get(name) or now.left[name].task_groups
+    if isinstance(pods[0], RunningPod) and (pods[0].is_terminating or pods[0].lifetime is Lifetime.BATCH):
+        return False
+    if not _OPERATED.isdisjoint(pods[0].neighbours.label_map):
+        return gang is None or gang.lifetime is not Lifetime.BATCH
+    return name not in now.waiting and (gang is None or not gang.definition.is_gang or gang.minimum == 1)

@@ -1,0 +1,190 @@
+"""Proves by counting that gangs start in every run, so that only the others need a search.
+
+Look at a state in which all work that can finish has finished. Only services hold room there, and workloads that have
+a part of their pods. As in the banker's algorithm, a workload that finds room beside all of those is not among them,
+and removing it may clear others.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, replace
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.inventory import may_stay
+from gangproof.analysis.verification.rules import Rules
+from reference.cluster import TaskGroup
+from reference.cluster.controller import Needs
+from reference.dynamics import Gang, Model, Workload
+from reference.dynamics.workloads import SPARK, is_spare
+
+
+@dataclass(frozen=True, slots=True)
+class Suspects:
+    """The gangs that may wait for ever, oldest first. The ``blocked`` ones may find no room even if admitted."""
+
+    gangs: tuple[str, ...]
+    blocked: tuple[str, ...]
+    holders: tuple[str, ...]
+    """The workloads that may keep a part of their pods for ever."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Entry:
+    """What one gang needs, what it may hold while its workload cannot finish, and what it then lacks."""
+
+    workload: str
+    claim: Claim
+    holding: Claim | None
+    lacking: Claim
+    has_timer: bool
+
+
+class Counting:
+    """The proof for one snapshot. ``starts_alone`` runs the scheduler on one gang beside the services."""
+
+    def __init__(self, rules: Rules, model: Model, starts_alone: Callable[[str], bool]) -> None:
+        self._rules, self._model, self._starts_alone = rules, model, starts_alone
+        self._now, self._room, self._state = rules.inventory, Room(rules.inventory), model.snapshot
+        self._fixed = {pod.name for name in self._now.staying for pod in self._now.pods[name]}
+        self._fixed.update(pod.name for pod in self._now.cluster.foreign)
+        unfinished = (name for name in self._state.members if name not in self._state.running)
+        entries = {each.claim.name: each for name in unfinished for each in self._entries(model.workloads[name])}
+        self._all = [entries[name] for name in self._now.left if name in entries]
+
+    def suspects(self, blocked: Collection[str] = ()) -> Suspects:
+        """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start.
+
+        A gang whose placeholders time out does not keep them, unless it cannot start even after that.
+        """
+        found = self._fixed_point(blocked, set(blocked))
+        timed = {each.claim.name for each in self._all if each.has_timer}
+        return self._fixed_point(blocked, {*blocked, *found.blocked}) if timed & {*found.blocked} else found
+
+    def can_grow(self, gang: str) -> bool:
+        """Return whether a gang that has started is sure to find room for another pod beside the services."""
+        app, workload = self._now.left[gang], self._state.gangs[gang].workload
+        pods = [pod for pod in self._state.pods_of(workload) if pod.name not in self._fixed]
+        claim = replace(self._room.claim(gang, lambda group: max(group.min_member, 1)), bound=pods)
+        short = self._rules.short_of_quota(self._room, [claim], []) | self._room.short_of_nodes([claim])
+        return not short and self._rules.is_regular(app)
+
+    def _fixed_point(self, forced: Collection[str], lasting: set[str]) -> Suspects:
+        rules, room, entries = self._rules, self._room, self._all
+        holders = {e.workload for e in entries if e.holding and (not e.has_timer or e.claim.name in lasting)}
+        while True:
+            rivals = [each.holding for each in entries if each.holding and each.workload in holders]
+            claims, unsure = [each.claim for each in entries], set(forced)
+            unsure.update(each.name for each in claims if not rules.is_regular(self._now.left[each.name]))
+            blocked = rules.short_of_quota(room, claims, rivals) | set(forced)
+            for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - blocked):
+                is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
+                if not (is_alone and self._starts_alone(name)):
+                    blocked.add(name)
+            blocked |= (refused := self._refused(entries, blocked))
+            names = blocked | rules.not_admitted([each.name for each in claims if each.name not in blocked], blocked)
+            workloads = {each.workload for each in entries if each.claim.name in names}
+            lacking = [each.lacking for each in entries if each.workload in holders]
+            short = rules.short_to_finish(room, lacking, rivals, claims) | unsure | refused | (names - blocked)
+            short |= room.short_of_nodes(lacking, rivals, stuck=True)
+            remaining = {each.workload for each in entries if each.claim.name in short} & holders & workloads
+            kept = [each for each in entries if each.workload in workloads]
+            if len(kept) == len(entries) and remaining == holders:
+                order = [name for name in self._now.left if self._state.gangs[name].workload in workloads]
+                cut = {self._state.gangs[name].workload for name in refused}
+                holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
+                return Suspects(tuple(order), tuple(n for n in order if n in blocked), tuple(sorted(holders)))
+            entries, holders = kept, remaining
+
+    def _refused(self, entries: Collection[_Entry], blocked: Collection[str]) -> set[str]:
+        """Return the gangs whose pods a ResourceQuota may refuse for ever."""
+        state, admission, workloads = self._state, self._model.admission, self._model.workloads
+        own = [state.gangs[each.claim.name] for each in entries]
+        if not (waiting := [gang for gang in own if gang.uncreated and admission.quotas_of(gang.name)]):
+            return set()
+        keeping = {gang.workload for gang in own if gang.name in blocked or workloads[gang.workload].is_interdependent}
+        keeping.update(name for name in state.members if may_stay(self._model, name))
+        found = set()
+        for gang in waiting:
+            last = state.without_workloads(state.members.keys() - keeping - {gang.workload})
+            room, is_whole = admission.room(last), workloads[gang.workload].is_interdependent
+            others = (g for g in last.gangs.values() if g is not gang or is_whole)
+            wanted = [(g.name, group, count) for g in others for group, count in g.uncreated.items()]
+            wanted += [] if is_whole or gang.waiting else [(gang.name, next(iter(gang.uncreated)), 1)]
+            shared = set(admission.quotas_of(gang.name))
+            if any(
+                admission.take(room, *each) < each[2] for each in wanted if shared & {*admission.quotas_of(each[0])}
+            ):
+                found.add(gang.name)
+        return found
+
+    def _entries(self, workload: Workload) -> list[_Entry]:
+        state = self._state
+        gangs = [gang for gang in state.members[workload.name][0] if gang.name in self._now.left]
+        pods = [pod for pod in state.pods_of(workload.name) if pod.name not in self._fixed and not is_spare(pod)]
+        counts, found = self._needed(workload, gangs), list[_Entry]()
+        for gang in (gang for gang in gangs if counts[gang.name]):
+            own = counts[gang.name]
+
+            def claim(is_included: Callable[[TaskGroup], bool], gang: Gang = gang, own: Counter[str] = own) -> Claim:
+                asked = self._room.claim(gang.name, lambda group: own[group.name] * is_included(group))
+                return replace(asked, bound=() if found else pods)
+
+            whole = lacking = claim(lambda group: True)
+            holding: Claim | None = whole if len(gangs) == 1 else replace(whole, asks=[], held=whole.asks)
+            if self._is_placed_at_once(workload, gangs, own):
+                holding = replace(whole, asks=[]) if pods else None
+            elif self._has_two_stages(workload, gangs):
+                first = claim(lambda group: not workload.is_essential(group)).asks
+                holding, lacking = (
+                    replace(whole, asks=[], held=first),
+                    replace(claim(workload.is_essential), held=first),
+                )
+            found.append(_Entry(workload.name, whole, holding, lacking, self._rules.has_timer(gang.name)))
+        return found
+
+    def _needed(self, workload: Workload, gangs: Collection[Gang]) -> dict[str, Counter[str]]:
+        """Return the pods with which the workload is sure to finish."""
+        found: dict[str, Counter[str]] = {gang.name: Counter() for gang in gangs}
+        executors = 1
+        for gang in gangs:
+            app = self._now.left[gang.name]
+            for group in app.task_groups:
+                count = group.max_pods  # pods above the minimum of one role may go before the minimum of another
+                if workload.kind == SPARK and workload.is_essential(group) and not _is_reserved(gang):
+                    count, executors = executors, 0
+                elif workload.may_need is Needs.ANY_POD:
+                    count = 1
+                elif workload.may_need is Needs.MINIMUM and len(app.task_groups) == 1:
+                    count = max(group.min_member, app.min_members or 1)
+                if count:
+                    found[gang.name][group.name] = count
+        return found
+
+    def _is_placed_at_once(self, workload: Workload, gangs: list[Gang], counts: Counter[str]) -> bool:
+        gang = gangs[0]
+        if gangs[1:] or self._rules.may_reserve(gang.name):
+            return False
+        if counts.total() == 1:
+            return True
+        is_rigid = gang.status.minimum >= sum(group.max_pods for group in gang.definition.task_groups)
+        needs_more = (workload.may_need is Needs.ALL_PODS or bool(workload.kind or workload.late)) and not is_rigid
+        return self._rules.is_atomic and gang.definition.is_gang and not needs_more
+
+    def _has_two_stages(self, workload: Workload, gangs: list[Gang]) -> bool:
+        """Return whether the other pods are placed at once, so that it can only lack its essential pod."""
+        first = [
+            (g, each) for g in gangs for each in self._now.left[g.name].task_groups if not workload.is_essential(each)
+        ]
+        if not workload.kind or any(self._rules.may_reserve(gang.name) for gang in gangs):
+            return False
+        if workload.kind == SPARK or not first:
+            return not any(map(_is_reserved, gangs)) or not first
+        is_rigid = all(group.min_member == group.max_pods for _, group in first)
+        is_atomic = self._rules.is_atomic and len(gangs) == 1 and gangs[0].definition.is_gang and not gangs[0].pods
+        return is_atomic and (is_rigid or workload.may_need is not Needs.ALL_PODS)
+
+
+def _is_reserved(gang: Gang) -> bool:
+    return gang.definition.is_gang and gang.status.minimum > 1

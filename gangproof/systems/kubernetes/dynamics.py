@@ -1,0 +1,32 @@
+"""kube-scheduler in the transition model: pods outside a PodGroup are placed in no fixed order."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from reference.cluster import Settings
+from reference.cluster.settings.kubernetes import DisruptionUnit
+from reference.dynamics import Cycle, Gang, Scheduler, State
+
+
+class KubernetesScheduler(Scheduler):
+    """It has no queues whose order would connect gangs on different nodes."""
+
+    interleaves = True
+
+    def is_coupled(self, gangs: Collection[Gang]) -> bool:
+        return False
+
+    def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
+        """The new pods of a group with ``disruptionMode: all`` are evicted together with its others."""
+        settings = after.base.settings
+        groups = [g for g in settings.kubernetes.disruption_groups if g.gang in changed] if settings.kubernetes else []
+        if not settings.kubernetes or not groups:
+            return settings
+        old = {pod.name for each in groups for pod in (before.gangs.get(each.gang) or after.gangs[each.gang]).pods}
+        units = [unit for unit in settings.kubernetes.disruption_units if old.isdisjoint(unit.pods)]
+        for each in groups:
+            if names := tuple(pod.name for pod in after.gangs[each.gang].pods if pod.task_group in each.task_groups):
+                units.append(DisruptionUnit(names, each.is_composite))
+        return replace(settings, kubernetes=replace(settings.kubernetes, disruption_units=tuple(units)))

@@ -1,0 +1,28 @@
+"""Volcano in the transition model: a PodGroup that is enqueued keeps its quota."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from reference.cluster import Settings
+from reference.dynamics import Cycle, Scheduler, State
+from reference.framework import PolicyRun
+from reference.schedulers.volcano import Step, StepKind
+
+
+class VolcanoScheduler(Scheduler):
+    """Sessions run until one changes nothing."""
+
+    def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
+        steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
+        return tuple(dict.fromkeys(step.job for step in steps))
+
+    def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
+        """The snapshot's phase and pending pods are out of date for a gang whose pods have changed."""
+        settings = after.base.settings
+        names = {name for name in changed if name in before.gangs and before.gangs[name].pods != after.gangs[name].pods}
+        if not settings.volcano or not names:
+            return settings
+        groups = (replace(g, phase="", pending=()) if g.name in names else g for g in settings.volcano.pod_groups)
+        return replace(settings, volcano=replace(settings.volcano, pod_groups=tuple(groups)))

@@ -1,0 +1,79 @@
+"""What happens around the scheduler: a workload's controller, and the ResourceQuotas that admit its pods."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass
+from typing import Final
+
+from reference.cluster.resources import NOTHING, Resources
+
+JOB_LABELS: Final = (
+    ("training.kubeflow.org/job-name",),
+    ("jobset.sigs.k8s.io/jobset-name",),
+    ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
+)
+"""Labels whose values together name a job of several pods, even if the input does not have its object."""
+DRIVER_LABEL: Final = "gangproof.dev/spark-driver"
+"""Added to a waiting Spark executor in client mode: the pod that owns it."""
+
+
+class Needs(enum.Enum):
+    """The pods without which a workload cannot finish, from fewest to most."""
+
+    ANY_POD = "any_pod"
+    MINIMUM = "minimum"
+    ALL_PODS = "all_pods"
+
+
+class PodLoss(enum.Enum):
+    """A controller's reaction to the eviction of one pod."""
+
+    REPLACE = "replace"
+    RESTART = "restart"
+    """It deletes the other pods, and creates all of them again."""
+    ABORT = "abort"
+    """It deletes the other pods, and the workload fails."""
+    IGNORE = "ignore"
+    """The pod has no controller."""
+
+
+@dataclass(frozen=True, slots=True)
+class Controller:
+    """How the controller of a gang's workload behaves.
+
+    The workload cannot finish without ``needs``, and can finish with ``may_need``. Between the two it may or may not.
+    """
+
+    needs: Needs = Needs.ANY_POD
+    may_need: Needs = Needs.ANY_POD
+    is_elastic: bool = False
+    """Whether it may go on below the minimum of its gang."""
+    on_pod_loss: PodLoss = PodLoss.REPLACE
+    loss_rule: str = ""
+    """The setting that causes a restart or an abort."""
+    late: tuple[str, ...] = ()
+    """The task groups whose pods are created only after the workload's other pods are bound."""
+
+
+@dataclass(frozen=True, slots=True)
+class Charge:
+    """What each pod of a task group counts against a quota. ``uncreated`` of those pods do not exist yet."""
+
+    gang: str
+    task_group: str
+    amounts: Resources
+    uncreated: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceQuota:
+    """A ResourceQuota that refuses some pods. Amounts have its keys, such as ``requests.cpu``."""
+
+    name: str
+    hard: Resources
+    used: Resources = NOTHING
+    """The usage of the pods that exist."""
+    charges: tuple[Charge, ...] = ()
+    pods: tuple[tuple[str, Resources], ...] = ()
+    """The usage of each bound pod that is in no task group."""

@@ -1,0 +1,34 @@
+"""Which bound pods end, and a cluster without some of them."""
+
+from __future__ import annotations
+
+from collections.abc import Container
+from dataclasses import replace
+
+from reference.cluster.cluster import Cluster, RunningPod
+from reference.cluster.status import Lifetime
+
+
+def stays(pod: RunningPod) -> bool:
+    """Return whether the pod is known never to finish."""
+    return pod.lifetime is Lifetime.SERVICE and not pod.is_terminating
+
+
+def leaves(pod: RunningPod) -> bool:
+    """Return whether there is a reason to expect the pod to finish."""
+    return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
+
+
+def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
+    """Remove these pods of ``cluster.foreign``, and free their resources."""
+    nodes = {node.name: node for node in cluster.nodes}
+    for pod in cluster.foreign:
+        if pod.name in names:
+            nodes[pod.node] = replace(nodes[pod.node], occupied=nodes[pod.node].occupied - pod.resources)
+    staying = tuple(pod for pod in cluster.foreign if pod.name not in names)
+    return replace(cluster, nodes=tuple(nodes.values()), foreign=staying)
+
+
+def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:
+    """Remove these bound pods, inside or outside the queues."""
+    return replace(without_foreign(cluster, names), running=tuple(p for p in cluster.running if p.name not in names))

@@ -1,0 +1,253 @@
+"""Workload controllers: when they create pods, what they do about a lost pod, and when their work can finish."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import (
+    PODS,
+    Application,
+    GangState,
+    GangStatus,
+    Reason,
+    ReasonCode,
+    Resources,
+    RunningPod,
+    TaskGroup,
+    total,
+)
+from reference.cluster.controller import Controller, Needs, PodLoss
+from reference.cluster.status import Lifetime
+from reference.dynamics.admission import Admission
+from reference.dynamics.events import Event, Step
+from reference.dynamics.pods import Labels, is_transient, refreshed
+from reference.dynamics.state import Gang, State
+from reference.dynamics.workloads import SPARK, Workload, is_spare, spark_role
+
+_NOT_DUE: Final = Reason(
+    "its pods are created only after the workload's first pods have started", ReasonCode.SHORT_OF_PODS, transient=1
+)
+
+
+class Controllers:
+    """The controllers of all workloads in one run."""
+
+    def __init__(self, workloads: dict[str, Workload], admission: Admission, labels: Labels) -> None:
+        self._workloads, self._admission, self._labels = workloads, admission, labels
+
+    # Finishing
+
+    def has(self, state: State, workload: Workload, needs: Needs) -> bool:
+        """Return whether a workload that is present has these pods."""
+        gangs = state.members[workload.name][0]
+        if workload.awaits_admission:
+            return gangs[0].status.holds_quota
+        if not (short := [gang for gang in gangs if gang.lacks_pods]):
+            return True
+        real = [pod for pod in state.pods_of(workload.name) if not pod.is_placeholder]
+        if workload.kind == SPARK:
+            is_reserved = all(g.definition.is_gang and g.status.minimum > 1 and g.has_minimum for g in gangs)
+            return is_reserved or {True, False} <= set(map(workload.is_essential, real))
+        if workload.kind and not any(map(workload.is_essential, real)):
+            if any(workload.is_essential(group) for gang in short for group in _missing_groups(gang)):
+                return False
+        if real and all(_only_evaluators(gang) for gang in short):
+            return True
+        if needs is Needs.ANY_POD:
+            return bool(real)
+        return needs is Needs.MINIMUM and all(gang.has_minimum for gang in short)
+
+    def is_sure_to_finish(self, state: State, workload: Workload) -> bool:
+        """Return whether a workload that can finish will do so, whatever is not known about it."""
+        if workload.lifetime is not Lifetime.BATCH or workload.name not in state.running:
+            return False
+        if workload.kind != SPARK or any(gang.lacks_pods for gang in state.members[workload.name][0]):
+            return True
+        pods = state.pods_of(workload.name)
+        has_executor = any(pod.is_placeholder or workload.is_essential(pod) for pod in pods)
+        return has_executor or not pods or _has_room_for_another(state, pods[0])
+
+    def noted_progress(self, state: State, names: Iterable[str]) -> State:
+        """Record which of these workloads, and which of their gangs, have started."""
+        running, started = set(), list[Gang]()
+        for name in (name for name in names if name in state.members):
+            workload = self._workloads[name]
+            if is_running := name in state.running or self.has(state, workload, workload.may_need):
+                running.add(name)
+            gangs = state.members[name][0]
+            started += [
+                replace(g, has_started=True) for g in gangs if not g.has_started and (is_running or not g.lacks_pods)
+            ]
+        state = state.with_gangs(started)
+        return state if running <= state.running else replace(state, running=state.running | running)
+
+    # Creating pods
+
+    def staged(self, gang: Gang) -> Gang:
+        """Return a gang without the late pods that wait. The controller creates them when they are due."""
+        late = self._workloads[gang.workload].late
+        if not (counts := Counter({name: n for name, n in gang.waiting.items() if (gang.name, name) in late})):
+            return gang
+        changed = replace(gang, waiting=Counter(gang.waiting) - counts, uncreated=Counter(gang.uncreated) + counts)
+        return refreshed(changed, self._labels, _NOT_DUE)
+
+    def due(self, state: State) -> list[tuple[Gang, str, int]]:
+        """Return the gang, task group and number of the pods that controllers try to create, oldest gang first."""
+        found: list[tuple[Gang, str, int]] = []
+        for gang in sorted((g for g in state.gangs.values() if g.uncreated), key=lambda g: g.definition.submitted):
+            if gang.status.hold is not None and not is_transient(gang.status.hold):
+                continue
+            late, peers = self._workloads[gang.workload].late, state.members[gang.workload][0]
+            is_early = any((g.name, group) not in late for g in peers for group in (*g.waiting, *g.uncreated))
+            found += [
+                (gang, name, n) for name, n in gang.uncreated.items() if not is_early or (gang.name, name) not in late
+            ]
+        return found
+
+    def competing(self, state: State) -> list[str]:
+        """Return the gangs that race for the room of a ResourceQuota. It is empty if the order does not matter."""
+        due = self.due(state)
+        if len({gang.name for gang, *_ in due}) < 2:
+            return []
+        room = self._admission.room(state)
+        able = [each for each in due if self._admission.take(dict(room), each[0].name, each[1], 1)]
+        alone = [self._admission.take(dict(room), gang.name, group, n) for gang, group, n in able]
+        if alone == [self._admission.take(room, gang.name, group, n) for gang, group, n in able]:
+            return []
+        names = list(dict.fromkeys(gang.name for gang, *_ in able if self._admission.quotas_of(gang.name)))
+        is_risky = any(self._workloads[state.gangs[name].workload].is_interdependent for name in names)
+        return names if names[1:] and is_risky else []
+
+    def create(self, state: State, only: str = "") -> State:
+        """Create the pods that are due and that the quotas admit, or one such pod of the gang ``only``."""
+        if not (due := self.due(state)):
+            return state
+        room, new = self._admission.room(state), dict[str, Counter[str]]()
+        for gang, group, count in due:
+            if not only or (gang.name == only and not new):
+                if count := self._admission.take(room, gang.name, group, 1 if only else count):
+                    new.setdefault(gang.name, Counter())[group] = count
+        changed = []
+        for name in dict.fromkeys(gang.name for gang, *_ in due):
+            gang, counts = state.gangs[name], new.get(name, Counter())
+            hold = gang.status.hold
+            if counts or (hold is not None and hold.code is not ReasonCode.QUOTA):
+                gang = replace(gang, waiting=Counter(gang.waiting) + counts, uncreated=Counter(gang.uncreated) - counts)
+                changed.append(refreshed(gang, self._labels, self._admission.refusal(room, gang) or _NOT_DUE))
+        state = state.with_gangs(changed)
+        if not new:
+            return state
+        counts_by_gang = ((name, own.total()) for name, own in new.items())
+        steps = (Step(Event.CREATE, (n,), f"{n} gets {k} new pod{'s' * (k > 1)}", count=k) for n, k in counts_by_gang)
+        return replace(state, steps=(*state.steps, *steps), is_idle=False)
+
+    def refusals(self, state: State) -> Iterator[tuple[str, Reason]]:
+        """Yield the gangs whose due pods a ResourceQuota refuses."""
+        due = self.due(state)
+        room = self._admission.room(state) if due else {}
+        for gang, *_ in due:
+            if reason := self._admission.refusal(room, gang):
+                yield gang.name, reason
+
+    # Losing pods
+
+    def lose(self, state: State, victims: Collection[str], cause: Reason) -> State:
+        """Remove these bound pods, and let their controllers react."""
+        if not victims:
+            return state
+        outside = {pod.name: pod for pod in state.base.foreign if pod.name in victims}
+        hit = {gang.workload for gang in state.gangs.values() if any(pod.name in victims for pod in gang.pods)}
+        loose = [
+            state.others[name] if name in state.others else ("", outside[name])
+            for name in sorted(victims)
+            if name in state.others or name in outside
+        ]
+        hit |= {name for name, _ in loose if name}
+        aborted, steps, changed = list[str](), list[Step](), list[Gang]()
+        for name in sorted(hit):
+            gangs, workload = state.members[name][0], self._workloads[name]
+            lost = [pod for pod in state.pods_of(name) if pod.name in victims and not pod.is_placeholder]
+            controller = next((g.status.controller for g in gangs if g.status.controller), Controller())
+            reaction = controller.on_pod_loss if lost else PodLoss.REPLACE
+            if workload.kind == SPARK and any(spark_role(p) == "driver" or p.name in workload.drivers for p in lost):
+                reaction, controller = PodLoss.ABORT, Controller(loss_rule="the driver is lost")
+            if reaction in (PodLoss.ABORT, PodLoss.RESTART):
+                verb = "fails" if reaction is PodLoss.ABORT else "restarts"
+                nodes = tuple(pod.node for pod in state.pods_of(name) if pod.name not in victims)
+                steps.append(Step(Event.EVICT, (name,), f"{name} {verb} ({controller.loss_rule})", nodes=nodes))
+            if reaction is PodLoss.ABORT:
+                aborted.append(name)
+            else:
+                changed += filter(None, (self._after_loss(gang, victims, reaction) for gang in gangs))
+        failed = {g.name: cause for name in aborted for g in state.members[name][0] if not g.has_started}
+        changed += filter(None, (self._recreated(state, name, pod) for name, pod in loose if name not in aborted))
+        after = state.with_gangs(changed).without_workloads(aborted)
+        after = after.without_pods({name for name in victims if name in outside or name in after.pods})
+        emptied = {name for name in hit if not after.pods_of(name)}
+        return replace(
+            after, running=after.running - emptied, failed={**after.failed, **failed}, steps=after.steps + tuple(steps)
+        )
+
+    def _after_loss(self, gang: Gang, victims: Collection[str], reaction: PodLoss) -> Gang | None:
+        lost = [pod for pod in gang.pods if pod.name in victims or reaction is PodLoss.RESTART]
+        if not lost:
+            return None
+        known = {group.name for group in gang.definition.task_groups}
+        counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
+        if reaction is PodLoss.IGNORE:
+            text = "it has lost pods that no controller creates again"
+            hold = Reason(text, ReasonCode.SHORT_OF_PODS) if gang.lacks_pods and not gang.has_started else None
+            gang, counts = replace(gang, status=replace(gang.status, hold=gang.status.hold or hold)), Counter()
+            gang = replace(gang, left=None) if hold else gang
+        gone = {pod.name for pod in lost}
+        pods = tuple(pod for pod in gang.pods if pod.name not in gone)
+        return refreshed(replace(gang, pods=pods, waiting=Counter(gang.waiting) + counts), self._labels)
+
+    def _recreated(self, state: State, workload: str, pod: RunningPod) -> Gang | None:
+        """Return a gang of one for the replacement of a pod that was in no gang."""
+        queue = pod.queue or next((each.name for each in state.base.queues.leaves()), "")
+        if pod.lifetime is Lifetime.UNKNOWN or pod.is_terminating or is_spare(pod) or not state.base.queues.find(queue):
+            return None
+        name, request = f"{pod.name} (recreated)", Resources({n: a for n, a in pod.resources.items() if n != PODS})
+        app = Application(
+            name,
+            queue,
+            (TaskGroup("pod", 1, request, pod.constraints, neighbours=pod.neighbours),),
+            1 + max((gang.definition.submitted for gang in state.gangs.values()), default=0),
+            priority=pod.priority,
+            namespace=pod.namespace,
+            user=pod.user,
+            is_gang=False,
+            application_id=pod.application if pod.application not in state.gangs else "",
+        )
+        if not workload:
+            workload = f"pod {pod.name}"
+            self._workloads.setdefault(workload, Workload(workload, (), (pod.name,), Lifetime.SERVICE))
+        status = GangStatus(app, GangState.WAITING, 1, lifetime=pod.lifetime)
+        return Gang(workload, app, status, app, waiting={"pod": 1}, has_started=True)
+
+
+def _missing_groups(gang: Gang) -> list[TaskGroup]:
+    groups = gang.definition.task_groups
+    return [group for group in groups if group.name in gang.waiting or group.name in gang.uncreated]
+
+
+def _only_evaluators(gang: Gang) -> bool:
+    """A TFJob succeeds without its evaluator."""
+    types = [each.neighbours.label_map.get("training.kubeflow.org/replica-type", "") for each in _missing_groups(gang)]
+    return bool(types) and all(each.lower() == "evaluator" for each in types)
+
+
+def _has_room_for_another(state: State, driver: RunningPod) -> bool:
+    """Return whether an executor as large as its driver would fit. The input does not show the real size."""
+    pods: Mapping[str, RunningPod] = state.pods
+    for queue in state.base.queues.path(driver.queue):
+        inside = (pod.resources for pod in pods.values() if f"{pod.queue}.".startswith(f"{queue.name}."))
+        if queue.maximum and not total([driver.resources, *inside]).fits_in_limit(queue.maximum):
+            return False
+    free = replace(state.base, running=tuple(pods.values())).free_by_node()
+    nodes = (node for node in state.base.nodes if node.admits(driver.constraints))
+    return any(node.counted(driver.resources).fits_in(free[node.name]) for node in nodes)

@@ -1,0 +1,76 @@
+"""What can happen in a cluster, and the record of what has happened."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from reference.errors import sample
+
+
+class Event(enum.Enum):
+    """The kind of an action or a step. The values are part of the JSON output."""
+
+    ARRIVE = "arrive"
+    CREATE = "create"
+    """A controller creates a pod."""
+    CYCLE = "cycle"
+    """The scheduler and the controllers run until nothing changes. Its steps are of the other kinds."""
+    ENQUEUE = "enqueue"
+    BIND = "bind"
+    EVICT = "evict"
+    POD_END = "pod_end"
+    FINISH = "finish"
+    TIMEOUT = "timeout"
+    NODE_JOIN = "node_join"
+    NODE_LEAVE = "node_leave"
+
+
+@dataclass(frozen=True, slots=True)
+class Action:
+    """An event that can happen. ``subjects`` are workloads, or the gang of a CREATE or a TIMEOUT."""
+
+    event: Event
+    subjects: tuple[str, ...] = ()
+    count: int = 1
+    """The most pods that a BIND places."""
+    is_certain: bool = True
+    """False if a run may rest although this action is enabled."""
+
+
+@dataclass(frozen=True, slots=True)
+class Step:
+    """One step of a run. ``nodes`` has an entry for each pod that is bound, evicted or ends on its own."""
+
+    event: Event
+    gangs: tuple[str, ...]
+    text: str
+    task_group: str = ""
+    nodes: tuple[str, ...] = ()
+    placeholders: bool = False
+    count: int = 0
+    """The pods that a CREATE creates."""
+
+
+def listed(names: Collection[str], singular: str = "", plural: str = "") -> str:
+    """Return the first few names, followed by the verb that agrees with them."""
+    text = " and ".join(names) if len(names) == 2 else sample(list(names), 3)
+    return f"{text} {singular if len(names) == 1 else plural}".rstrip()
+
+
+def finishing(names: Collection[str]) -> tuple[Step, ...]:
+    """Return the step in which these workloads finish, or no step if there are none."""
+    return (Step(Event.FINISH, tuple(names), listed(names, "finishes", "finish")),) if names else ()
+
+
+def arriving(names: Collection[str]) -> tuple[Step, ...]:
+    """Return the step in which these gangs arrive, or no step if there are none."""
+    return (Step(Event.ARRIVE, tuple(names), listed(names, "arrives", "arrive in this order")),) if names else ()
+
+
+def binding(gang: str, group: str, nodes: Sequence[str], *, placeholders: bool = False) -> Step:
+    """Return the step in which a task group gets one pod on each of ``nodes``."""
+    noun = "placeholder" if placeholders else "pod"
+    text = f"{gang} gets {len(nodes)} {noun}{'s' * (len(nodes) > 1)} for {group} on {listed(dict.fromkeys(nodes))}"
+    return Step(Event.BIND, (gang,), text, group, tuple(nodes), placeholders)

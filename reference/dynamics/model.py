@@ -1,0 +1,398 @@
+"""The actions of a state, and the state after each."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
+from dataclasses import replace
+from functools import cached_property
+from typing import Final
+
+from reference.cluster import Caveat, Cluster, EvictionRule, GangState, Node, Placement, Reason, ReasonCode, RunningPod
+from reference.cluster.status import Lifetime
+from reference.dynamics.admission import Admission
+from reference.dynamics.controllers import Controllers
+from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
+from reference.dynamics.pods import first_pods, is_transient, refreshed, with_bound
+from reference.dynamics.scheduler import Cycle, Scheduler
+from reference.dynamics.state import Gang, State
+from reference.dynamics.workloads import split_pods, workloads_of
+from reference.framework import PolicyRun
+
+MAX_ENDING_STEPS: Final = 8
+"""The pods of a workload that ends gradually end in at most this many steps."""
+_MAX_CACHED: Final = 20_000
+_NOTHING_PLACED: Final = Placement((), ())
+
+
+class Model:
+    """The runs that start from one snapshot. ``known`` is the policy's result on it, if the caller has that."""
+
+    def __init__(self, cluster: Cluster, scheduler: Scheduler, known: PolicyRun | None = None) -> None:
+        self.cluster, self.scheduler, self._known = cluster, scheduler, known
+        self.workloads = workloads_of(cluster)
+        self.caveats: dict[Caveat, None] = {}
+        """The caveats of all cycles so far."""
+        self.before_cycle: Callable[[], None] = lambda: None
+        """Called before the scheduler runs. It may raise an exception to stop a search."""
+        self._labels = {node.name: node.labels for node in cluster.nodes}
+        self._cycles: dict[Hashable, Cycle] = {}
+        as_read = self._read()
+        refused = self._without_uncreated(as_read)
+        self.admission = Admission(cluster.resource_quotas, refused)
+        self.controllers = Controllers(self.workloads, self.admission, self._labels)
+        self._as_read = self.controllers.noted_progress(as_read, as_read.members)
+        self.snapshot = (
+            self._as_read if refused is as_read else self.controllers.noted_progress(refused, refused.members)
+        )
+        """The snapshot, in which every pod exists that is in the input and that no ResourceQuota refuses."""
+
+    @cached_property
+    def initial(self) -> State:
+        """The snapshot without the pods that controllers create only after others have started."""
+        state = self.snapshot
+        early = (g for g in state.gangs.values() if g.waiting and self.workloads[g.workload].late)
+        staged = state.with_gangs(after for gang in early if (after := self.controllers.staged(gang)) is not gang)
+        due = {(gang.name, group) for gang, group, _ in self.controllers.due(staged)}
+        held = (g for n, g in staged.gangs.items() if g is not state.gangs[n])
+        return state.with_gangs(gang for gang in held if any((gang.name, group) not in due for group in gang.uncreated))
+
+    def unsubmitted(self) -> State:
+        """Return the snapshot before the submission of the workloads that hold nothing yet."""
+        state, absent = self.initial, {}
+        for name, (gangs, pods) in state.members.items():
+            is_new = all(not (g.pods or g.status.holds_quota or g.has_started) for g in gangs)
+            if is_new and not pods and all(g.status.hold is None or is_transient(g.status.hold) for g in gangs):
+                absent[name] = tuple(gangs)
+        ordered = sorted(absent, key=lambda name: (absent[name][0].definition.submitted, name))
+        return replace(state.without_workloads(absent), absent={name: absent[name] for name in ordered})
+
+    def key(self, state: State) -> Hashable:
+        """Return a value that is equal for states with the same future."""
+        return state.key, self.scheduler.key(state), frozenset((pod.name, pod.node) for pod in state.released)
+
+    def cluster_of(self, state: State) -> Cluster:
+        """Return the cluster as the scheduler sees it."""
+        if state is self._as_read:
+            return self.cluster
+        return replace(
+            state.base,
+            applications=tuple(gang.left for gang in state.gangs.values() if gang.left),
+            running=tuple(state.pods.values()),
+            statuses=tuple(gang.status for gang in state.gangs.values()),
+            settings=self.scheduler.visible_settings(state),
+        )
+
+    # Actions
+
+    def actions(self, state: State) -> list[Action]:
+        """Return what can happen next. A timeout passes only when no work is sure to finish first."""
+        if competing := self.controllers.competing(state):
+            return [Action(Event.CREATE, (name,)) for name in competing]
+        found = [] if state.is_idle else [Action(Event.CYCLE)]
+        if state.ending:
+            return found or [Action(Event.POD_END)]
+        if not state.is_idle:
+            found += [Action(Event.ENQUEUE)] * self.scheduler.has_admission
+            found += [Action(Event.BIND, (name,)) for name in self.interleaved(state)]
+        found += [Action(Event.ARRIVE, (name,)) for name in state.absent]
+        for each in (ends := self.endings(state)):
+            found.append(each)
+            if len(state.pods_of(each.subjects[0])) > 1:
+                found.append(replace(each, event=Event.POD_END))
+        if state.is_idle and not state.absent and not any(each.is_certain for each in ends):
+            timers = sorted(self.scheduler.timers(state), key=lambda timer: (timer.remaining, timer.gang))
+            found += [Action(Event.TIMEOUT, (each.gang,), is_certain=each.is_harmless) for each in timers]
+        return found
+
+    def endings(self, state: State) -> list[Action]:
+        """Return a FINISH action for each workload that can finish."""
+        found, looping = [], {state.gangs[name].workload for name in state.looping & state.gangs.keys()}
+        for name in state.members:
+            workload = self.workloads[name]
+            if workload.lifetime is not Lifetime.SERVICE and name not in looping:
+                if name in state.running or self.controllers.has(state, workload, workload.needs):
+                    is_certain = self.controllers.is_sure_to_finish(state, workload)
+                    found.append(Action(Event.FINISH, (name,), is_certain=is_certain))
+        return found
+
+    def interleaved(self, state: State) -> list[str]:
+        """Return the workloads whose pods need each other, and can be placed between those of another workload."""
+        names = [
+            gang.workload
+            for gang in state.gangs.values()
+            if gang.left and not gang.has_started and self.scheduler.places_singly(gang)
+            if self.workloads[gang.workload].is_interdependent
+            and self.workloads[gang.workload].lifetime is not Lifetime.SERVICE
+        ]
+        return list(dict.fromkeys(names)) if len(set(names)) > 1 else []
+
+    def next_state(self, state: State, action: Action) -> State:
+        """Return the state after an action. ARRIVE and FINISH accept several subjects."""
+        match action.event:
+            case Event.CYCLE:
+                *_, state = self.cycles(state)
+                return state
+            case Event.ARRIVE:
+                return self._submit(state, action.subjects)
+            case Event.CREATE:
+                return self.controllers.create(state, action.subjects[0]).changed()
+            case Event.ENQUEUE:
+                self.before_cycle()
+                return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
+            case Event.BIND:
+                return self._bind_some(state, action.subjects[0], action.count)
+            case Event.FINISH:
+                after = state.without_workloads(action.subjects).changed(
+                    *finishing(self._names(state, action.subjects))
+                )
+                return self._released(state, after, (pod for name in action.subjects for pod in state.pods_of(name)))
+            case Event.POD_END:
+                return self._end_pods(state, action.subjects)
+            case _:
+                timer = next(each for each in self.scheduler.timers(state) if (each.gang,) == action.subjects)
+                return self.scheduler.expire(state, timer)
+
+    def join(self, state: State, node: Node) -> State:
+        """Add a node."""
+        self._labels[node.name] = node.labels
+        self._cycles.clear()
+        state = replace(state, base=replace(state.base, nodes=(*state.base.nodes, node)))
+        return state.changed(Step(Event.NODE_JOIN, (), f"node {node.name} joins"))
+
+    def leave(self, state: State, name: str) -> State:
+        """Remove a node. The controllers of its pods react as they do to evictions."""
+        self._cycles.clear()
+        state = state.changed(Step(Event.NODE_LEAVE, (), f"node {name} leaves"))
+        state = state.without_pods(
+            {p.name for p in state.base.foreign if p.node == name and p.name not in state.others}
+        )
+        victims = {pod.name for pod in (*state.pods.values(), *state.base.foreign) if pod.node == name}
+        after = self.controllers.lose(state, victims, Reason(f"its node {name} was removed"))
+        changed = [n for n, gang in after.gangs.items() if state.gangs.get(n) is not gang]
+        settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
+        nodes = tuple(node for node in after.base.nodes if node.name != name)
+        return replace(after, base=replace(after.base, nodes=nodes, settings=settings))
+
+    # The scheduler and the controllers
+
+    def cycles(self, state: State) -> Iterator[State]:
+        """Yield the state after each run of the scheduler and the controllers' reaction to it. The last one is idle."""
+        seen: dict[Hashable, int] = {}
+        history: list[Collection[str]] = []
+        if not any(gang.is_resumed and gang.uncreated and not gang.pods for gang in state.gangs.values()):
+            state = self.controllers.create(state)  # after a timeout, the other gangs see the free room first
+        while True:
+            seen[self.key(state)] = len(history)
+            cycle = self.cycle(state)
+            after = self._apply(state, cycle)
+            victims = {each.victim for each in cycle.placement.evictions if each.preemptor}
+            history.append([n for n, gang in state.gangs.items() if any(pod.name in victims for pod in gang.pods)])
+            has_changed = after.steps != state.steps
+            state = replace(after, is_idle=not victims and not (has_changed and self._lacks_a_cause(after)))
+            state = state if self.controllers.competing(state) else self.controllers.create(state)
+            if not state.is_idle and (start := seen.get(self.key(state))) is not None:
+                state = replace(state, is_idle=True, looping=frozenset(n for names in history[start:] for n in names))
+            if state.is_idle:
+                state = replace(state, causes={**state.causes, **dict(self._other_causes(state))})
+            yield state
+            if state.is_idle:
+                return
+
+    def _lacks_a_cause(self, state: State) -> bool:
+        """A gang that has just grown, or just lost its new pods, has not been refused yet."""
+        causes = (state.causes.get(name) for name, gang in state.gangs.items() if gang.left and not gang.has_started)
+        return any(cause is None or cause.code is ReasonCode.PREEMPTED for cause in causes)
+
+    def _other_causes(self, state: State) -> Iterator[tuple[str, Reason]]:
+        for name, reason in self.controllers.refusals(state):
+            if name not in state.causes:
+                yield name, reason
+        for name in state.looping:
+            text = f"eviction loop: {listed(sorted(state.looping))} would lose pods and get them back without end"
+            yield name, Reason(text, ReasonCode.PREEMPTED)
+
+    def cycle(self, state: State) -> Cycle:
+        """Return the scheduler's decisions in a state."""
+        if not any(gang.left or gang.status.hold for gang in state.gangs.values()) and state is not self._as_read:
+            return Cycle(_NOTHING_PLACED)
+        if (cycle := self._cycles.get(key := self.key(state))) is None:
+            known = self._known if state is self._as_read else None
+            if known is None:
+                self.before_cycle()
+            if len(self._cycles) >= _MAX_CACHED:
+                self._cycles.clear()
+            cycle = self._cycles[key] = self.scheduler.cycle(self.cluster_of(state), known, state.released)
+            self.caveats.update(dict.fromkeys(cycle.caveats))
+        return cycle
+
+    def _apply(self, state: State, cycle: Cycle) -> State:
+        placement, before, steps = cycle.placement, state, list[Step]()
+        if lost := [state.gangs[name] for name in cycle.dequeued if name in state.gangs]:
+            steps.append(
+                Step(
+                    Event.EVICT,
+                    (names := tuple(g.name for g in lost)),
+                    f"{listed(names, 'loses its', 'lose their')} quota",
+                )
+            )
+            state = state.with_gangs(replace(gang, status=replace(gang.status, holds_quota=False)) for gang in lost)
+        if new := [name for name in cycle.enqueued if name in state.gangs and not state.gangs[name].status.holds_quota]:
+            steps.append(Step(Event.ENQUEUE, tuple(new), listed(new, "is enqueued", "are enqueued")))
+        changed = {name: replace(g := state.gangs[name], status=replace(g.status, holds_quota=True)) for name in new}
+        victims = {each.victim: each for each in placement.evictions}
+        # A placeholder that is released without a preemptor is replaced by a pod on another node.
+        moved = {n for n, each in victims.items() if each.rule is EvictionRule.PLACEHOLDER_TIMEOUT and n in state.pods}
+        for workload in state.members if victims else ():
+            pods = state.pods_of(workload)
+            if gone := [pod for pod in pods if pod.name in victims and pod.name not in moved]:
+                name = self._names(state, [workload])[0]
+                text = f"{name} loses {len(gone)} of {len(pods)} pods to {victims[gone[0].name].preemptor or 'a drain'}"
+                steps.append(Step(Event.EVICT, (name,), text, nodes=tuple(pod.node for pod in gone)))
+        state = replace(state, steps=state.steps + tuple(steps)).with_gangs(changed.values())
+        state = self.controllers.lose(state, victims.keys(), Reason("its pods are evicted", ReasonCode.PREEMPTED))
+        grown: dict[str, dict[str, list[str]]] = {}
+        for each in sorted((*placement.assignments, *placement.partial)):
+            if each.application in state.gangs:
+                grown.setdefault(each.application, {}).setdefault(each.task_group, []).extend([each.node] * each.count)
+        steps, changed = [], {}
+        # In order of arrival: a scheduler takes later pods for newer ones when it chooses victims.
+        for name in sorted(grown, key=lambda name: state.gangs[name].definition.submitted):
+            gang, reserves = state.gangs[name], name in cycle.reserving
+            nodes = {g: where[: gang.waiting[g]] for g, where in grown[name].items() if gang.left and g in gang.waiting}
+            if nodes:
+                changed[name] = with_bound(gang, nodes, self._labels, _protected(state, name))
+                steps += [binding(name, group, where, placeholders=reserves) for group, where in nodes.items()]
+        for name in (*placement.admitted, *cycle.resumed, *changed):
+            if record := changed.get(name) or state.gangs.get(name):
+                changed[name] = self._marked(record, cycle)
+        state = replace(state, steps=state.steps + tuple(steps)).with_gangs(changed.values())
+        touched = [name for name, gang in state.gangs.items() if before.gangs.get(name) is not gang]
+        state = self.controllers.noted_progress(state, {state.gangs[name].workload for name in touched})
+        settings = self.scheduler.settings_after(before, state, cycle, touched)
+        causes = {name: Reason.of(why) for name, why in placement.pending.items()}
+        broken = {**state.broken, **dict(_below_minimum(before, state, touched, cycle))}
+        base = state.base if settings is state.base.settings else replace(state.base, settings=settings)
+        state = replace(
+            state, base=base, released=(), causes=causes, broken=broken, evictions=state.evictions + placement.evictions
+        )
+        rejected = {name: why for name, why in cycle.rejected.items() if name in state.gangs}
+        if rejected:
+            state = state.without_workloads({state.gangs[name].workload for name in rejected})
+            state = replace(state, failed={**state.failed, **rejected})
+        return state
+
+    def _marked(self, gang: Gang, cycle: Cycle) -> Gang:
+        reserves = gang.name in cycle.reserving
+        if any(pod.is_placeholder is not reserves for pod in gang.pods):
+            gang = replace(gang, pods=tuple(replace(pod, is_placeholder=reserves) for pod in gang.pods))
+        if gang.name in cycle.resumed and not gang.is_resumed:
+            gang = refreshed(replace(gang, is_resumed=True), self._labels)
+        return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
+
+    def _bind_some(self, state: State, workload: str, count: int) -> State:
+        apps = []
+        for gang in state.members[workload][0]:
+            if gang.left and count > 0 and self.scheduler.places_singly(gang):
+                apps.append(first_pods(gang.left, count))
+                count -= sum(group.max_pods for group in apps[-1].task_groups)
+        self.before_cycle()
+        cycle = self.scheduler.bind(replace(self.cluster_of(state), applications=tuple(apps)))
+        partial = (*cycle.placement.assignments, *cycle.placement.partial)
+        placement = replace(cycle.placement, assignments=(), admitted=(), partial=partial)
+        return self._apply(state, replace(cycle, placement=placement)).changed()
+
+    # Other events
+
+    def _submit(self, state: State, names: Iterable[str]) -> State:
+        new = [gang for name in dict.fromkeys(names) for gang in state.absent.get(name, ())]
+        gangs = []
+        for number, gang in enumerate(new, 1 + max((g.definition.submitted for g in state.gangs.values()), default=0)):
+            status = replace(gang.status, definition=replace(gang.status.definition, submitted=number))
+            left = gang.left and replace(gang.left, submitted=number)
+            gangs.append(replace(gang, definition=replace(gang.definition, submitted=number), status=status, left=left))
+        arrived = {gang.workload for gang in new}
+        state = replace(state, absent={name: own for name, own in state.absent.items() if name not in arrived})
+        return state.with_gangs(gangs).changed(*arriving([gang.name for gang in new]))
+
+    def _end_pods(self, state: State, workloads: tuple[str, ...]) -> State:
+        """End the next pods of the workload that is ending, or the first pods of another."""
+        before = state
+        if workloads:
+            pods = state.pods_of(workloads[0])
+            size = -(-len(pods) // MAX_ENDING_STEPS)
+            ending = tuple(tuple(pods[i : i + size]) for i in range(0, len(pods), size))
+            state = replace(state.without_workloads(workloads, keep_pods=True), ending=ending)
+        now = state.ending[0]
+        name = now[0].application or now[0].name
+        text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
+        step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
+        return self._released(before, state.without_pods({pod.name for pod in now}).changed(step), now)
+
+    def _released(self, before: State, after: State, pods: Iterable[RunningPod]) -> State:
+        is_noted = self.scheduler.reserves_nodes and (before.is_idle or before.released)
+        return replace(after, released=(*before.released, *pods)) if is_noted else after
+
+    def _names(self, state: State, workloads: Iterable[str]) -> list[str]:
+        """Steps name gangs, so that a chart can follow them."""
+        return [each for name in workloads for each in [g.name for g in state.members[name][0]] or [name]]
+
+    # The first state
+
+    def _read(self) -> State:
+        cluster = self.cluster
+        members, _ = split_pods(cluster)
+        left, resumed = {app.name: app for app in cluster.applications}, self.scheduler.starts_resumed(cluster)
+        owners = {gang: name for name, workload in self.workloads.items() for gang in workload.gangs}
+        gangs = {}
+        for name, status in cluster.gangs().items():
+            pods, rest = tuple(members.get(name, ())), left.get(name)
+            if pods or status.state is not GangState.FINISHED:
+                waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
+                gangs[name] = Gang(
+                    owners[name], status.definition, status, rest, pods, waiting, is_resumed=name in resumed
+                )
+        every: Mapping[str, RunningPod] = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
+        others = {pod: (name, every[pod]) for name, workload in self.workloads.items() for pod in workload.pods}
+        return State(replace(cluster, caveats=()), gangs, {pod.name: pod for pod in cluster.running}, others)
+
+    def _without_uncreated(self, state: State) -> State:
+        """The reader gave a quota's room to the oldest workloads. In a run, their controllers race for it."""
+        uncreated: dict[str, Counter[str]] = {}
+        for each in (each for quota in self.cluster.resource_quotas for each in quota.charges if each.uncreated):
+            uncreated.setdefault(each.gang, Counter())[each.task_group] = each.uncreated
+        changed = {n: refreshed(gang, self._labels) for n, gang in state.gangs.items() if gang.is_resumed and gang.left}
+        for name, counts in uncreated.items():
+            gang = state.gangs.get(name)
+            if gang and (gang.status.hold is None or is_transient(gang.status.hold)):
+                sizes = Counter({group.name: group.max_pods for group in gang.definition.task_groups})
+                lacking = sizes - Counter(pod.task_group for pod in gang.pods)
+                gang = replace(gang, waiting=lacking - counts, uncreated=counts & lacking)
+                changed[name] = refreshed(gang, self._labels)
+        return state.with_gangs(changed.values())
+
+
+def _protected(state: State, gang: str) -> tuple[str, ...]:
+    volcano = state.base.settings.volcano
+    return next((each.protected for each in volcano.pod_groups if each.name == gang), ()) if volcano else ()
+
+
+def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cycle) -> Iterator[tuple[str, Reason]]:
+    """Yield the gangs that a cycle leaves running below their minimum."""
+    victims = {each.victim: each for each in cycle.placement.evictions if each.preemptor}
+    for name in names:
+        gang, old = after.gangs[name], before.gangs.get(name)
+        if old is None or old.pods == gang.pods or not gang.definition.is_gang or gang.has_minimum:
+            continue
+        if all(pod.is_placeholder for pod in gang.pods):
+            continue
+        size = f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs"
+        if len(gang.pods) >= gang.status.minimum:
+            size = "runs with a role below its minimum"
+        if lost := next((victims[pod.name] for pod in old.pods if pod.name in victims), None):
+            if old.has_minimum:
+                text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
+                yield name, Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
+        else:
+            cause = Reason.of(cycle.placement.pending.get(name, "its other pods do not exist yet"))
+            yield name, Reason(f"{size}; {cause}", cause.code, **cause.details)

@@ -1,0 +1,107 @@
+"""Changes to the pods of one gang, and the view of it that the scheduler then gets."""
+
+from __future__ import annotations
+
+import itertools
+from collections import Counter
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from reference.cluster import Application, GangState, Reason, ReasonCode, RunningPod
+from reference.cluster.status import is_whole, remainder, required_pods, without_groups
+from reference.dynamics.state import Gang
+
+Labels = Mapping[str, Mapping[str, str]]
+"""The labels of each node."""
+
+
+def with_bound(gang: Gang, nodes: Mapping[str, Sequence[str]], labels: Labels, protected: Collection[str] = ()) -> Gang:
+    """Bind one waiting pod of a task group to each of its ``nodes``."""
+    assert gang.left is not None
+    counts = Counter({group: len(where) for group, where in nodes.items()})
+    left = remainder(gang.left, counts, {group: labels[where[0]] for group, where in nodes.items()})
+    return replace(
+        gang,
+        status=replace(gang.status, state=GangState.PARTLY_PLACED if left else GangState.RUNNING),
+        left=left,
+        pods=(*gang.pods, *_new_pods(gang, gang.left, nodes, protected)),
+        waiting=Counter(gang.waiting) - counts,
+    )
+
+
+def _new_pods(
+    gang: Gang, app: Application, nodes: Mapping[str, Sequence[str]], protected: Collection[str]
+) -> Iterator[RunningPod]:
+    """Schedulers order victims by the number in their name, which counts from 0 in each task group."""
+    taken, bound = {pod.name for pod in gang.pods}, Counter(pod.task_group for pod in gang.pods)
+    for group in app.task_groups:
+        names = (f"{app.name}/{group.name}-new-{index}" for index in itertools.count(bound[group.name]))
+        for node, name in zip(nodes.get(group.name, ()), (n for n in names if n not in taken), strict=False):
+            yield RunningPod(
+                name,
+                node,
+                app.queue,
+                group.pod_resource,
+                app.counts_as,
+                group.name,
+                app.priority if group.priority is None else group.priority,
+                group.neighbours,
+                app.namespace,
+                group.constraints,
+                app.user,
+                preemptable=group.name not in protected,
+                lifetime=gang.status.lifetime,
+            )
+
+
+def refreshed(gang: Gang, labels: Labels, why: Reason | None = None) -> Gang:
+    """Derive the scheduler's view from the gang's pods. ``why`` says what keeps its uncreated pods from existing."""
+    hold = gang.status.hold
+    if hold is not None and not is_transient(hold):
+        return gang
+    whole, minimum = gang.definition, gang.status.minimum
+    sizes = {group.name: group.max_pods - gang.uncreated.get(group.name, 0) for group in whole.task_groups}
+    is_atomic = whole.is_gang and not gang.is_resumed
+    left, hold = None, None
+    if gang.uncreated and (not any(sizes.values()) or (is_atomic and not is_whole(whole, sizes))):
+        hold = why or Reason("its pods have yet to be created", ReasonCode.SHORT_OF_PODS, transient=1)
+    else:
+        whole = _resized(whole, sizes) if gang.uncreated else whole
+        whole = replace(whole, is_gang=False) if gang.is_resumed else whole
+        done = {name: size - gang.waiting.get(name, 0) for name, size in sizes.items()}
+        left = remainder(whole, done, {pod.task_group: labels[pod.node] for pod in gang.pods}) if gang.waiting else None
+    if gang.pods or gang.status.succeeded:
+        state = GangState.PARTLY_PLACED if left or hold else GangState.RUNNING
+    else:
+        state = GangState.WAITING if left or hold else GangState.FINISHED
+    minimum = max(minimum, required_pods(whole))
+    return replace(
+        gang, status=replace(gang.status, definition=whole, state=state, minimum=minimum, hold=hold), left=left
+    )
+
+
+def is_transient(hold: Reason) -> bool:
+    """Return whether the model itself lifts this hold, by creating the pods."""
+    return "transient" in hold.details or (hold.code is ReasonCode.QUOTA and "quota" in hold.details)
+
+
+def _resized(app: Application, sizes: Mapping[str, int]) -> Application:
+    app = without_groups(app, [name for name, size in sizes.items() if not size])
+    groups = []
+    for group in app.task_groups:
+        size = sizes[group.name]
+        groups.append(
+            replace(group, min_member=min(group.min_member, size), size=size if size > group.min_member else None)
+        )
+    minimum = min(app.min_members or 0, sum(sizes.values())) or (None if any(g.min_member for g in groups) else 1)
+    return replace(app, task_groups=tuple(groups), min_members=minimum)
+
+
+def first_pods(app: Application, count: int) -> Application:
+    """Return the first ``count`` pods of a gang, as pods that can be placed one by one."""
+    groups = []
+    for group in app.task_groups:
+        if size := min(group.max_pods, count):
+            groups.append(replace(group, min_member=0, size=size, topology=()))
+            count -= size
+    return replace(app, task_groups=tuple(groups), min_members=1, composites=(), topology=(), is_gang=False)

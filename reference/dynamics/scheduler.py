@@ -1,0 +1,112 @@
+"""The scheduler's part of the transition model. A system subclasses `Scheduler` where it differs from the default."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from reference.cluster import Caveat, Cluster, Placement, Reason, RunningPod, Settings
+from reference.dynamics.state import Gang, State
+from reference.framework import Policy, PolicyRun
+
+
+@dataclass(frozen=True, slots=True)
+class Cycle:
+    """What a scheduler decides before any timeout and before any pod ends."""
+
+    placement: Placement
+    caveats: tuple[Caveat, ...] = ()
+    enqueued: tuple[str, ...] = ()
+    """The gangs that get quota, and keep it while they wait for nodes."""
+    dequeued: tuple[str, ...] = ()
+    """The gangs that lose their quota. One that is also in ``enqueued`` gets it again."""
+    reserving: frozenset[str] = frozenset()
+    """The gangs whose bound pods are placeholders afterwards."""
+    resumed: frozenset[str] = frozenset()
+    """The gangs whose pods are placed one by one from now on."""
+    rejected: Mapping[str, Reason] = field(default_factory=dict)
+    """The gangs that it will never consider again."""
+
+
+@dataclass(frozen=True, slots=True)
+class Timer:
+    """A gang's timeout of ``seconds``, of which ``remaining`` are left in the snapshot."""
+
+    gang: str
+    seconds: int
+    remaining: int
+    is_harmless: bool = False
+    """Whether it only frees room that the gang does not need."""
+    name: str = "placeholder timeout"
+
+
+class Scheduler:
+    """A policy without timers, placeholders or an admission step."""
+
+    has_admission = False
+    """Whether ``admit`` can run on its own, before any of the admitted pods is placed."""
+    reserves_nodes = False
+    """Whether a waiting pod can reserve a full node, and so get the room that becomes free there."""
+    requests_race = False
+    """Whether gangs that are submitted together request their pods in no fixed order."""
+    interleaves = False
+    """Whether pods that exist already are placed in no fixed order, unless they are in a gang."""
+
+    def __init__(self, policy: Policy, options: Mapping[str, object] | None = None) -> None:
+        self.policy, self.options = policy, options or {}
+
+    def cycle(self, cluster: Cluster, known: PolicyRun | None = None, released: Sequence[RunningPod] = ()) -> Cycle:
+        """Run until idle. ``known`` is the policy's result on this cluster, if the caller has it.
+
+        With ``reserves_nodes``, ``released`` are the pods that were still there when it was last idle.
+        """
+        run = known or self.policy.run(cluster, self.options)
+        return Cycle(run.placement, run.caveats, self.enqueued(run), run.placement.released)
+
+    def admit(self, cluster: Cluster) -> Cycle:
+        """Run only the admission step."""
+        return Cycle(Placement((), ()))
+
+    def bind(self, cluster: Cluster) -> Cycle:
+        """Place a few pods out of turn. ``cluster`` has no other waiting pods."""
+        return self.cycle(cluster)
+
+    def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
+        """Return the gangs to which a run gives quota, in order."""
+        return ()
+
+    def places_singly(self, gang: Gang) -> bool:
+        """Return whether any one of the gang's waiting pods can be placed now, without the others."""
+        return not gang.definition.is_gang
+
+    def starts_resumed(self, cluster: Cluster) -> Collection[str]:
+        """Return the gangs of a snapshot that get no reservation."""
+        return ()
+
+    def is_coupled(self, gangs: Collection[Gang]) -> bool:
+        """Return whether work that shares no node and no quota with these gangs can change what they get."""
+        return True
+
+    # The settings hold the state that only this system has.
+
+    def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
+        """Return the settings after a cycle in which the gangs in ``changed`` got or lost pods."""
+        return after.base.settings
+
+    def visible_settings(self, state: State) -> Settings:
+        """Return the settings without the records of gangs that are not in the state."""
+        return state.base.settings
+
+    def key(self, state: State) -> Hashable:
+        """Return the part of the settings that changes in a run and does not follow from the gangs."""
+        return None
+
+    # Timers
+
+    def timers(self, state: State) -> Iterable[Timer]:
+        """Return the timers that are running."""
+        return ()
+
+    def expire(self, state: State, timer: Timer) -> State:
+        """Return the state after one of ``timers`` has fired."""
+        raise NotImplementedError

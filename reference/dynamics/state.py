@@ -1,0 +1,170 @@
+"""A point in a run. States are immutable, and an event shares every record that it does not change."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable, Mapping
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+from reference.cluster import Application, Cluster, Eviction, GangStatus, Reason, RunningPod
+from reference.cluster.edits import without_foreign
+from reference.cluster.status import is_whole
+from reference.dynamics.events import Step
+
+
+@dataclass(frozen=True)
+class Gang:
+    """One gang and its pods. ``waiting`` and ``uncreated`` count pods by task group, and have no zeros."""
+
+    workload: str
+    definition: Application
+    status: GangStatus
+    """As the scheduler sees it, so its definition may lack the pods that do not exist yet."""
+    left: Application | None
+    pods: tuple[RunningPod, ...] = ()
+    waiting: Mapping[str, int] = field(default_factory=dict)
+    uncreated: Mapping[str, int] = field(default_factory=dict)
+    has_started: bool = False
+    """Whether it has had all its pods, or its workload all that it may need, at any time in this run."""
+    was_admitted: bool = False
+    """Whether a scheduler cycle has given it the pods that it asked for."""
+    is_resumed: bool = False
+    """Whether the scheduler has given up reserving room for it, and places its pods one by one."""
+
+    @property
+    def name(self) -> str:
+        """The gang's name."""
+        return self.definition.name
+
+    @property
+    def lacks_pods(self) -> bool:
+        """Whether it is on hold, or some of its pods have no node."""
+        return bool(self.waiting or self.uncreated) or self.status.hold is not None
+
+    @property
+    def has_minimum(self) -> bool:
+        """Whether its bound pods and placeholders make it whole."""
+        return has_minimum(self.status, self.definition, self.pods)
+
+    @cached_property
+    def key(self) -> Hashable:
+        """A value that is equal for records with the same future."""
+        pods = frozenset((pod.name, pod.node, pod.is_placeholder) for pod in self.pods)
+        counts = frozenset(self.waiting.items()), frozenset(self.uncreated.items())
+        return self.name, pods, counts, self.status.holds_quota, self.has_started, self.is_resumed
+
+
+def has_minimum(status: GangStatus, definition: Application, pods: Collection[RunningPod]) -> bool:
+    """Return whether a gang is whole with these pods."""
+    if len(pods) + status.succeeded < status.minimum:
+        return False
+    return status.succeeded > 0 or is_whole(definition, Counter(pod.task_group for pod in pods))
+
+
+@dataclass(frozen=True)
+class State:
+    """The cluster, the progress of its workloads, and the steps from the snapshot."""
+
+    base: Cluster
+    """The nodes, queues, settings and pods outside the queues. Its other fields are those of the snapshot."""
+    gangs: Mapping[str, Gang]
+    pods: Mapping[str, RunningPod]
+    """The bound pods of the queues, oldest first."""
+    others: Mapping[str, tuple[str, RunningPod]]
+    """By name, the bound pods of workloads that are in no gang, each with its workload."""
+    running: frozenset[str] = frozenset()
+    """The workloads that have had all that they may need. They can finish even if they have lost some pods since."""
+    absent: Mapping[str, tuple[Gang, ...]] = field(default_factory=dict)
+    """The workloads that have not been submitted."""
+    ending: tuple[tuple[RunningPod, ...], ...] = ()
+    """The remaining pods of a workload that ends gradually."""
+    failed: Mapping[str, Reason] = field(default_factory=dict)
+    """The gangs that have ended without starting."""
+    steps: tuple[Step, ...] = ()
+    evictions: tuple[Eviction, ...] = ()
+    released: tuple[RunningPod, ...] = ()
+    """The pods that have ended since the scheduler was last idle, if nothing else has happened."""
+    is_idle: bool = False
+    """Whether the scheduler has nothing to do. The fields below describe the cycles that led here."""
+    causes: Mapping[str, Reason] = field(default_factory=dict)
+    """Why each gang is pending."""
+    broken: Mapping[str, Reason] = field(default_factory=dict)
+    """The gangs that were left running below their minimum."""
+    looping: frozenset[str] = frozenset()
+    """The gangs that lose their pods and get them back, without end."""
+
+    @cached_property
+    def members(self) -> Mapping[str, tuple[list[Gang], list[RunningPod]]]:
+        """The gangs and the other bound pods of each workload that is present."""
+        found: dict[str, tuple[list[Gang], list[RunningPod]]] = {}
+        for gang in self.gangs.values():
+            found.setdefault(gang.workload, ([], []))[0].append(gang)
+        for workload, pod in self.others.values():
+            found.setdefault(workload, ([], []))[1].append(pod)
+        return found
+
+    @cached_property
+    def key(self) -> Hashable:
+        """A value that is equal for states with the same future, given equal settings."""
+        gangs = sorted(self.gangs.values(), key=lambda gang: (gang.definition.submitted, gang.name))
+        ending = tuple((pod.name, pod.node) for pods in self.ending for pod in pods)
+        outside = len(self.base.nodes), len(self.base.foreign)
+        known = frozenset(self.others), frozenset(self.absent), frozenset(self.failed), self.running
+        return tuple(gang.key for gang in gangs), ending, outside, known
+
+    def pods_of(self, workload: str) -> list[RunningPod]:
+        """Return the bound pods of a workload."""
+        gangs, others = self.members.get(workload, ((), ()))
+        return [*others, *(pod for gang in gangs for pod in gang.pods)]
+
+    def has_started(self, gang: str) -> bool:
+        """Return whether a gang of the snapshot has started. One that is gone has, unless it failed or is absent."""
+        if gang in self.gangs:
+            return self.gangs[gang].has_started and gang not in self.looping
+        return gang not in self.failed and all(each.name != gang for own in self.absent.values() for each in own)
+
+    def changed(self, *steps: Step) -> State:
+        """Return the state after an event that gives the scheduler something to do."""
+        return replace(
+            self, steps=self.steps + steps, released=(), is_idle=False, causes={}, broken={}, looping=frozenset()
+        )
+
+    def with_gangs(self, gangs: Iterable[Gang]) -> State:
+        """Replace or add these records, and their bound pods."""
+        new = {gang.name: gang for gang in gangs}
+        if not new:
+            return self
+        pods = self.pods
+        if any(gang.pods is not (self.gangs[n].pods if n in self.gangs else ()) for n, gang in new.items()):
+            own = {pod.name: pod for gang in new.values() for pod in gang.pods}
+            pods = {**pods, **own}
+            for name in {pod.name for n in new.keys() & self.gangs.keys() for pod in self.gangs[n].pods} - own.keys():
+                del pods[name]
+        return replace(self, gangs={**self.gangs, **new}, pods=pods)
+
+    def without_pods(self, names: Collection[str]) -> State:
+        """Remove bound pods that are in no gang."""
+        if not names:
+            return self
+        base = self.base if all(name in self.pods for name in names) else without_foreign(self.base, names)
+        ending = (tuple(pod for pod in pods if pod.name not in names) for pods in self.ending)
+        return replace(
+            self,
+            base=base,
+            pods={name: pod for name, pod in self.pods.items() if name not in names},
+            others={name: each for name, each in self.others.items() if name not in names},
+            ending=tuple(filter(None, ending)),
+        )
+
+    def without_workloads(self, names: Collection[str], *, keep_pods: bool = False) -> State:
+        """Remove these workloads. With ``keep_pods``, their bound pods stay and belong to nothing."""
+        gone = set(names)
+        state = replace(
+            self,
+            gangs={name: gang for name, gang in self.gangs.items() if gang.workload not in gone},
+            others={name: each for name, each in self.others.items() if each[0] not in gone},
+            running=self.running - gone,
+            absent={name: gangs for name, gangs in self.absent.items() if name not in gone},
+        )
+        return state if keep_pods else state.without_pods({pod.name for name in gone for pod in self.pods_of(name)})

@@ -1,0 +1,235 @@
+"""Sorts the gangs and bound pods of a snapshot into workloads, which are the units that finish.
+
+A workload is usually one gang. Without gang scheduling, its pods can be several gangs and pods outside any gang. The
+workload's adapter says what it needs. Where the input has only the pods, their labels decide.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from reference.cluster import Cluster, GangState, GangStatus, InterPodConstraints, ReasonCode, RunningPod, TaskGroup
+from reference.cluster.controller import DRIVER_LABEL, JOB_LABELS, Controller, Needs
+from reference.cluster.edits import leaves
+from reference.cluster.status import Lifetime
+
+SPARK: Final = "Spark driver"
+_LAUNCHERS: Final = {"submitter": "RayJob", "submittergroup": "RayJob", "launcher": "MPIJob"}
+_OPERATOR_LABELS: Final = {"RayJob": "ray.io/cluster", "MPIJob": "training.kubeflow.org/job-name"}
+_ESSENTIAL_PODS: Final = {SPARK: "executor", "RayJob": "submitter", "MPIJob": "launcher"}
+_JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job-name")
+_ORDER: Final = list(Needs)
+
+
+@dataclass(frozen=True, slots=True)
+class Workload:
+    """Gangs and other bound pods that end together. It cannot finish without ``needs``, and can with ``may_need``."""
+
+    name: str
+    gangs: tuple[str, ...]
+    pods: tuple[str, ...]
+    lifetime: Lifetime
+    """BATCH, SERVICE or UNCERTAIN."""
+    needs: Needs = Needs.ANY_POD
+    may_need: Needs = Needs.ANY_POD
+    kind: str = ""
+    """Set if it also needs one essential pod that is outside its minimum: see ``essential_pod``."""
+    drivers: frozenset[str] = frozenset()
+    """The bound Spark drivers that have no Spark labels."""
+    late: frozenset[tuple[str, str]] = frozenset()
+    """The gang and task group of the pods that are created only after the others are bound."""
+    awaits_admission: bool = False
+    """Whether its pods are unknown. They are taken to come, run and end once it is admitted."""
+
+    @property
+    def essential_pod(self) -> str:
+        """The role of the essential pod: executor, submitter or launcher."""
+        return _ESSENTIAL_PODS[self.kind]
+
+    @property
+    def is_interdependent(self) -> bool:
+        """Whether some of its pods may be useless without others."""
+        return bool(self.kind) or self.may_need is not Needs.ANY_POD
+
+    def is_essential(self, pods: TaskGroup | RunningPod) -> bool:
+        """Return whether these pods have the essential role."""
+        if self.kind == SPARK:
+            return spark_role(pods) != "driver" and pods.name not in self.drivers
+        return bool(self.kind) and (pods.name if isinstance(pods, TaskGroup) else pods.task_group) in _LAUNCHERS
+
+
+@dataclass(slots=True)
+class _Members:
+    gangs: list[GangStatus] = field(default_factory=list)
+    pods: list[RunningPod] = field(default_factory=list)
+    is_spark: bool = False
+    is_labelled: bool = False
+
+
+def spark_role(pods: TaskGroup | RunningPod) -> str:
+    """Return ``driver``, ``executor`` or the empty string."""
+    return pods.neighbours.label_map.get("spark-role", "")
+
+
+def is_spare(pod: RunningPod) -> bool:
+    """Return whether the pod is a placeholder that no pod will replace."""
+    return pod.is_placeholder and not pod.task_group and not pod.is_terminating
+
+
+def split_pods(cluster: Cluster) -> tuple[dict[str, list[RunningPod]], list[RunningPod]]:
+    """Return the bound members of each gang, and the other pods of the queues. A terminating pod is no member."""
+    members = {
+        name: list[RunningPod]() for name, gang in cluster.gangs().items() if gang.state is not GangState.WAITING
+    }
+    others: list[RunningPod] = []
+    for pod in cluster.running:
+        is_member = pod.application in members and not pod.is_terminating and not is_spare(pod)
+        (members[pod.application] if is_member else others).append(pod)
+    return members, others
+
+
+def workloads_of(cluster: Cluster) -> dict[str, Workload]:
+    """Return the workloads by name. Pods outside the queues that never end are in none."""
+    gangs, (bound, others) = cluster.gangs(), split_pods(cluster)
+    jobs: dict[tuple[str, str], _Members] = {}
+    clients: dict[str, tuple[str, str]] = {}
+    homes: dict[str, tuple[str, str]] = {}
+    for name, gang in gangs.items():
+        app = gang.definition
+        labels = next((each.neighbours for each in (*app.task_groups, *bound.get(name, ()))), None)
+        key = _job_of(labels, app.namespace) if labels else None
+        if key is None and app.application_id and gang.controller and gang.controller.may_need is not Needs.ANY_POD:
+            key = homes[app.counts_as] = "application", app.counts_as
+        homes[name] = key = key or ("gang", name)
+        jobs.setdefault(key, _Members()).gangs.append(gang)
+        if labels and (driver := labels.label_map.get(DRIVER_LABEL)):
+            clients[driver] = key
+    lifetimes: dict[str, set[Lifetime]] = {}
+    for pod in others:
+        lifetimes.setdefault(pod.application, set()).add(pod.lifetime)
+    outside = {pod.name for pod in cluster.foreign}
+    for pod in (*others, *cluster.foreign):
+        key = None if pod.is_terminating else clients.get(pod.name) or _job_of(pod.neighbours, pod.namespace)
+        if pod.name in outside and not leaves(pod) and key not in jobs:
+            continue
+        if is_spare(pod):
+            key = homes.get(pod.application)
+        if key is None and not pod.is_terminating:
+            key = _owner_of(pod, homes, gangs, is_alike=len(lifetimes.get(pod.application, ())) == 1)
+        jobs.setdefault(key or ("pod", f"pod {pod.name}"), _Members()).pods.append(pod)
+    found: dict[str, Workload] = {}
+    waiting = {app.name for app in cluster.applications}
+    for (how, name), members in jobs.items():
+        members.is_spark, members.is_labelled = how == "spark", how in ("label", "application")
+        if len(members.gangs) == 1 and (members.gangs[0].name in bound or not members.pods):
+            name = members.gangs[0].name
+        elif members.is_spark:
+            name = next((p.name for p in members.pods if spark_role(p) == "driver" or p.name in clients), name)
+        while name in found or (name in gangs and gangs[name] not in members.gangs):
+            name += "."
+        workload = _workload(name, members, bound, outside)
+        if any(gang.name in waiting or gang.hold for gang in members.gangs) or members.is_spark:
+            workload = _with_needs(cluster, workload, members, bound, clients)
+        else:
+            workload = replace(workload, needs=Needs.MINIMUM, may_need=Needs.MINIMUM) if members.gangs else workload
+        found[name] = workload
+    return found
+
+
+def _job_of(pod: InterPodConstraints, namespace: str) -> tuple[str, str] | None:
+    labels = pod.label_map
+    if name := labels.get("sparkoperator.k8s.io/app-name"):
+        return "spark", f"{namespace}/{name}"
+    if name := labels.get("spark-app-selector"):
+        return "spark", name
+    names = ("-".join(labels[key] for key in keys) for keys in JOB_LABELS if all(key in labels for key in keys))
+    return next((("label", f"{namespace}/{name}") for name in names), None)
+
+
+def _owner_of(
+    pod: RunningPod, homes: Mapping[str, tuple[str, str]], gangs: Mapping[str, GangStatus], *, is_alike: bool
+) -> tuple[str, str] | None:
+    """YuniKorn puts unrelated pods into one application, so that is the last resort."""
+    if pod.application in homes and pod.application not in gangs:
+        return homes[pod.application]
+    if name := next(filter(None, map(pod.neighbours.label_map.get, _JOB_NAMES)), ""):
+        return "job", f"{pod.namespace}/{name}"
+    return ("pods", pod.application) if pod.application and is_alike and pod.application not in gangs else None
+
+
+def _workload(name: str, members: _Members, bound: Mapping[str, Sequence[RunningPod]], outside: set[str]) -> Workload:
+    pods = [*members.pods, *(pod for gang in members.gangs for pod in bound.get(gang.name, ()))]
+    lifetimes = {gang.lifetime for gang in members.gangs}
+    for pod in (pod for pod in pods if not is_spare(pod)):
+        if pod.name in outside and not leaves(pod) and not members.gangs:
+            lifetimes.add(Lifetime.SERVICE)
+        elif not pod.is_terminating or pod.lifetime is Lifetime.UNCERTAIN:
+            lifetimes.add(pod.lifetime)
+    lifetime = next((each for each in (Lifetime.SERVICE, Lifetime.UNCERTAIN) if each in lifetimes), Lifetime.BATCH)
+    return Workload(name, tuple(g.name for g in members.gangs), tuple(pod.name for pod in members.pods), lifetime)
+
+
+def _with_needs(
+    cluster: Cluster,
+    workload: Workload,
+    members: _Members,
+    bound: Mapping[str, Sequence[RunningPod]],
+    clients: Iterable[str],
+) -> Workload:
+    gangs = members.gangs
+    groups = [(gang, group) for gang in gangs for group in gang.definition.task_groups]
+    pods = [*members.pods, *(pod for gang in gangs for pod in bound.get(gang.name, ()))]
+    fallback = Controller(may_need=Needs.ALL_PODS if members.is_labelled else Needs.ANY_POD)
+    controller = next((gang.controller for gang in gangs if gang.controller), fallback)
+    needs, may_need = controller.needs, controller.may_need
+    if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
+        may_need = Needs.ALL_PODS
+    is_gang = any(gang.definition.is_gang for gang in gangs)
+    if is_gang or workload.lifetime is Lifetime.SERVICE or len(groups) > len(gangs):
+        may_need = max(may_need, Needs.MINIMUM, key=_ORDER.index)
+    if (is_gang and not controller.is_elastic) or workload.lifetime is Lifetime.SERVICE:
+        needs = max(needs, Needs.MINIMUM, key=_ORDER.index)
+    # A pod outside the minimum, such as a driver in no task group, may be needed all the same.
+    if any(not group.min_member and len(groups) > 1 and not _fits_a_node(cluster, group) for _, group in groups):
+        may_need = Needs.ALL_PODS
+    if pods and any(gang.hold for gang in gangs) and any(not pod.is_placeholder for pod in pods):
+        if all(gang.hold is None or gang.hold.code is not ReasonCode.QUOTA for gang in gangs):
+            needs = Needs.ANY_POD  # it may have run before, and may end without the pods that it lacks
+    workload = replace(workload, needs=needs, may_need=may_need)
+    drivers = frozenset(pod.name for pod in members.pods).intersection(clients)
+    roles = {*map(spark_role, pods), *(spark_role(group) for _, group in groups)}
+    if members.is_spark and (drivers or "driver" in roles):
+        workload = replace(workload, kind=SPARK, drivers=drivers)
+    for _, group in groups:
+        if (kind := _LAUNCHERS.get(group.name)) and not group.min_member:
+            if any(_OPERATOR_LABELS[kind] in each.neighbours.label_map for _, each in groups):
+                workload = replace(workload, kind=kind)
+    late = frozenset(
+        (gang.name, group.name)
+        for gang, group in groups
+        if _is_late(workload, gang, group, has_pods=bool(pods)) and not _is_reserved(gang, group)
+    )
+    is_unknown = len(gangs) == 1 and not pods and not gangs[0].holds_quota
+    hold = gangs[0].hold if is_unknown else None
+    awaits = hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
+    return replace(workload, late=late if len(late) < len(groups) or pods else frozenset(), awaits_admission=awaits)
+
+
+def _is_late(workload: Workload, gang: GangStatus, group: TaskGroup, *, has_pods: bool) -> bool:
+    if gang.controller and group.name in gang.controller.late:
+        return True
+    return workload.kind in (SPARK, "RayJob") and not has_pods and workload.is_essential(group)
+
+
+def _is_reserved(gang: GangStatus, group: TaskGroup) -> bool:
+    """Return whether the scheduler finds room for these pods together with the first ones."""
+    app = gang.definition
+    others = sum(each.max_pods for each in app.task_groups if each is not group)
+    return app.is_gang and others > 0 and (group.min_member > 0 or gang.minimum > others)
+
+
+def _fits_a_node(cluster: Cluster, group: TaskGroup) -> bool:
+    nodes = (node for node in cluster.nodes if node.counted(group.pod_resource).fits_in(node.capacity))
+    return any(node.admits(group.constraints) for node in nodes)
