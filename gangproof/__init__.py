@@ -21,9 +21,10 @@ if TYPE_CHECKING:
     from gangproof.api.check import check, simulate
     from gangproof.api.compare import compare
     from gangproof.api.conform import conform
+    from gangproof.api.diff import diff
     from gangproof.api.example import example, examples
     from gangproof.api.explain import explain
-    from gangproof.api.export import export
+    from gangproof.api.export import export, state_graph
     from gangproof.api.fuzz import fuzz
     from gangproof.api.inputs import load
     from gangproof.api.lint import lint
@@ -37,12 +38,12 @@ if TYPE_CHECKING:
     from gangproof.api.simulate import simulate_cluster
     from gangproof.api.slice import check_slice
     from gangproof.api.snapshot_ray import snapshot_ray
-    from gangproof.api.specs import Spec, list_specs, machine
+    from gangproof.api.specs import Spec, list_specs, machine, vary
+    from gangproof.api.stepping import run, show
     from gangproof.api.take_snapshot import snapshot
     from gangproof.render.answers import to_json
     from gangproof.review.api import review_cluster
     from gangproof.sweeps.api import sweep
-    from model.export.graph import state_graph
     from model.verdict import Outcome
     from reference.cluster import (
         Application,
@@ -68,23 +69,22 @@ if TYPE_CHECKING:
 _aliases.install()
 
 __all__ = [
-    "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Outcome", "Queue", "QueueTree", "Resources",
-    "Spec", "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "example", "examples", "explain",
-    "explain_pending", "export", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place", "prove",
-    "replay", "review_cluster", "scenario", "schedule", "simulate", "simulate_cluster", "snapshot", "snapshot_ray",
-    "state_graph",
-    "sweep", "to_json", "verify_certificate",
-    "Assignment", "Eviction", "EvictionRule", "Feature", "InvalidPlacement", "Placement", "Policy", "PolicyError",
-    "fuzz",
+    "Application", "Assignment", "Cluster", "CompositeGroup", "Eviction", "EvictionRule", "Feature", "InvalidPlacement",
+    "Node", "NodeType", "Outcome", "Placement", "Policy", "PolicyError", "Queue", "QueueTree", "Resources", "Spec",
+    "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "diff", "example", "examples", "explain",
+    "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
+    "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
+    "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
 ]  # fmt: skip
 
 _MODULES: Final = {
     "gangproof.api.check": ("check", "simulate"),
     "gangproof.api.compare": ("compare",),
     "gangproof.api.conform": ("conform",),
+    "gangproof.api.diff": ("diff",),
     "gangproof.api.example": ("example", "examples"),
     "gangproof.api.explain": ("explain",),
-    "gangproof.api.export": ("export",),
+    "gangproof.api.export": ("export", "state_graph"),
     "gangproof.api.fuzz": ("fuzz",),
     "gangproof.api.inputs": ("load",),
     "gangproof.api.lint": ("lint",),
@@ -98,12 +98,12 @@ _MODULES: Final = {
     "gangproof.api.schedule": ("schedule",),
     "gangproof.api.simulate": ("simulate_cluster",),
     "gangproof.api.slice": ("check_slice",),
-    "gangproof.api.specs": ("Spec", "list_specs", "machine"),
+    "gangproof.api.specs": ("Spec", "list_specs", "machine", "vary"),
+    "gangproof.api.stepping": ("run", "show"),
     "gangproof.sweeps.api": ("sweep",),
     "gangproof.api.snapshot_ray": ("snapshot_ray",),
     "gangproof.api.take_snapshot": ("snapshot",),
     "gangproof.render.answers": ("to_json",),
-    "model.export.graph": ("state_graph",),
     "model.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",

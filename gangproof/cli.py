@@ -61,6 +61,8 @@ _SECTIONS = {
             "Check a spec in every reachable state",
             ["gang apps=3", "yunikorn queues=two_leaves --trace-format itf --trace t.json"],
         ),
+        "show": _Help("Print a spec as it is built for its parameters", ["volcano_reclaim minimum=2"]),
+        "diff": _Help("Compare a changed spec with the original", ["gang gang --new quota=2"]),
         "explain": _Help("Explain a reachable state or a disabled action", ["gang --state 'state[app1] == RUNNING'"]),
         "sweep": _Help("Check a spec over a grid of parameters", ["gang quota=2..4"]),
         "mutants": _Help("Check that properties catch injected faults", ["gang"]),

@@ -11,7 +11,7 @@ from model.json_types import AnySizeJson, ClaimJson, ProofJson
 from model.language.properties import NO_FAULT
 from model.lowering.ground import Node
 from model.trace import NamedState
-from model.verdict import Outcome, PropertyVerdict, property_named, trace_json
+from model.verdict import Outcome, PropertyVerdict, doubted, property_named, trace_json
 
 if TYPE_CHECKING:
     from model.prove.strengthen.schema import Schema
@@ -134,6 +134,15 @@ class Proof:
     seconds: float
     any_size: AnySize | None = None
     warnings: tuple[str, ...] = field(default=(), kw_only=True)
+
+    def __post_init__(self) -> None:
+        claimed = tuple(
+            each
+            if (verdict := doubted(each.verdict, self.warnings)) is each.verdict
+            else Claimed(verdict, seconds=each.seconds)
+            for each in self.claimed
+        )
+        object.__setattr__(self, "claimed", claimed)
 
     @property
     def properties(self) -> tuple[PropertyVerdict, ...]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from model.coverage import Unseen
@@ -28,6 +28,9 @@ class Outcome(enum.Enum):
         return {Outcome.HOLDS: 0, Outcome.VIOLATED: 1, Outcome.UNKNOWN: 3, Outcome.VACUOUS: 4}[self]
 
 
+AS_WRITTEN = "holds as written, but see"
+"""How the reason of a `doubted` verdict begins."""
+
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
 
@@ -47,6 +50,13 @@ class PropertyVerdict:
     how: str
     trace: Trace | None = None
     note: str | None = None
+
+
+def doubted(verdict: PropertyVerdict, slips: Sequence[str]) -> PropertyVerdict:
+    """Turn HOLDS into UNKNOWN if the spec has ``slips``, since it may then not say what its author meant."""
+    if not slips or verdict.outcome is not Outcome.HOLDS:
+        return verdict
+    return replace(verdict, outcome=Outcome.UNKNOWN, how=f"{AS_WRITTEN} {slips[0].partition(': ')[0]}")
 
 
 def property_named(spec: str, properties: Sequence[PropertyVerdict], name: str) -> PropertyVerdict:

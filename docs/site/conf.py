@@ -31,6 +31,7 @@ CHAPTERS = {
     "Learn": [
         "docs/tour",
         "docs/tutorial",
+        "docs/changing-a-spec",
         "docs/verifying",
         "docs/comparing-how-to",
         "docs/own-scheduler",

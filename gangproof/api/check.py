@@ -8,7 +8,7 @@ from pathlib import Path
 
 import model.explore
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
-from gangproof.api.specs import Spec, instance_for, machine, takes_parameters
+from gangproof.api.specs import Spec, machine, takes_parameters
 from gangproof.errors import UsageError
 from model.explore import Progress, Saving
 from model.explore.search.checkpoint import check_target
@@ -56,7 +56,6 @@ def check(
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
-    rebuilt = instance_for(spec, "`vacuity`") if vacuity else None
     built, memory = machine(spec, **parameters), bytes_of(max_memory)
     if checkpoint is not None or checkpoint_every is not None:
         if (target := checkpoint or resume) is None:
@@ -79,12 +78,12 @@ def check(
         spill=None if spill is None else Path(spill),
     )
     # If the search had finished before the stop, the verdict must still list the mutants as untried.
-    if rebuilt and not (stop and stop() and verdict.outcome is Outcome.UNKNOWN):
+    if vacuity and not (stop and stop() and verdict.outcome is Outcome.UNKNOWN):
         from model.explore.vacuity import vacuity as try_mutants
         from model.explore.vacuity import with_vacuity
 
         found = try_mutants(
-            rebuilt.build,
+            lambda: built,
             verdict,
             time_limit=time_limit,
             stop=stop,

@@ -7,14 +7,18 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Final
 
+from networkx import MultiDiGraph
+
 from gangproof._notebook import Viewed
+from gangproof.api import specs
 from gangproof.api.arguments import StrPath, check_choice
 from gangproof.api.specs import Instance, Spec, machine, takes_parameters
 from gangproof.errors import UsageError
 from gangproof.files import make_directory, write_text
 from model.explore import Progress
+from model.export import graph
 from model.export.document import document
-from model.export.graph import life_cycles, merged_graphs, without_repeats
+from model.export.graph import MAX_STATES, life_cycles, merged_graphs, without_repeats
 from model.export.pictures import dot, mermaid
 from model.export.promela import promela
 from model.export.tla import is_module_name, tla
@@ -68,6 +72,15 @@ def export(
     else:
         text = dot(built.name, graphs, loops) if to == "dot" else mermaid(graphs, loops)
     return _written(Exported(built.name, text, dot=dot(built.name, graphs, loops)), target)
+
+
+def state_graph(machine: Spec, max_states: int = MAX_STATES) -> MultiDiGraph:
+    """Return all reachable states and the steps between them, for networkx. States are numbered breadth-first.
+
+    Nodes have ``state``, ``raw``, ``distance``, ``initial``, ``end`` and ``terminal``. Edges are keyed by their call,
+    and have ``action`` and ``arguments``.
+    """
+    return graph.state_graph(specs.machine(machine), max_states)
 
 
 def _title(spec: Spec, built: Machine) -> tuple[str, str]:

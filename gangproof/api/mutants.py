@@ -9,8 +9,9 @@ from dataclasses import dataclass, field
 from gangproof._notebook import Viewed
 from gangproof.api.arguments import with_checked_limits
 from gangproof.errors import UsageError
+from model.language import Machine
 from specs._support.own_mutants import load_mutants
-from specs._support.trials import Trial, run_trials
+from specs._support.trials import Trial, run_in_process, run_trials
 from specs.mutant import Mutant
 from specs.registry import SHIPPED
 
@@ -27,10 +28,14 @@ class MutantReport(Viewed):
 
 
 def list_mutants(
-    spec: str | None = None, *, mutant: str | None = None, reported: bool = False
+    spec: str | Callable[..., Machine] | None = None, *, mutant: str | None = None, reported: bool = False
 ) -> dict[tuple[str, str], Mutant]:
     """Return the mutants that `mutants` would run, by spec and name."""
-    found = [(name, each) for name in (SHIPPED if spec is None else [spec]) for each in load_mutants(name)]
+    if isinstance(spec, Machine):
+        raise UsageError("mutants needs a spec's name or function, not a machine; use check(machine, vacuity=True)")
+    specs = {name: name for name in SHIPPED} if spec is None else {getattr(spec, "__name__", str(spec)): spec}
+    found = [(name, each) for name, source in specs.items() for each in load_mutants(source)]
+    spec = None if spec is None else next(iter(specs))
     found = [(name, each) for name, each in found if each.report or not reported]
     chosen = {(name, each.name): each for name, each in found if mutant in (None, each.name)}
     if not chosen and mutant is None:
@@ -44,7 +49,7 @@ def list_mutants(
 
 @with_checked_limits
 def mutants(
-    spec: str | None = None,
+    spec: str | Callable[..., Machine] | None = None,
     *,
     mutant: str | None = None,
     reported: bool = False,
@@ -54,11 +59,17 @@ def mutants(
 ) -> MutantReport:
     """Check that the properties of a spec, by default of every bundled one, catch its mutants.
 
-    ``reported`` is ``--reports``.
+    The mutants of a function are the entries of ``MUTANTS`` in its file or notebook that build it. ``reported`` is
+    ``--reports``.
     """
     chosen = list_mutants(spec, mutant=mutant, reported=reported)
     trials = {}
-    for trial in run_trials(list(chosen), workers=workers or os.cpu_count() or 1, time_limit=time_limit):
+    workers = workers or os.cpu_count() or 1
+    if callable(spec):
+        running = run_in_process(spec.__name__, list(chosen.values()), time_limit, workers)
+    else:
+        running = run_trials(list(chosen), workers=workers, time_limit=time_limit)
+    for trial in running:
         trials[trial.spec, trial.name] = trial
         if progress:
             progress(len(trials), len(chosen))

@@ -11,7 +11,7 @@ from typing import Any, ParamSpec, TypeAlias, TypeVar
 from gangproof._notebook import Viewed
 from gangproof.api.arguments import check_limits, value_text
 from gangproof.errors import UsageError
-from model.language import Machine
+from model.language import Machine, Variation
 from model.language.properties import BUILT_IN
 from specs._support.editions import EDITION, editions
 from specs._support.loading import build_spec, find_function, load_spec, spec_builder
@@ -59,10 +59,21 @@ class UnknownPropertyError(UsageError, KeyError):
 def machine(spec: Spec, /, **parameters: object) -> Machine:
     """Build the machine of a spec. A parameter may be given as on the command line: ``policy="fair"``."""
     if not isinstance(spec, Machine | Instance):
+        check_spec(spec)
         return build_spec(spec, parameters)
     if parameters:
         raise TypeError(f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters")
     return spec if isinstance(spec, Machine) else spec.machine
+
+
+def vary(spec: Spec, /, **parameters: object) -> Variation:
+    """Start a new spec as a copy of ``spec``, to add, replace or remove its parts by name.
+
+    The result is a machine, so every function accepts it. Its ``base`` is the unchanged machine, and its ``state`` has
+    the variables and helpers.
+    """
+    base = machine(spec, **parameters)
+    return Variation(base, base.name if isinstance(base, Variation) else f"{base.name}_changed")
 
 
 def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
@@ -73,6 +84,7 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
     def call(*arguments: P.args, **keywords: P.kwargs) -> R:
         given: list[Any] = list(arguments)
         if given and not isinstance(spec := given[0], Machine | Instance):
+            check_spec(spec)
             source = find_function(spec) if isinstance(spec, str) else spec
             own = inspect.signature(source).parameters
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
@@ -83,6 +95,12 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
         return untyped(*given, **keywords)
 
     return call
+
+
+def check_spec(spec: object) -> None:
+    """Raise UsageError unless ``spec`` is a name or a function."""
+    if not isinstance(spec, str) and not hasattr(spec, "__globals__") and not hasattr(spec, "__wrapped__"):
+        raise UsageError(f"a spec is a name, FILE.py:FUNCTION, a function or a machine, not {type(spec).__name__}")
 
 
 def instance_for(spec: Spec, purpose: str) -> Instance:

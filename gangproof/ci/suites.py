@@ -15,6 +15,7 @@ if TYPE_CHECKING:
     from gangproof.review.difference import Changes
     from gangproof.sweeps.run import Sweep
     from model.conform import Conformance
+    from model.difference import Difference
     from model.language import Machine
     from model.proof import Proof
     from model.prove.certificate.read import Certified
@@ -53,6 +54,39 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         seconds=verdict.coverage.seconds + verdict.coverage.compile_seconds,
     )
     return Suite(" ".join(words), (*(_property(machine, p) for p in verdict.properties), whole))
+
+
+def of_diff(subject: str, found: Difference) -> Suite:
+    """Return a case for each property, which passes unless the change made it worse, and one for the runs."""
+    old, new = found.machines
+    cases = []
+    for each in found.properties:
+        case = _property(new, each.new) if each.new is not None else _property(old, found.old[each.name])
+        status = _STATUS[each.outcome.value]
+        message = f"{each.name}: {each.description}" + (f"; {each.new.how}" if each.new else "")
+        case = case if status is Status.FAILED else replace(case, details="", steps=())
+        cases.append(replace(case, status=status, message=message))
+    place = Place(new.actions[-1].at.file, new.actions[-1].at.line)
+    for side in found.comparisons:
+        is_required = found.refines is not None or side.outcome.value == "unknown"
+        name = f"runs-of-{side.side}" if found.refines is None else "refinement"
+        about = "The runs of both specs are compared." if found.refines is None else "The new spec refines the old one."
+        steps = tuple(_steps(new, side.trace)) if is_required and side.trace is not None else ()
+        details = "" if side.trace is None else f"{side.trace.table()}\n\n{side.why}"
+        status = _STATUS[side.outcome.value] if is_required else Status.PASSED
+        cases.append(
+            Case(
+                name,
+                name,
+                about,
+                status,
+                side.summary,
+                (replace(steps[-1], note="") if steps else place,),
+                details,
+                steps,
+            )
+        )
+    return Suite(subject, tuple(cases))
 
 
 def of_proof(words: Sequence[str], machine: Machine, proof: Proof, refined_by: Machine | None = None) -> Suite:

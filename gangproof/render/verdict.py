@@ -8,7 +8,7 @@ from gangproof.render.coverage import unseen_text, vacuity_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
-from model.verdict import Outcome, PropertyVerdict, Verdict, typed
+from model.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict, typed
 from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
@@ -81,7 +81,8 @@ def reason_of(verdict: Verdict) -> str:
         reason = f"{verdict.first_violation.name}, {_length(verdict.first_violation.trace)}"
     elif outcome is Outcome.UNKNOWN:
         undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
-        reason = verdict.coverage.budget or undecided or "see below"
+        doubts = (p.how.removeprefix(AS_WRITTEN) for p in verdict.properties if p.how.startswith(AS_WRITTEN))
+        reason = verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
     elif outcome is Outcome.VACUOUS:
         vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
         unreached = [p.name for p in vacuous if p.kind == "sometimes"]

@@ -6,17 +6,19 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 from gangproof.api.arguments import StrPath, bytes_of, check_choice, with_checked_limits
+from gangproof.api.specs import check_spec
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from gangproof.sweeps import run
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.plot import plot as draw
 from gangproof.sweeps.text import sweep_csv
+from model.language import Machine
 
 
 @with_checked_limits
 def sweep(
-    spec: str,
+    spec: str | Callable[..., Machine],
     grid: Mapping[str, object] | Sequence[str],
     /,
     *,
@@ -34,14 +36,20 @@ def sweep(
 ) -> run.Sweep:
     """Check a spec with every combination of parameter values.
 
-    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``.
+    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. A spec that is
+    given as a function is checked in this process.
     """
+    if isinstance(spec, Machine):
+        raise UsageError("a machine has no parameters to sweep; give the function that builds it")
+    check_spec(spec)
+    if not isinstance(spec, str) and (backend != "loky" or address is not None):
+        raise UsageError("other machines cannot load a function; save the spec to a file, and give FILE.py:FUNCTION")
     check_choice("backend", backend, ("loky", "ray", "dask"))
     if workers is not None and address is not None:
         raise UsageError("`workers` counts local processes, and cannot be combined with `address`")
     if plot is not None and Path(plot).suffix.lower() != ".svg":
         raise UsageError(f"`plot` must end in .svg, not {plot}")
-    taken = [Path(spec.rpartition(":")[0] or spec)]
+    taken = [Path(spec.rpartition(":")[0] or spec)] if isinstance(spec, str) else []
     for file in (Path(each) for each in (results, csv, plot) if each):
         check_file(file, taken)
         taken.append(file)
@@ -61,5 +69,5 @@ def sweep(
     if csv is not None:
         write_text(Path(csv), sweep_csv(found))
     if plot is not None:
-        write_text(Path(plot), draw(spec, found.grid, found.points))
+        write_text(Path(plot), draw(found.spec, found.grid, found.points))
     return found

@@ -20,6 +20,7 @@ from gangproof.sweeps.plot import plot
 from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digests_of
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
+from model.language import Machine
 from specs._support.loading import SpecLoadError, find_function
 from specs._support.parameters import ParameterError, parameters_of
 
@@ -47,7 +48,7 @@ class Sweep(Viewed):
 
 
 def sweep(
-    spec: str,
+    spec: str | Callable[..., Machine],
     assignments: Sequence[str],
     *,
     backend: str = "loky",
@@ -64,10 +65,11 @@ def sweep(
     machine is unchanged. Raises SpecLoadError, FileError or SweepError.
     """
     options = Options(**exploration)
+    function, name = (find_function(spec), spec) if isinstance(spec, str) else (spec, spec.__name__)
     try:
-        grid = read_grid(parameters_of(find_function(spec)), assignments)
+        grid = read_grid(parameters_of(function), assignments)
     except ParameterError as error:
-        raise SpecLoadError(f"{spec}: {error}") from None
+        raise SpecLoadError(f"{name}: {error}") from None
     source, wanted = source_of(spec), grid.points()
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
@@ -75,7 +77,7 @@ def sweep(
         reused = len(done)
         progress(reused, len(wanted))
         if left := [each for each in wanted if _key(each) not in done]:
-            workers = min(workers or cpu_count(), len(left))
+            workers = 1 if source.function else min(workers or cpu_count(), len(left))
             if options.max_memory is None and address is None:
                 options = replace(options, max_memory=default_budget() // workers)
             stack.enter_context(workers_of(backend, workers, address))
@@ -89,7 +91,7 @@ def sweep(
                     journal.add(point)
                 done[_key(point.parameters)] = point
                 progress(len(done), len(wanted))
-    return Sweep(spec, grid, tuple(done[_key(each)] for each in wanted), reused)
+    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused)
 
 
 def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:

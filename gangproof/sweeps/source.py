@@ -6,14 +6,14 @@ import ast
 import sys
 import tempfile
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from gangproof._user_files import INSTALLED
 from model.language import Machine, SpecError
-from specs._support.loading import SpecLoadError, load_spec
+from specs._support.loading import SpecLoadError, load_spec, spec_builder
 
 # Loading a spec changes sys.path and sys.modules, which the threads of a Dask worker share.
 _IMPORTING = threading.Lock()
@@ -21,14 +21,20 @@ _IMPORTING = threading.Lock()
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """A bundled name, or ``FILE.py:FUNCTION`` in ``folder``. ``files`` are that file, then those that it imports."""
+    """A bundled name, or ``FILE.py:FUNCTION`` in ``folder``. ``files`` are that file, then those that it imports.
+
+    A spec that is given as a ``function``, as in a notebook, cannot be sent to a worker.
+    """
 
     spec: str
     folder: Path | None = None
     files: Mapping[str, bytes] = field(default_factory=dict)
+    function: Callable[..., Machine] | None = None
 
     def machine(self, assignments: Sequence[str]) -> Machine:
         """Build the machine, from the copies if the files are absent or have changed. Raises SpecLoadError."""
+        if self.function is not None:
+            return spec_builder(self.function, assignments)()
         with _IMPORTING, ExitStack() as stack:
             folder = self.folder
             if folder is not None and not self._is_in(folder):
@@ -55,8 +61,10 @@ class Source:
             del sys.modules[module]
 
 
-def source_of(spec: str) -> Source:
-    """Return the source of a ``spec`` that `specs._support.loading.find_function` has found."""
+def source_of(spec: str | Callable[..., Machine]) -> Source:
+    """Return the source of a function, or of a ``spec`` that `specs._support.loading.find_function` has found."""
+    if not isinstance(spec, str):
+        return Source(spec.__name__, function=spec)
     file, _, function = (spec, "", "") if spec.endswith(".py") else spec.rpartition(":")
     if not file.endswith(".py"):
         return Source(spec)

@@ -113,6 +113,18 @@ def explain_call(machine: Machine, call: str, state: State) -> Enabling:
     return Enabling(shown, before, conjuncts, effect, fault, (len(enabled), len(instances)) if left_open else None)
 
 
+def explain_guards(semantics: Semantics, instance: Instance, state: State, wording: Wording) -> list[Conjunct]:
+    """Each guard of ``instance`` as it was written, with its value in ``state``."""
+    teller, env = _Teller(semantics.machine, semantics, state, wording), instance.environment()
+    parts = ((teller.part(each.condition, env), each.at) for each in instance.action.guards)
+    return [Conjunct(part, bool(part.value), str(at)) for part, at in parts]
+
+
+def explain_value(semantics: Semantics, expr: Expr, env: Environment, state: State) -> Part:
+    """``expr`` with its value in ``state``, and the parts that determine it."""
+    return _Teller(semantics.machine, semantics, state).part(expr, env)
+
+
 def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[Instance], bool]:
     """The instances that ``call`` may mean, and whether choices were left open."""
     name, arguments = read_call(machine, call)
@@ -138,11 +150,11 @@ def _instances(machine: Machine, semantics: Semantics, call: str) -> tuple[list[
 class _Teller:
     """Explains the values of expressions in one state."""
 
-    def __init__(self, machine: Machine, semantics: Semantics, state: State) -> None:
+    def __init__(self, machine: Machine, semantics: Semantics, state: State, wording: Wording | None = None) -> None:
         self._machine: Final = machine
         self._semantics: Final = semantics
         self._state: Final = state
-        self._wording: Final = Wording(machine)
+        self._wording: Final = wording or Wording(machine)
 
     def conjuncts(self, guards: Sequence[Guard], env: Environment) -> Iterator[Conjunct]:
         """Each conjunct, those joined by & one by one."""
@@ -214,4 +226,4 @@ def _is_plain(expr: Expr) -> bool:
     return isinstance(expr, (Const, Symbol))
 
 
-__all__ = ["Conjunct", "Enabling", "Part", "explain_call"]
+__all__ = ["Conjunct", "Enabling", "Part", "explain_call", "explain_guards", "explain_value"]

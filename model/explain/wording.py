@@ -22,7 +22,7 @@ _STRENGTH = {
 }
 _WORDS = {"|": "or", "&": "and"}
 _COMPARISON = 4
-_ATOM = 8
+ATOM = 8
 
 
 class Wording:
@@ -48,19 +48,19 @@ class Wording:
         match expr:
             case Const(value=value):
                 shown = getattr(value, "name", None) or (str(value).lower() if isinstance(value, bool) else str(value))
-                return str(shown), _ATOM
+                return str(shown), ATOM
             case Symbol(uid=uid, name=name, domain=domain):
-                return (self._machine.show(domain, env[uid]) if uid in env else self._bound.get(uid, name)), _ATOM
+                return (self._machine.show(domain, env[uid]) if uid in env else self._bound.get(uid, name)), ATOM
             case Read(variable=variable, indices=indices):
-                return self._indexed(variable.label, indices, env), _ATOM
+                return self._indexed(variable.label, indices, env), ATOM
             case Lookup(table=table, indices=indices):
-                return self._indexed(table.name, indices, env), _ATOM
+                return self._indexed(table.name, indices, env), ATOM
             case After(body=body):
-                return f"after({self.text(body, env)})", _ATOM
+                return f"after({self.text(body, env)})", ATOM
             case Ite(condition=c, then=t, otherwise=e):
-                return f"ite({', '.join(self.text(x, env) for x in (c, t, e))})", _ATOM
+                return f"ite({', '.join(self.text(x, env) for x in (c, t, e))})", ATOM
             case Op(op="=>", args=args):
-                return f"implies({', '.join(self.text(x, env) for x in args)})", _ATOM
+                return f"implies({', '.join(self.text(x, env) for x in args)})", ATOM
             case Op(op="~", args=(arg,)):
                 return f"not {self._within(arg, env, _COMPARISON)}", _STRENGTH["~"]
             case Op(op=op, args=(left, right)):
@@ -75,7 +75,7 @@ class Wording:
                     self._bound[symbol.uid] = next(n for n in names if n not in self._bound.values())
                 loops = " ".join(f"for {self._bound[s.uid]} in {self._domain(s)}" for s in symbols)
                 text, self._bound = self.text(body, env), outer
-                return f"{kind}({text} {loops})", _ATOM
+                return f"{kind}({text} {loops})", ATOM
         raise TypeError(f"not an expression: {expr!r}")
 
     def _within(self, expr: Expr, env: Mapping[int, int], strength: int) -> str:

@@ -28,7 +28,7 @@ from model.explore.traces.simplest import MAX_BEFORE_GOAL, MAX_STATES
 from model.language import Machine, Property, PropertyKind
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
 from model.trace import in_steps
-from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
+from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict, doubted
 
 _SHORT_RUN = 1_000  # witness traces up to this length are built even after the time limit
 
@@ -132,6 +132,7 @@ class Exploration:
         undecided = any(p.outcome is Outcome.UNKNOWN for p in properties)
         if saving is not None and self.search.complete and self.search.stopped and undecided:
             saving.at_end(self.search, interrupted=True)
+        properties = tuple(doubted(each, machine.warnings) for each in properties)
         warnings = (*machine.warnings, *native.problems, *(saving.warnings if saving is not None else ()))
         self.verdict = self._verdict(properties, compiled - started, time.perf_counter() - compiled, warnings)
 

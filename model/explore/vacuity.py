@@ -18,9 +18,8 @@ import numpy as np
 from model.explore.coverage.distinct import distinct
 from model.explore.explorer import Exploration
 from model.explore.search.search import INTERRUPTED
-from model.language import Const, Expr, Machine, Property, PropertyKind, Read, SpecError
+from model.language import Const, Expr, Machine, Property, PropertyKind, Read, SpecError, Variation
 from model.language.generic_mutants import GenericMutant, generic_mutants, paired_guards
-from model.language.mutation import mutated
 from model.language.walking import walk
 from model.vacuity import Broken, Vacuity
 from model.verdict import Outcome, Verdict
@@ -81,7 +80,7 @@ def vacuity(
     threads: int | None = None,
     progress: Callable[[int, int], None] | None = None,
 ) -> Vacuity:
-    """Find a mutant that violates each property that holds in ``verdict``. ``build`` returns a new machine each time.
+    """Find a mutant that violates each property that holds in ``verdict``. ``build`` returns the machine.
 
     ``time_limit`` (seconds) includes the time that ``verdict`` took, and ``max_memory`` (bytes) applies to each mutant.
     ``stop`` works as in `Exploration`. ``progress`` gets the numbers of mutants tried and of properties left.
@@ -117,7 +116,7 @@ def vacuity(
         pending.remove(chosen)
         mutant = chosen[1]
         taken[mutant.edit.action] += 1
-        exploration = _explored(build, mutant, left, state_budget, bounds)
+        exploration = _explored(machine, mutant, left, state_budget, bounds)
         if exploration is None:
             continue
         tried += 1
@@ -180,11 +179,11 @@ def _rank(
 
 
 def _explored(
-    build: Callable[[], Machine], mutant: GenericMutant, left: list[str], state_budget: int, bounds: _Bounds
+    base: Machine, mutant: GenericMutant, left: list[str], state_budget: int, bounds: _Bounds
 ) -> Exploration | None:
     """Explore the mutant for the properties ``left``; None if it is not a valid spec."""
     try:
-        machine = mutated(build, mutant.edit)
+        machine = Variation(base).apply(mutant.edit)
         machine.properties = [p for p in machine.properties if p.name in left]
         return bounds.explore(machine, state_budget)
     except SpecError:

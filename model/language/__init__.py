@@ -6,7 +6,7 @@ A spec body runs once, on symbols, and leaves quantified data that engines unrol
 Ordinary Python could silently mean something else: a loop over a sort would run once, and ``x is y`` cannot be
 overloaded. `sorts`, `refused`, `blocks`, `traps` and `checks` reject such code. They read bytecode because, unlike
 source text, it is also available under ``exec`` and for standard input. `bytecode` hides the differences between
-Python versions.
+Python versions. `slips` finds code that is only probably a mistake.
 """
 
 from model.language.data import Delivery, Message, Order, Record, RecordType, record
@@ -36,6 +36,7 @@ from model.language.sorts import Sort
 from model.language.statements import after, choose, require, when
 from model.language.tracing import Guard, Update
 from model.language.variables import Scalar, Table, Variable, VariableBase, one_of
+from model.language.variation import Variation
 
 __all__ = [
     "Action",
@@ -69,6 +70,7 @@ __all__ = [
     "Update",
     "Variable",
     "VariableBase",
+    "Variation",
     "after",
     "all_",
     "among",

@@ -76,8 +76,19 @@ def instructions(code: CodeType) -> list[Instruction]:
 
 def executing(frame: FrameType) -> tuple[list[Instruction], int]:
     """Return the instructions of ``frame`` and the index of the one that it is executing."""
-    found, offsets = _decoded(frame.f_code)
-    return found, bisect.bisect_right(offsets, frame.f_lasti) - 1
+    return at(frame.f_code, frame.f_lasti)
+
+
+def at(code: CodeType, offset: int) -> tuple[list[Instruction], int]:
+    """Return the instructions of ``code`` and the index of the one at ``offset``."""
+    found, offsets = _decoded(code)
+    return found, bisect.bisect_right(offsets, offset) - 1
+
+
+def line_at(code: CodeType, offset: int) -> int:
+    """Return the line of the instruction at ``offset``."""
+    found, i = at(code, offset)
+    return found[i].positions[0] or code.co_firstlineno
 
 
 def handler(code: CodeType, index: int) -> int | None:
@@ -159,14 +170,14 @@ def _normalised(code: CodeType) -> Iterator[Instruction]:
         name, table, value, effect = _describe(opcode, argument)
         if name in _IGNORED:
             continue
-        at = positions[offset // 2]
+        span = positions[offset // 2]
         if table == "jump":
-            yield Instruction(name, None, offset, at, 0, following + value)
+            yield Instruction(name, None, offset, span, 0, following + value)
         elif table == "pair":
             for verb, index in zip(re.findall("LOAD|STORE", name), value, strict=True):
-                yield Instruction(f"{verb}_LOCAL", local[index], offset, at, 1 if verb == "LOAD" else -1)
+                yield Instruction(f"{verb}_LOCAL", local[index], offset, span, 1 if verb == "LOAD" else -1)
         else:
-            yield Instruction(name, tables[table][value] if table else value, offset, at, effect)
+            yield Instruction(name, tables[table][value] if table else value, offset, span, effect)
 
 
 def _mark_comprehensions(found: list[Instruction]) -> None:

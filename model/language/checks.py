@@ -84,8 +84,9 @@ def parameters(
 
     Annotations may name sorts that are local to the spec function.
     """
+    sorts = {each.__name__: each for each in machine.sorts if each.__name__ not in body.__globals__}
     try:
-        hints = typing.get_type_hints(body, localns=dict(user_frame(frame).f_locals))
+        hints = typing.get_type_hints(body, localns={**sorts, **user_frame(frame).f_locals})
     except (NameError, TypeError, SyntaxError) as error:
         raise SpecError(f"{kind} {body.__name__}: {error}", at) from None
     symbols: list[Symbol] = []
@@ -118,7 +119,7 @@ def check_action(machine: Machine, action: Action) -> None:
     for update in action.updates:
         for symbol in update.binders:
             _check_sort(machine, action.name, symbol, update.at)
-        if not any(update.variable is v for v in machine.variables):
+        if not machine._owns(update.variable):
             raise SpecError(f"{action.name}: {update.variable.name} belongs to another machine", update.at)
         inside = bound | {s.uid for s in update.binders}
         for expr in (update.value, update.condition, *update.indices):
@@ -183,7 +184,7 @@ def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[
                 compares = f"{part!r} compares elements of {kind.sort.__name__}"
                 raise SpecError(f"{owner}: {compares}, which is not declared ordered=True", part.at)
         elif isinstance(part, Read):
-            if id(part.variable) not in map(id, machine.variables):
+            if not machine._owns(part.variable):
                 raise SpecError(f"{owner}: {part.variable.name} belongs to another machine", part.at)
         elif isinstance(part, Const):
             if isinstance(part.value, int) and abs(part.value) > LARGEST:

@@ -6,83 +6,46 @@ builds ends up in the spec. This also covers a helper that is called without ``r
 
 from __future__ import annotations
 
-import sys
-from collections.abc import Iterable
-from contextvars import ContextVar
-from types import CodeType, FrameType
+from collections.abc import Iterable, Sequence
+from types import CodeType
 
 from model.language import bytecode
-from model.language.errors import LANGUAGE, Location, SpecError
-
-_Site = tuple[int, int]
-"""The identity of a code object, and the offset of the instruction that drops the value."""
+from model.language.errors import Location, SpecError
+from model.language.origins import Site
 
 
-class Statements:
-    """The expression statements of one body, which runs below the frame ``top``."""
-
-    def __init__(self, top: FrameType) -> None:
-        self._top = top
-        self._built: dict[_Site, tuple[Location, list[object]]] = {}
-        self._effective: set[_Site] = set()
-
-    def _running(self) -> list[tuple[_Site, FrameType]]:
-        running = []
-        frame: FrameType | None = sys._getframe(3)
-        top = self._top
-        while frame is not top and frame is not None:
-            code = frame.f_code
-            if not code.co_filename.startswith(LANGUAGE):
-                known = _drops(code)
-                if (offset := known.get(frame.f_lasti)) is None:
-                    offset = known[frame.f_lasti] = _dropped_at(frame)
-                if offset:
-                    running.append(((id(code), offset), frame))
-            frame = frame.f_back
-        return running
-
-    def built(self, value: object) -> None:
-        """Note that the running statements have built ``value``."""
-        for site, frame in self._running():
-            if site not in self._built:
-                self._built[site] = Location(frame.f_code.co_filename, frame.f_lineno), []
-            self._built[site][1].append(value)
-
-    def took_effect(self) -> None:
-        """Note that the running statements record a guard, a choice or a write."""
-        self._effective.update(site for site, _ in self._running())
-
-    def check(self, used: Iterable[object]) -> None:
-        """Raise SpecError for the first statement without an effect. ``used`` are all expressions of the body."""
-        suspects = [found for site, found in self._built.items() if site not in self._effective]
-        kept = set(map(id, used)) if suspects else set()
-        for at, values in suspects:
-            if kept.isdisjoint(map(id, values)):
-                raise SpecError(
-                    f"this statement has no effect: {values[-1]!r} is computed and discarded; "
-                    "use = for a write, require(...) for a guard, or return in a property",
-                    at,
-                )
-
-
-STATEMENTS: ContextVar[Statements | None] = ContextVar("statements of the open body", default=None)
-
-
-def note_built(value: object) -> None:
-    """Report a new expression to the body that is being read, if there is one."""
-    if (statements := STATEMENTS.get()) is not None:
-        statements.built(value)
+def check_statements(sites: Sequence[Site], used: Iterable[object]) -> None:
+    """Raise SpecError for the first statement without an effect. ``used`` are all expressions of the body."""
+    statements: dict[tuple[int, int], tuple[Location, list[Site]]] = {}
+    for site in sites:
+        for code, offset in site.stack():
+            known = _drops(code)
+            if offset not in known:
+                known[offset] = _dropped_at(code, offset)
+            if (dropped := known[offset]) is not None:
+                statements.setdefault((id(code), dropped[0]), (dropped[1], []))[1].append(site)
+    suspects = [(at, inside) for at, inside in statements.values() if not any(each.has_effect for each in inside)]
+    kept = set(map(id, used)) if suspects else set()
+    for at, inside in suspects:
+        values = [value for site in inside for value in site.built]
+        if values and kept.isdisjoint(map(id, values)):
+            raise SpecError(
+                f"this statement has no effect: {values[-1]!r} is computed and discarded; "
+                "use = for a write, require(...) for a guard, or return in a property",
+                at,
+            )
 
 
 @bytecode.per_code
-def _drops(code: CodeType) -> dict[int, int]:
+def _drops(code: CodeType) -> dict[int, tuple[int, Location] | None]:
     """The results of `_dropped_at` so far, by the offset of the running instruction."""
     return {}
 
 
-def _dropped_at(frame: FrameType) -> int:
-    """Return the offset of the instruction that drops the value which ``frame`` is computing, or 0."""
-    instructions, i = bytecode.executing(frame)
+def _dropped_at(code: CodeType, offset: int) -> tuple[int, Location] | None:
+    """Return the offset of the instruction that drops the value computed at ``offset``, and the value's line."""
+    instructions, i = bytecode.at(code, offset)
+    at = Location(code.co_filename, bytecode.line_at(code, offset))
     i = instructions[i].comprehension_end or i + 1
     while i < len(instructions):
         each = instructions[i]
@@ -91,5 +54,5 @@ def _dropped_at(frame: FrameType) -> int:
         elif each.opname in ("BUILD_TUPLE", "BUILD_LIST", "RESTORE"):
             i += 1
         else:
-            return each.offset if each.opname == "POP_TOP" else 0
-    return 0
+            return (each.offset, at) if each.opname == "POP_TOP" else None
+    return None

@@ -2,16 +2,29 @@
 
 from __future__ import annotations
 
+import copy
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from model.language.errors import SpecError, where
 from model.language.expressions import Expr, Quantified, Read, Symbol
+from model.language.origins import note_built
 from model.language.tracing import OPEN, Kind
 from model.language.walking import disjunction, substitute, walk
 
 if TYPE_CHECKING:
     from model.language.machine import Action
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Enabled:
+    """What an expression stands for, so that a variation can compute it again when ``actions`` change."""
+
+    actions: tuple[Action, ...]
+    arguments: tuple[Symbol, ...] = ()
+    but: tuple[str, ...] | None = None
+    """For ``any_enabled``, the names of the actions that are left out."""
 
 
 def enabled(action: Action, arguments: Sequence[object]) -> Expr:
@@ -24,12 +37,19 @@ def enabled(action: Action, arguments: Sequence[object]) -> Expr:
     open_symbols = tuple(s for s in action.symbols if s.uid not in by)
     guard = substitute(action.guard, by)
     _note_reads(guard)
-    return Quantified("any", open_symbols, guard) if open_symbols else guard
+    return marked(Quantified("any", open_symbols, guard) if open_symbols else guard, Enabled((action,), tuple(given)))
 
 
-def any_enabled(actions: Sequence[Action]) -> Expr:
-    """Whether any of ``actions`` can fire, with any arguments."""
-    return disjunction([enabled(action, ()) for action in actions])
+def any_enabled(actions: Sequence[Action], but: Sequence[str] = ()) -> Expr:
+    """Whether any of ``actions`` can fire, with any arguments. ``but`` names the machine's other actions."""
+    return marked(disjunction([enabled(action, ()) for action in actions]), Enabled(tuple(actions), (), tuple(but)))
+
+
+def marked(expr: Expr, meaning: Enabled | None) -> Expr:
+    """Return a copy of ``expr`` that stands for ``meaning``. The original may be a guard itself."""
+    other = copy.copy(expr)
+    other.origin, other.stands_for = note_built(other), meaning
+    return other
 
 
 def _note_reads(guard: Expr) -> None:

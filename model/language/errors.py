@@ -10,6 +10,7 @@ import linecache
 import os
 import sys
 from collections.abc import Iterator
+from contextvars import ContextVar
 from dataclasses import dataclass
 from pathlib import Path
 from types import CodeType, FrameType, TracebackType
@@ -51,6 +52,16 @@ class SpecError(UserError):
         self.message = message
         self.at = at
         super().__init__(f"{at}: {message}" if at else message)
+        if (errors := ERRORS.get()) is not None:
+            errors.append(self)
+
+    @property
+    def was_caught(self) -> bool:
+        """Whether it was raised, and the last frame that it reached is not the language's."""
+        return self.__traceback__ is not None and not is_language(self.__traceback__.tb_frame.f_code)
+
+
+ERRORS: ContextVar[list[SpecError] | None] = ContextVar("the errors made in the open body", default=None)
 
 
 def nodes_at(at: Location) -> list[ast.expr | ast.stmt]:
@@ -116,7 +127,7 @@ def where() -> Location:
 def definition(code: CodeType) -> Location:
     """The line of ``def``. A code object starts at its first decorator."""
     line = code.co_firstlineno
-    for number in range(line, line + 20):
+    for number in range(line, line + 20) if code.co_name != "<lambda>" else ():
         if linecache.getline(code.co_filename, number).lstrip().startswith(("def ", "async def ")):
             return Location(code.co_filename, number)
     return Location(code.co_filename, line)

@@ -13,30 +13,33 @@ import functools
 import itertools
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
-from model.language.discarded import note_built
 from model.language.errors import Location, SpecError, where
+from model.language.origins import Site, note_built
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.types import BOOL, INT, Domain, EnumType, SortType, Type, domain_type
 
 if TYPE_CHECKING:
+    from model.language.enabling import Enabled
     from model.language.variables import Table, VariableBase
 
 Operand: TypeAlias = "Expr | int | bool | enum.Enum"
 
 
 class Expr(NoPythonValue):
-    """Base of all expressions. ``at`` is the user's line that built it."""
+    """Base of all expressions. ``at`` is the user's line that built it, and ``origin`` the call."""
 
-    __slots__ = ("at", "type")
+    __slots__ = ("at", "origin", "stands_for", "type")
 
     type: Type
     at: Location
+    origin: Site | None
+    stands_for: Enabled | None
 
     def __init__(self, type_: Type) -> None:
         self.type = type_
         self.at = where()
-        note_built(self)
+        self.origin, self.stands_for = note_built(self), None
 
     def operand(self) -> Expr:
         """The expression to use where this one is an operand (scalars note the read here)."""

@@ -26,7 +26,7 @@ from model.language.errors import Location, SpecError, where
 from model.language.expressions import Symbol
 
 if TYPE_CHECKING:
-    from model.language.machine import Action
+    from model.language.machine import Action, Machine
 
 
 @dataclass(frozen=True, slots=True, eq=False, repr=False)
@@ -134,8 +134,8 @@ def _declared(use: str, function: object) -> Action:
     return found
 
 
-def check_fairness(given: object, actions: Sequence[Action], use: str, at: Location) -> tuple[Fairness, ...]:
-    """Validate ``given`` as fairness over ``actions``. Raises a SpecError that names ``use``."""
+def check_fairness(given: object, machine: Machine, use: str, at: Location) -> tuple[Fairness, ...]:
+    """Validate ``given`` as fairness over the actions of ``machine``. Raises a SpecError that names ``use``."""
     example = f"@m.{use}(fairness=[weak(finish)])"
     if given is None or callable(given):
         raise SpecError(
@@ -147,7 +147,7 @@ def check_fairness(given: object, actions: Sequence[Action], use: str, at: Locat
     for one in given:
         if not isinstance(one, Fairness):
             raise SpecError(f"@m.{use}: fairness must come from weak(), strong() or m.progress(), not {one!r}", at)
-        if not all(any(a is mine for mine in actions) for a in one.actions):
+        if not all(map(machine._has_action, one.actions)):
             raise SpecError(f"@m.{use}: {one} belongs to another machine", one.at)
     return tuple(given)
 

@@ -1,6 +1,6 @@
 """Generic mutants: every small fault of the kinds in `Fault`, for any spec.
 
-Each edits one action at one position. Positions are numbers, so an edit applies again when the spec is rebuilt. Two
+Each edits one action at one position. Positions are numbers, so an edit applies to any copy of the machine. Two
 redundant conjuncts hide each other's removal, so `paired_guards` drops two at once.
 """
 

@@ -13,6 +13,7 @@ from typing import Generic, TypeVar
 
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Quantified, Symbol, ite
+from model.language.origins import current_site
 from model.language.partial import Partial
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
@@ -88,6 +89,8 @@ class Selection:
                 indices[position] = symbol = bound_symbol(each._sort)
                 self.computed.append((symbol, each))
         self.indices = tuple(indices)
+        if self.computed and (site := current_site()) is not None:
+            site.is_construct = True
 
     def _selected(self) -> Expr:
         return conjunction(tuple(element._holds(symbol) for symbol, element in self.computed))

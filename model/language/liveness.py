@@ -13,7 +13,6 @@ from model.language.expressions import Quantified
 from model.language.fairness import check_fairness
 from model.language.properties import Property, PropertyKind
 from model.language.tracing import Kind, record
-from model.language.traps import check_code
 
 if TYPE_CHECKING:
     from model.language.machine import Machine
@@ -26,13 +25,19 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
 
     Raises SpecError for invalid fairness. ``misplaced`` is the decorated function if the decorator was not called.
     """
-    assumed = check_fairness(fairness if misplaced is None else misplaced, machine.actions, kind.value, where())
+    assumed = check_fairness(fairness if misplaced is None else misplaced, machine, kind.value, where())
 
     def declare(body: F) -> F:
+        with machine._declaring("properties", body):
+            add(body)
+        return body
+
+    def add(body: object) -> None:
         function, at = checks.property_function(machine, body)
         name = function.__name__
         parameters = checks.parameters(machine, function, sys._getframe(1), at, "property")
-        check_code(function, (), machine._scopes.values())
+        machine._note_scope()
+        machine._check_code(function)
         _, result = record(name, Kind.PROPERTY, function, parameters, machine)
         trigger = None
         bound = frozenset(p.uid for p in parameters)
@@ -46,7 +51,6 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         doc = inspect.cleandoc(function.__doc__ or "")
         machine.properties.append(Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed))
         partial.check_property(machine, machine.properties[-1])
-        return body
 
     return declare
 

@@ -1,9 +1,8 @@
-"""Mutants: a spec built with one small fault, to show that a property can be violated.
+"""Edits: changes of one action, as values. A `variation` applies them, and a mutant is a spec with a few.
 
-An edit is named by the action and by the guard or the variable that it touches, and it is made while the spec is built:
-whatever else speaks of the action (``enabled``, ``any_enabled``) speaks of the edited one.
+An edit names the action, and the guard or the variable that it touches:
 
-    mutated(lambda: gang(apps=4), without_guard("allocate", "< 7"))
+    mutated(lambda: gang(apps=4), drop_guard("allocate", "quota"))
 
 What takes more than that is written like an action, by a function of the machine: instead of the action
 (`rewritten`), or as one more beside it (`with_action`); both together split a step. Such a function finds the spec's
@@ -16,13 +15,15 @@ import ast
 import inspect
 import textwrap
 from collections.abc import Callable
-from contextvars import ContextVar
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
+from types import FunctionType
 from typing import TYPE_CHECKING
 
-from model.language.errors import SpecError, where
+from model.language.errors import SpecError, definition, where
 from model.language.expressions import Const, Expr, Operand, boolean, lift
-from model.language.tracing import Guard, Update
+from model.language.guards import split_at
+from model.language.per_element import ActionState
+from model.language.tracing import Guard, Kind, Recording, Update, record
 from model.language.types import domain_type
 
 if TYPE_CHECKING:
@@ -57,81 +58,83 @@ class Edit:
         return sum(_lines(write) for write in (self.instead, self.beside) if write) or 1
 
 
-@dataclass
-class _Build:
-    """The edits of the mutant under construction, and those applied so far."""
-
-    edits: tuple[Edit, ...] = ()
-    made: list[Edit] = field(default_factory=list)
-
-
-# Per thread, so that a concurrent build is not mutated.
-_OPEN: ContextVar[_Build] = ContextVar("the mutant that is being built", default=_Build())  # noqa: B039 - never changed
-
-
-def edited(action: Action) -> Action:
-    """Apply the current mutant's edits to ``action``."""
-    build = _OPEN.get()
-    for edit in build.edits:
-        if edit.action == action.name:
-            action = edit.change(action)
-            build.made.append(edit)
-    return action
-
-
-def written(machine: Machine, name: str, body: Body) -> Body:
-    """The function that declares action ``name``: ``body`` or its replacement."""
-    for edit in _OPEN.get().edits:
-        if edit.action == name and edit.instead is not None:
-            return edit.instead(machine)
-    return body
-
-
-def beside(machine: Machine, name: str) -> list[Body]:
-    """The functions of the actions that edits declare after action ``name``."""
-    return [e.beside(machine) for e in _OPEN.get().edits if e.action == name and e.beside is not None]
-
-
 def mutated(build: Callable[[], Machine], *edits: Edit) -> Machine:
-    """Build a machine with ``edits`` applied. Raises SpecError unless each edit matches exactly once."""
-    if _OPEN.get().edits:
-        raise SpecError("a mutant is built inside another", where())
-    anew = [edit.action for edit in edits if edit.instead is not None]
-    if twice := [name for name in anew if anew.count(name) > 1]:
-        raise SpecError(f"two edits replace {twice[0]}, so one of them would be lost", where())
-    opened = _Build(edits)
-    token = _OPEN.set(opened)
-    try:
-        machine = build()
-        for edit in edits:
-            if edit not in opened.made:
-                raise SpecError(
-                    f"{machine.name} has no action {edit.action}, so this changes nothing: {edit.what}", None
-                )
-    finally:
-        _OPEN.reset(token)
-    return machine
+    """Build a machine, and return a variation of it with ``edits``. Raises SpecError if an edit matches nothing."""
+    from model.language.variation import Variation
+
+    return Variation(build()).apply(*edits)
 
 
-def without_guard(action: str, text: str) -> Edit:
-    """Drops the one conjunct of the action's guard whose printed form contains ``text``."""
+def drop_guard(action: str, guard: str) -> Edit:
+    """Drops the condition with the name or the source text ``guard``; see `Variation.drop_guard`."""
+    at = where()
 
     def change(old: Action) -> Action:
-        dropped = _guard(old, text)
-        return replace(old, guards=tuple(g for g in old.guards if g is not dropped))
+        before, _, after = split_at(old, guard, at)
+        return replace(old, guards=(*before, *after))
 
-    return Edit(action, f"{action} without the guard {text}", change)
+    return Edit(action, f"{action} without the guard {guard}", change)
 
 
-def with_guard(action: str, text: str, by: Callable[[Expr], Operand]) -> Edit:
-    """Replaces the one conjunct whose printed form contains ``text`` with ``by(conjunct)``."""
+def replace_guard(action: str, guard: str, condition: Callable[..., Operand], machine: Machine | None = None) -> Edit:
+    """Replaces that condition; see `Variation.replace_guard`. ``machine`` is checked for slips in ``condition``."""
+    at = where()
 
     def change(old: Action) -> Action:
-        found = _guard(old, text)
-        new = Guard(boolean(by(found.condition), "with_guard()"), found.at)
-        return replace(old, guards=tuple(new if g is found else g for g in old.guards))
+        before, found, after = split_at(old, guard, at)
+        new = _condition(old, condition, machine, old=found.condition)
+        return replace(old, guards=(*before, replace(new, name=found.name), *after))
 
-    return Edit(action, f"{action} with the guard {text} replaced", change)
+    return Edit(action, f"{action} with the guard {guard} replaced", change)
+
+
+def add_guard(action: str, condition: Callable[..., Operand], machine: Machine | None = None) -> Edit:
+    """Adds a condition; see `Variation.add_guard`."""
+
+    def change(old: Action) -> Action:
+        return replace(old, guards=(*old.guards, _condition(old, condition, machine)))
+
+    return Edit(action, f"{action} with one more guard", change)
+
+
+def extended(action: str, body: FunctionType, machine: Machine | None = None) -> Edit:
+    """Adds the guards, choices and writes of ``body``; see `Variation.extend`."""
+
+    def change(old: Action) -> Action:
+        at = definition(body.__code__)
+        python_state = ActionState(body, at)
+        more, result = _run(old, body, Kind.ACTION, machine)
+        python_state.check()
+        if result is not None or not (more.guards or more.updates):
+            raise SpecError(f"{body.__name__} must call require() or write a variable, and return nothing", at)
+        guards, updates = (*old.guards, *more.guards), (*old.updates, *more.updates)
+        return replace(old, choices=(*old.choices, *more.choices), guards=guards, updates=updates)
+
+    return Edit(action, f"{action} extended by {body.__name__}", change)
+
+
+def _condition(action: Action, function: Callable[..., Operand], machine: Machine | None, **more: Expr) -> Guard:
+    if not isinstance(function, FunctionType):
+        parameters = ", ".join(each.name for each in action.parameters)
+        raise SpecError(f"a guard of {action.name} is a function, as in lambda {parameters}: ...", where())
+    _, result = _run(action, function, Kind.PROPERTY, machine, **more)
+    return Guard(boolean(result, f"a guard of {action.name}"), definition(function.__code__))
+
+
+def _run(
+    action: Action, function: FunctionType, kind: Kind, machine: Machine | None, **more: Expr
+) -> tuple[Recording, object]:
+    """Record ``function``, which takes parameters and choices of ``action`` by their names."""
+    known = {each.name: each for each in action.symbols} | more
+    wanted = [name for name, each in inspect.signature(function).parameters.items() if each.default is each.empty]
+    for name in wanted:
+        if name not in known:
+            raise SpecError(f"{action.name} has no parameter {name}; it has {', '.join(known) or 'none'}", where())
+    if machine is not None:
+        machine._check_code(function, [each.name for each in machine.variables] if kind is Kind.ACTION else ())
+    return record(
+        action.name, kind, lambda *_: function(**{name: known[name] for name in wanted}), action.symbols, machine
+    )
 
 
 def without_update(action: str, variable: str) -> Edit:
@@ -188,16 +191,6 @@ def _lines(write: Write) -> int:
         for line in range(n.lineno, (n.end_lineno or n.lineno) + 1 if not hasattr(n, "body") else n.lineno + 1)
     }
     return len(said)
-
-
-def _guard(action: Action, text: str) -> Guard:
-    found = [g for g in action.guards if text in repr(g.condition)]
-    if len(found) != 1:
-        guards = "; ".join(repr(g.condition) for g in action.guards)
-        raise SpecError(
-            f"{len(found)} guards of {action.name} contain {text!r}, expected one. It has: {guards}", action.at
-        )
-    return found[0]
 
 
 def _update(action: Action, variable: str) -> Update:

@@ -20,8 +20,8 @@ from collections.abc import Iterable, Iterator, Mapping
 from types import CellType, CodeType, FrameType, FunctionType
 
 from model.language import bytecode
-from model.language.discarded import STATEMENTS
 from model.language.errors import Location, SpecError, folder_of, line_of, nodes_at
+from model.language.origins import ORIGINS
 
 _HINT = "for a value per element use m.constant(name, Sort, [...])"
 _GONE = object()
@@ -31,7 +31,7 @@ _CONTAINERS = (list, deque, set, dict, CellType)
 
 def refuse_text(what: str) -> None:
     """Raise SpecError if a body asks for the name or text of a symbolic value, other than to print it."""
-    if STATEMENTS.get() is None:
+    if ORIGINS.get() is None:
         return
     frame = sys._getframe(2)
     while frame.f_code.co_name == "__repr__" and frame.f_back is not None:

@@ -13,6 +13,7 @@ from model.language.blocks import Names
 from model.language.errors import SpecError, line_of, user_frame, where
 from model.language.expressions import After, Expr, Operand, Symbol, boolean, lift
 from model.language.leaving import skips_code, way_out_of_block
+from model.language.origins import current_site
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import OPEN, Guard, Kind, record, recording
 from model.language.types import check_value_domain
@@ -20,17 +21,17 @@ from model.language.types import check_value_domain
 S = TypeVar("S", bound=Sort)
 
 
-def require(*conditions: Operand) -> None:
-    """The action fires only where all ``conditions`` hold."""
+def require(*conditions: Operand, **named: Operand) -> None:
+    """The action fires only where all conditions hold. A keyword names one, so that a variation can refer to it."""
     current = recording("require()", Kind.ACTION)
     if current.loops or current.conditions:
         raise SpecError(
             "require() inside a for statement or a when block; use all_() or implies() in one require()", where()
         )
-    if not conditions:
+    if not conditions and not named:
         raise SpecError("require() takes at least one condition", where())
-    for condition in conditions:
-        current.guards.append(Guard(boolean(condition, "require()"), where()))
+    for position, (name, condition) in enumerate([*(("", each) for each in conditions), *named.items()]):
+        current.guards.append(Guard(boolean(condition, "require()"), where(), name, current_site(), position))
 
 
 class when:

@@ -5,16 +5,19 @@ Variables, sorts and statements report to the one open `Recording`.
 
 from __future__ import annotations
 
+import ast
 import enum
 import sys
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
 
-from model.language.discarded import STATEMENTS, Statements
-from model.language.errors import Location, SpecError, explained, raised_at, where
+from model.language.bytecode import line_at
+from model.language.discarded import check_statements
+from model.language.errors import ERRORS, Location, SpecError, explained, raised_at, where
 from model.language.expressions import Expr, Symbol
+from model.language.origins import ORIGINS, Origins, Site, current_site
 from model.language.walking import conjunction, walk
 
 if TYPE_CHECKING:
@@ -41,6 +44,12 @@ class Guard:
 
     condition: Expr
     at: Location
+    name: str = ""
+    origin: Site | None = field(default=None, repr=False, compare=False)
+    position: int | None = field(default=None, repr=False, compare=False)
+    """Its place among the arguments of ``require``."""
+    node: ast.expr | None = field(default=None, repr=False, compare=False)
+    """Its source, if it is one operand of such an argument."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +64,7 @@ class Update:
     binders: tuple[Symbol, ...]
     condition: Expr
     at: Location
+    origin: Site | None = field(default=None, repr=False, compare=False)
 
 
 @dataclass(slots=True)
@@ -111,7 +121,9 @@ class Recording:
     def write(self, variable: VariableBase, indices: tuple[Expr, ...], adds: bool, value: Expr) -> None:
         """Record a write."""
         condition = conjunction(tuple(self.conditions))
-        self.updates.append(Update(variable, indices, adds, value, tuple(self.loops), condition, where()))
+        self.updates.append(
+            Update(variable, indices, adds, value, tuple(self.loops), condition, where(), current_site())
+        )
 
     def expressions(self, result: object) -> Iterator[Expr]:
         """Yield every expression in the guards, the writes and the body's ``result``."""
@@ -121,6 +133,17 @@ class Recording:
         for root in roots:
             if isinstance(root, Expr):
                 yield from walk(root)
+
+    def attribute(self, sites: list[Site]) -> None:
+        """Give the guards and writes of data constructs their sites. Some are recorded only at the end of the body."""
+        by_line = {
+            (each.call.code.co_filename, line_at(each.call.code, each.offset)): each
+            for each in sites
+            if each.is_construct and each.has_effect
+        }
+        if by_line:
+            self.guards = [replace(g, origin=g.origin or by_line.get((g.at.file, g.at.line))) for g in self.guards]
+            self.updates = [replace(u, origin=u.origin or by_line.get((u.at.file, u.at.line))) for u in self.updates]
 
     def finish(self) -> None:
         """Settle the pending writes, and raise the errors that show only at the end of the body."""
@@ -153,18 +176,25 @@ def record(
     """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError."""
     recording = Recording(name, kind, arguments, machine=machine)
     OPEN.recording = recording
-    statements = Statements(sys._getframe())
-    token = STATEMENTS.set(statements)
+    origins, errors = Origins(sys._getframe()), list[SpecError]()
+    tokens = ORIGINS.set(origins), ERRORS.set(errors)
     try:
         result = body(*arguments)
+        for each in errors:
+            if each.was_caught:
+                raise SpecError(f"{each.message} (the spec caught this error, and went on)", each.at)
         recording.finish()
-        statements.check(recording.expressions(result))
+        recording.attribute(origins.sites)
+        check_statements(origins.sites, recording.expressions(result))
+        if machine is not None:
+            machine._audit.note_body(recording, origins.sites, result)
     except SpecError:
         raise
     except Exception as error:
         raise SpecError(f"{name}: {explained(error)}", raised_at(error.__traceback__)) from error
     finally:
-        STATEMENTS.reset(token)
+        ORIGINS.reset(tokens[0])
+        ERRORS.reset(tokens[1])
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result
@@ -183,6 +213,6 @@ def recording(use: str, *kinds: Kind) -> Recording:
         found = "outside of any action and property" if current is None else f"in {current.kind.with_article}"
         allowed = " or ".join(k.with_article for k in kinds)
         raise SpecError(f"{use} is allowed only in {allowed}, not {found}", where())
-    if current.kind is Kind.ACTION and (statements := STATEMENTS.get()) is not None:
-        statements.took_effect()
+    if current.kind is Kind.ACTION and (site := current_site()) is not None and not site.has_effect:
+        site.has_effect, site.loops, site.conditions = True, tuple(current.loops), tuple(current.conditions)
     return current

@@ -26,8 +26,14 @@ from model.language.variables import Table, VariableBase
 _NAMES = {"LOAD_LOCAL", "LOAD_GLOBAL"}
 
 
-def check_code(body: FunctionType, variables: Collection[str], scopes: Collection[CodeType] = ()) -> None:
-    """Raise SpecError for a slip in ``body`` or its helpers.
+class Namespace:
+    """An object whose attributes are computed, but without side effects, so that the checks may read them."""
+
+
+def check_code(
+    body: FunctionType, variables: Collection[str], scopes: Collection[CodeType] = ()
+) -> list[tuple[CodeType, Mapping[str, object]]]:
+    """Raise SpecError for a slip in ``body`` or its helpers. Return their code, with the values of its names.
 
     ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts.
     """
@@ -40,9 +46,11 @@ def check_code(body: FunctionType, variables: Collection[str], scopes: Collectio
                 _location(instruction, body.__code__),
             )
     if is_language(body.__code__):
-        return
-    for code, values in _codes(body, set(), None):
+        return []
+    found = list(_codes(body, set(), None))
+    for code, values in found:
         _Code(code, values, scopes, is_body=code is body.__code__).check()
+    return found
 
 
 @bytecode.per_code
@@ -83,7 +91,7 @@ def _codes(function: FunctionType, seen: set[int], bound: object) -> Iterator[tu
         for name, *attributes in _paths(code):
             owner, held = None, visible.get(name)
             for attribute in attributes:
-                owner, held = held, _attribute(held, attribute)
+                owner, held = held, static_attribute(held, attribute)
             if isinstance(held, FunctionType) and id(held.__code__) not in seen:
                 if folder_of(held.__code__.co_filename) == folder:
                     yield from _codes(held, seen, owner)
@@ -103,10 +111,12 @@ def _paths(code: CodeType) -> list[tuple[str, ...]]:
     return list(dict.fromkeys(map(tuple, paths)))
 
 
-def _attribute(owner: object, name: str) -> object:
+def static_attribute(owner: object, name: str) -> object:
     """Return an attribute, or None, without running a property. `inspect.getattr_static` alone is slow."""
     if owner is None:
         return None
+    if isinstance(owner, Namespace):
+        return getattr(owner, name, None)
     if isinstance(owner, Record) and name in owner._variables:
         return owner._variables[name]
     if isinstance(owner, type):
@@ -282,7 +292,7 @@ class _Code:
             return None, 0
         held, length = self.values.get(first.argval), 1
         while length < len(operand) and self.instructions[operand.start + length].opname == "LOAD_ATTR":
-            held = _attribute(held, self.instructions[operand.start + length].argval)
+            held = static_attribute(held, self.instructions[operand.start + length].argval)
             length += 1
         return held, length
 

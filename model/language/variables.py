@@ -52,6 +52,9 @@ class Addition(Expr):
         self.selection = selection
         if OPEN.recording is not None:
             OPEN.recording.unwritten[id(self)] = self, self._misuse()
+        for site in (self.origin, read.origin):
+            if site is not None:
+                site.has_effect = True  # unless it is written, the body ends with an error
 
     def _misuse(self) -> SpecError:
         return SpecError(
@@ -220,6 +223,7 @@ class Scalar(VariableBase, Expr):
     def __init__(self, name: str, domain: Domain, initial: Initial) -> None:
         VariableBase.__init__(self, name, (), domain, initial)
         self.type = domain_type(self.domain)
+        self.origin = self.stands_for = None
 
     def operand(self) -> Expr:
         return self._read(())

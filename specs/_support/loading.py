@@ -21,7 +21,6 @@ from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
 from model.language import Machine, SpecError
 from model.language.errors import explained
-from model.language.undeclared import check_declared
 from specs._support.editions import of_edition
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
@@ -43,9 +42,9 @@ def load_spec(spec: str, assignments: Sequence[str] = ()) -> Machine:
     return spec_builder(spec, assignments)()
 
 
-def spec_builder(spec: str, assignments: Sequence[str] = ()) -> Callable[[], Machine]:
+def spec_builder(spec: str | Callable[..., Machine], assignments: Sequence[str] = ()) -> Callable[[], Machine]:
     """Return a function that builds a new machine on each call. The spec's file is read once."""
-    function = find_function(spec)
+    function, spec = (find_function(spec), spec) if isinstance(spec, str) else (spec, spec.__name__)
     try:
         values = parse_assignments(parameters_of(function), assignments)
     except ParameterError as error:
@@ -81,16 +80,30 @@ def find_function(spec: str) -> Callable[..., Machine]:
     if not path.endswith(".py"):
         raise SpecLoadError(f"no spec is named {spec!r}: expected one of {', '.join(SHIPPED)}, or FILE.py:FUNCTION")
     module = _load_file(Path(path))
-    candidates = _functions(module)
+    candidates = _functions(module) or {
+        name: _returning(each, name, module) for name, each in vars(module).items() if isinstance(each, Machine)
+    }
     if not name and len(candidates) == 1:
         return next(iter(candidates.values()))
     offered = ", ".join(f"{path}:{n}" for n in candidates) or "none: a spec function is annotated '-> Machine'"
     if not name:
         raise SpecLoadError(f"{path}: say which function: {offered}")
     found = getattr(module, name, None)
+    if isinstance(found, Machine):
+        return _returning(found, name, module)
     if not inspect.isfunction(found):
         raise SpecLoadError(f"{path} has no function {name!r}; it has {offered}")
     return found
+
+
+def _returning(machine: Machine, name: str, module: ModuleType) -> Callable[..., Machine]:
+    """Return a spec function for a machine that a file builds at its top level."""
+
+    def build() -> Machine:
+        return machine
+
+    build.__name__, build.__module__, build.__doc__ = name, module.__name__, machine.doc
+    return build
 
 
 def load_sliced(spec: str, assignments: Sequence[str] = ()) -> tuple[Slice, Machine, Machine]:
@@ -150,7 +163,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
     except (SpecError, KeyboardInterrupt):
         raise
     except BaseException as error:
-        if not function.__module__.startswith("specs."):  # the user's function may raise anything
+        if not str(function.__module__).startswith("specs."):  # the user's function may raise anything
             raise SpecLoadError(_located(error, inspect.getsourcefile(function) or spec)) from None
         if isinstance(error, ValueError):  # how a shipped spec rejects invalid sizes
             raise SpecLoadError(f"{spec}: {error}") from None
@@ -159,8 +172,7 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
         raise SpecLoadError(
             f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
         )
-    if not function.__module__.startswith("specs."):
-        check_declared(function)
+    machine.note_spec(function)
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}
     return machine.finish()
 

@@ -1,9 +1,8 @@
-"""Loads the mutants of a shipped spec, or those that ``MUTANTS`` lists in a user's file."""
+"""Loads the mutants of a shipped spec, or those that ``MUTANTS`` lists in a user's file or notebook."""
 
 from __future__ import annotations
 
 import inspect
-import sys
 from collections.abc import Callable, Sequence
 
 from model.language import Machine
@@ -14,15 +13,21 @@ from specs.mutant import Mutant
 from specs.registry import SHIPPED, mutants
 
 
-def load_mutants(spec: str) -> Sequence[Mutant]:
-    """Return the mutants of ``spec``, a shipped name or ``FILE.py:FUNCTION``.
+def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
+    """Return the mutants of ``spec``: a shipped name, ``FILE.py:FUNCTION``, or a function.
 
     Raise SpecLoadError for an invalid list, and SpecError for an edit that matches nothing.
     """
-    if spec in SHIPPED:
+    if isinstance(spec, str) and spec in SHIPPED:
         return mutants(spec)
-    function = find_function(spec)
-    path = inspect.getsourcefile(function) or spec
+    function = find_function(spec) if isinstance(spec, str) else spec
+    if shipped := [
+        name
+        for name, package in SHIPPED.items()
+        if name == function.__name__ and str(function.__module__).startswith(package)
+    ]:
+        return mutants(shipped[0])
+    path = (inspect.getsourcefile(function) or spec) if isinstance(spec, str) else function.__name__
     own = [mutant for mutant in _listed(path, function) if mutant.build is function]
     if not own:
         raise SpecLoadError(f"{path}: no entry of MUTANTS builds {function.__name__}")
@@ -35,7 +40,7 @@ def load_mutants(spec: str) -> Sequence[Mutant]:
 
 
 def _listed(path: str, function: Callable[..., Machine]) -> Sequence[Mutant]:
-    listed = getattr(sys.modules[function.__module__], "MUTANTS", None)
+    listed = inspect.unwrap(function).__globals__.get("MUTANTS")
     if listed is None:
         raise SpecLoadError(f"{path}: no MUTANTS; define MUTANTS = (Mutant(...), ...) with specs.mutant.Mutant")
     if not isinstance(listed, list | tuple):

@@ -172,9 +172,17 @@ def scopes(chosen: Sequence[tuple[str, str]]) -> list[Scope]:
 def trials_of(scope: Scope, time_limit: float | None = None, threads: int = 1) -> list[Trial]:
     """Run all mutants of one scope. The unmodified spec is explored once."""
     spec, names = scope
-    some = [m for m in load_mutants(spec) if m.name in names]
-    base = explore(some[0].base(), time_limit=time_limit, threads=threads)
-    return [tried(spec, mutant, base, time_limit, threads) for mutant in some]
+    return list(run_in_process(spec, [m for m in load_mutants(spec) if m.name in names], time_limit, threads))
+
+
+def run_in_process(spec: str, mutants: Sequence[Mutant], time_limit: float | None, threads: int) -> Iterator[Trial]:
+    """Run mutants that other processes may be unable to load, such as those of a notebook."""
+    bases: dict[tuple[object, str], Verdict] = {}
+    for mutant in mutants:
+        scope = mutant.build, repr(dict(mutant.parameters))
+        if scope not in bases:
+            bases[scope] = explore(mutant.base(), time_limit=time_limit, threads=threads)
+        yield tried(spec, mutant, bases[scope], time_limit, threads)
 
 
 def run_trials(

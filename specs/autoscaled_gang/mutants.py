@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from model.language import Expr, Op
-from model.language.mutation import Edit, disabled, with_guard, with_update, without_guard, without_update
+from model.language.mutation import Edit, disabled, drop_guard, replace_guard, with_update, without_update
 from specs.autoscaled_gang.machine import Policy, autoscaled_gang
 from specs.mutant import Faults
 from specs.ray.life_cycle import Status
@@ -20,24 +20,24 @@ _mutant: Final = Faults(autoscaled_gang)
 def _also(state: Status) -> Any:
     """Widen a guard ``instance[i] == x`` to accept ``state`` too."""
 
-    def widen(guard: Expr) -> Expr:
-        assert isinstance(guard, Op)
-        return guard | (guard.args[0] == state)
+    def widen(old: Expr) -> Expr:
+        assert isinstance(old, Op)
+        return old | (old.args[0] == state)
 
     return widen
 
 
-def _first_alternative(guard: Expr) -> Expr:
+def _first_alternative(old: Expr) -> Expr:
     """The left side of an ``or``."""
-    assert isinstance(guard, Op)
-    assert guard.op == "|"
-    return guard.args[0]
+    assert isinstance(old, Op)
+    assert old.op == "|"
+    return old.args[0]
 
 
-def _whole_instances_only(guard: Expr) -> Expr:
+def _whole_instances_only(old: Expr) -> Expr:
     """Require the demand to exceed the supply by a whole instance (2 by default)."""
-    assert isinstance(guard, Op)
-    return guard.args[0] >= guard.args[1] + 2
+    assert isinstance(old, Op)
+    return old.args[0] >= old.args[1] + 2
 
 
 _QUEUE = (
@@ -45,7 +45,7 @@ _QUEUE = (
         "no_order",
         "Y7: the queue's order is ignored when a node has room",
         "no_later_application_overtakes",
-        without_guard("allocate", "> 0) |"),
+        drop_guard("allocate", "next_by_policy(a)"),
     ),
     _mutant(
         "two_gangs_begun",
@@ -57,7 +57,7 @@ _QUEUE = (
         "starts_without_gang",
         "the application starts while placeholders are pending",
         "no_partial_gang_runs",
-        without_guard("start", "== 3"),
+        drop_guard("start", "reserved(a) == size"),
     ),
     _mutant(
         "loss_unnoticed",
@@ -76,7 +76,7 @@ _QUEUE = (
         "demand_rounded_down",
         "demand for less than a whole instance launches nothing",
         "waiting_applications_are_not_stuck",
-        with_guard("queue_instance", "> sum_", _whole_instances_only),
+        replace_guard("queue_instance", "demand() > supply()", _whole_instances_only),
         parameters={"apps": 1},
     ),
     _mutant(
@@ -98,31 +98,31 @@ _INSTANCES = (
         "no_capacity",
         "an instance's free room is ignored",
         "instance_capacity",
-        without_guard("allocate", "< 2"),
+        drop_guard("allocate", "used(i) < capacity"),
     ),
     _mutant(
         "no_maximum",
         "the maximum number of instances is ignored",
         "instances_within_maximum",
-        without_guard("queue_instance", "< 2"),
+        drop_guard("queue_instance", "< instances"),
     ),
     _mutant(
         "no_launch_limit",
         "max_concurrent_launches is ignored",
         "launches_within_limit",
-        without_guard("request_launch", "< 1"),
+        drop_guard("request_launch", "< max_concurrent_launches"),
     ),
     _mutant(
         "placeholder_before_ray",
         "placeholders are bound to instances on which Ray does not run",
         "placeholders_only_where_ray_runs",
-        without_guard("allocate", "RAY_STOP_REQUESTED"),
+        drop_guard("allocate", "accepts(i)"),
     ),
     _mutant(
         "busy_node_drained",
         "a drain request is accepted by a node that is no longer idle",
         "drained_instances_are_idle",
-        without_guard("drain_accepted", "== 0"),
+        drop_guard("drain_accepted", "used(i) == 0"),
     ),
     _mutant(
         "lost_pods_kept",
@@ -135,7 +135,7 @@ _INSTANCES = (
         "launch_without_demand",
         "instances are launched although nothing is pending",
         "instances_are_queued_for_demand",
-        without_guard("queue_instance", "> sum_"),
+        drop_guard("queue_instance", "demand() > supply()"),
     ),
     _mutant(
         "no_retry",
@@ -147,7 +147,7 @@ _INSTANCES = (
         "drain_requests_known_at_once",
         "placeholders avoid a node as soon as its drain is requested, so no drain is ever refused",
         "a_drain_request_finds_a_busy_node",
-        with_guard("allocate", "RAY_STOP_REQUESTED", _first_alternative),
+        replace_guard("allocate", "accepts(i)", _first_alternative),
     ),
     _mutant(
         "never_terminated",
@@ -188,12 +188,12 @@ _LIFE_CYCLE = tuple(
         (
             _S.TERMINATED,
             "a late report of Ray revives a terminated instance",
-            with_guard("ray_started", "RAY_INSTALLING", _also(_S.TERMINATED)),
+            replace_guard("ray_started", "Status.RAY_INSTALLING", _also(_S.TERMINATED)),
         ),
         (
             _S.ALLOCATION_FAILED,
             "a failed launch completes late, and the failed instance is used",
-            with_guard("launched", "REQUESTED", _also(_S.ALLOCATION_FAILED)),
+            replace_guard("launched", "instance[i] == Status.REQUESTED", _also(_S.ALLOCATION_FAILED)),
         ),
     )
 )

@@ -8,10 +8,10 @@ from model.language import Machine, all_, implies, ite, require
 from model.language.mutation import (
     Body,
     disabled,
+    drop_guard,
     rewritten,
     with_action,
     with_update,
-    without_guard,
     without_update,
 )
 from specs.composite.machine import composite
@@ -155,7 +155,7 @@ MUTANTS: Final = (
         "candidates_from_all_nodes",
         "K16: a group's candidates are taken from all racks, not from those of the parent's candidate",
         "children_stay_inside_the_candidate",
-        without_guard("place_child", "any_(((outcome[b] == Outcome.TRYING) & (number[b] == block[r]))"),
+        drop_guard("place_child", "t.is_tried(r)"),
         consequences=(
             "infeasible_blocks_are_rolled_back",
             *_STUCK,
@@ -182,21 +182,21 @@ MUTANTS: Final = (
         "any_rack_is_taken",
         "K18: a child takes the first rack that fits, regardless of score",
         "a_child_takes_the_best_rack",
-        without_guard("place_child", "all_(((~any_((("),
+        drop_guard("place_child", "t.fill(c, q) <= t.fill(c, r)"),
         parameters=_TWO_RACKS,
     ),
     _mutant(
         "parent_is_not_asked",
         "K17: the parent's feasibility is not checked after each child",
         "the_decision_has_enough_children",
-        without_guard("accept_block", "count_("),
+        drop_guard("accept_block", "t.can_succeed(b)"),
         consequences=_STUCK,
     ),
     _mutant(
         "failed_child_keeps_pods",
         "K17: a child that misses minCount keeps the pods that fit",
         "a_failed_child_gets_nothing",
-        without_guard("place_child", "(~any_(((s != r)"),
+        drop_guard("place_child", "t.fits(c, r)"),
         parameters=_THREE,
         consequences=(
             "a_child_is_in_one_rack",
@@ -207,7 +207,7 @@ MUTANTS: Final = (
         "failed_group_keeps_pods",
         "K17: an optional composite that misses minGroupCount keeps its children's placements",
         "a_failed_group_gets_nothing",
-        without_guard("accept_block", "=> all_("),
+        drop_guard("accept_block", "is_rolled_back"),
         parameters=_NESTED,
     ),
     _mutant(
@@ -235,20 +235,20 @@ MUTANTS: Final = (
         "any_block_wins",
         "K18: the first feasible block is taken, whatever its score",
         "the_best_block_wins",
-        without_guard("decide_success", "all_(((outcome[d]"),
+        drop_guard("decide_success", "t.score(d) <= t.score(b)"),
         parameters=_MORE_PODS,
     ),
     _mutant(
         "no_quorum",
         "K14: the root is queued with its first pod",
         "quorum_comes_first",
-        without_guard("reach_quorum", "count_("),
+        drop_guard("reach_quorum", "t.has_quorum()"),
     ),
     _mutant(
         "shape_is_not_compared",
         "K15: the cycle assumes that the hierarchy has not changed since it was queued",
         "a_changed_hierarchy_is_not_judged",
-        without_guard("try_block", "~changed"),
+        drop_guard("try_block", "~t.changed"),
         parameters={},
     ),
     Mutant(

@@ -8,10 +8,10 @@ from model.language import Machine, require
 from model.language.mutation import (
     Body,
     disabled,
+    drop_guard,
+    replace_guard,
     rewritten,
     with_action,
-    with_guard,
-    without_guard,
     without_update,
 )
 from specs.coscheduling.machine import Gang, GangState, Plugin, coscheduling
@@ -112,7 +112,7 @@ MUTANTS: Final = (
         "slots_are_not_looked_at",
         "Filter ignores assumed pods",
         "slots_are_enough",
-        without_guard("schedule_pod", "< 2"),
+        drop_guard("schedule_pod", "p.used() < slots"),
     ),
     _mutant(
         "rejected_pods_still_count",
@@ -130,7 +130,7 @@ MUTANTS: Final = (
         "gangs_of_a_group_are_bound_alone",
         "Permit checks the gang instead of its gang group",
         "gang_groups_are_bound_together",
-        with_guard("permit", "team", lambda old: old | True),
+        replace_guard("permit", "p.has_quorum(g)", lambda old: old | True),
         parameters=_GROUPS,
     ),
     _mutant(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from model.language.mutation import disabled, with_update, without_guard, without_update
+from model.language.mutation import disabled, drop_guard, with_update, without_update
 from specs.gang.machine import AppState, gang
 from specs.mutant import Mutant
 
@@ -14,7 +14,7 @@ MUTANTS = (
         "the queue's quota is ignored when a placeholder is bound",
         "quota_never_exceeded",
         gang,
-        (without_guard("allocate", "< 7"),),
+        (drop_guard("allocate", "total() < quota"),),
         _SIZE_S,
     ),
     Mutant(
@@ -22,7 +22,7 @@ MUTANTS = (
         "a node's free room is ignored when a placeholder is bound",
         "node_capacity",
         gang,
-        (without_guard("allocate", "< 2"),),
+        (drop_guard("allocate", "used(n) < capacity"),),
     ),
     Mutant(
         "runs_one_early",

@@ -163,7 +163,8 @@ def _cycle(m: Machine, s: State) -> None:
 
         Design rules: K9, K10.
         """
-        require(s.cycles(g), s.todo > 0, ~s.is_hopeless(g), *(s.has_room(g, n, r) for r in s.resources))
+        require(s.cycles(g), s.todo > 0, ~s.is_hopeless(g))
+        require(**{f"fits_{r.snapshot.name}": s.has_room(g, n, r) for r in s.resources})
         s.proposed[g, n] += 1
         s.todo.next = s.todo - 1
         if s.edition is Edition.SEED:

@@ -8,10 +8,10 @@ from model.language import Machine, all_, ite, require
 from model.language.mutation import (
     Body,
     disabled,
+    drop_guard,
     rewritten,
     with_action,
     with_update,
-    without_guard,
     without_update,
 )
 from specs.kubernetes.machine import kubernetes
@@ -134,7 +134,7 @@ _REPORTS = (
         "victims_have_the_priority_of_their_pods",
         "a victim is ranked by its pod's priority instead of its PodGroup's",
         "victims_are_less_important",
-        without_guard("post_filter", "(priority[v] < priority[g])"),
+        drop_guard("post_filter", "s.priority[v] < s.priority[g]"),
         report="kubernetes#139030",
         consequences=("every_complete_gang_finishes",),
     ),
@@ -142,7 +142,7 @@ _REPORTS = (
         "preempts_while_victims_leave",
         "preemption does not wait for earlier victims to leave the nominated nodes",
         "no_eviction_while_victims_leave",
-        without_guard("post_filter", "~leaving"),
+        drop_guard("post_filter", "s.is_eligible()"),
         parameters=_SINGLE_PODS,
         report="kubernetes#138710",
         consequences=("every_complete_gang_finishes",),
@@ -169,7 +169,7 @@ _RESOURCES = (
         "only_the_first_resource",
         "K9: Filter checks only the first resource of a node",
         "node_capacity",
-        without_guard("place_pod", "memory_snapshot[n]"),
+        drop_guard("place_pod", "fits_memory_snapshot"),
         parameters=_MEMORY,
         consequences=("eviction_makes_the_group_feasible", *_STUCK, "values_in_range"),
     ),
@@ -189,7 +189,7 @@ _CYCLE = (
         "no_filter",
         "K9: Filter ignores a node's room",
         "node_capacity",
-        without_guard("place_pod", "snapshot[n] + proposed[g, n]"),
+        drop_guard("place_pod", "fits_snapshot"),
         consequences=(
             "eviction_makes_the_group_feasible",
             *_STUCK,
@@ -200,14 +200,14 @@ _CYCLE = (
         "simulation_is_committed",
         "K8: pods that fit only without the victims are assumed at once",
         "node_capacity",
-        without_guard("decide_success", "~any_(candidate[b]"),
+        drop_guard("decide_success", "~s.simulates()"),
         consequences=("values_in_range",),
     ),
     _mutant(
         "min_count_forgotten",
         "K10: a cycle succeeds as soon as one pod has a node",
         "decision_is_atomic",
-        without_guard("decide_success", ">= 2)"),
+        drop_guard("decide_success", "s.is_feasible(g)"),
         consequences=(
             "failure_binds_nothing",
             "true_means_min_count",
@@ -218,7 +218,7 @@ _CYCLE = (
         "gives_up_with_a_node_left",
         "K12: a pod is marked unschedulable although a node has room for it",
         "a_group_is_placed_if_it_can_be",
-        without_guard("fail_pod", "all_("),
+        drop_guard("fail_pod", "s.fits(g, n)"),
         consequences=_STUCK,
     ),
     _mutant(
@@ -232,7 +232,7 @@ _CYCLE = (
         "two_cycles_at_once",
         "K4: a group is popped while another one's cycle runs",
         "one_cycle_at_a_time",
-        without_guard("pop", "all_(~(queue[b] == Queue.POPPED)"),
+        drop_guard("pop", "s.no_cycle()"),
         consequences=(
             "node_capacity",
             "decision_is_atomic",
@@ -255,13 +255,13 @@ _CYCLE = (
         "queued_without_its_object",
         "K2: PreEnqueue does not wait for the PodGroup object",
         "gate_is_passed",
-        without_guard("pre_enqueue", "object[g]"),
+        drop_guard("pre_enqueue", "s.object[g]"),
     ),
     _mutant(
         "queued_with_one_pod",
         "K2: PreEnqueue does not wait for minCount pods",
         "gate_is_passed",
-        without_guard("pre_enqueue", "(seen[g] >= 2)"),
+        drop_guard("pre_enqueue", "s.seen[g] >= scope.gate"),
     ),
     _mutant(
         "failure_binds_what_fits",
@@ -340,7 +340,7 @@ _CONDITIONS = (
         "mixed_groups_are_judged",
         "K13: schedulerName and priority of the pods are not compared",
         "mixed_groups_are_not_judged",
-        without_guard("pop", "(misfit[g] == Misfit.NONE)"),
+        drop_guard("pop", "s.misfit[g] == Misfit.NONE"),
         parameters=_MISFIT,
     ),
 )
@@ -350,7 +350,7 @@ _PREEMPTION = (
         "evicts_in_vain",
         "K7: victims are evicted although the group does not fit without them",
         "eviction_makes_the_group_feasible",
-        without_guard("preempt", ">= 2)"),
+        drop_guard("preempt", "s.is_feasible(g)"),
         parameters={"pods": 3, "min_count": 2, "nodes": 2, "misfits": 0},
     ),
     _mutant(

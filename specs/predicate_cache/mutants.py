@@ -8,9 +8,9 @@ from typing import Final
 from model.language import Machine, ite, require
 from model.language.mutation import (
     disabled,
+    drop_guard,
     rewritten,
     with_update,
-    without_guard,
     without_update,
 )
 from specs.mutant import Mutant
@@ -116,7 +116,7 @@ _SEEDED = (
         "a statement is committed before every pod has a node",
         "no_partial_gang_is_bound",
         predicate_cache,
-        (without_guard("commit", "sum_"),),
+        (drop_guard("commit", "s.is_whole(j)"),),
     ),
     Mutant(
         "never_finished",

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Machine, count_, require
-from model.language.mutation import Edit, disabled, rewritten, with_action, with_update, without_guard
+from model.language.mutation import Edit, disabled, drop_guard, rewritten, with_action, with_update
 from specs.mutant import Faults
 from specs.ray.life_cycle import Status
 from specs.ray.machine import ray
@@ -197,7 +197,7 @@ _LOOP = (
         "over_before_it_is_gone",
         "R11: an instance is TERMINATED while the cloud still lists its instance",
         "instances_belong_to_rows",
-        without_guard("terminated", "cloud"),
+        drop_guard("terminated", "~s.seen_cloud[i]"),
         consequences=(
             "a_drain_finds_a_job",
             "everything_can_end",
@@ -212,28 +212,28 @@ _LIMITS = (
         "maximum_ignored",
         "R9: instances are queued beyond the maximum",
         "queued_within_maximum",
-        without_guard("queue_instance", "most"),
+        drop_guard("queue_instance", "s.counted() < s.most"),
         parameters={**CALM, "max_workers": 1},
     ),
     _mutant(
         "maximum_of_a_group_ignored",
         "R1: the cluster's maximum is checked, but the group's is not",
         "queued_within_maximum",
-        without_guard("queue_instance", "< most"),
+        drop_guard("queue_instance", "s.counted_of(i) < s.most"),
         parameters={**CALM, "types": 2, "instances": 3, "max_workers": 1, "kuberay": True, "timers": Timers.OFF},
     ),
     _mutant(
         "maximum_of_all_ignored",
         "R9: each group stays within its own maximum, and all together exceed that of the cluster",
         "queued_within_maximum_of_all",
-        without_guard("queue_instance", "< 1)"),
+        drop_guard("queue_instance", "s.counted() < s.scope.all_nodes"),
         parameters={**CALM, "types": 2, "max_workers": 1, "max_nodes": 1},
     ),
     _mutant(
         "concurrency_ignored",
         "R13: max_concurrent_launches is ignored",
         "launches_within_concurrency",
-        without_guard("launch", "REQUESTED"),
+        drop_guard("launch", "s.requested() < s.scope.max_concurrent_launches"),
         parameters={**CALM, "max_concurrent_launches": 1},
     ),
     _mutant(

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Machine, among, count_, ite, require
-from model.language.mutation import Write, disabled, rewritten, with_action, with_update, without_guard, without_update
+from model.language.mutation import Write, disabled, drop_guard, rewritten, with_action, with_update, without_update
 from specs.mutant import Faults
 from specs.ray.life_cycle import Status
 from specs.ray.machine import Phases, ray
@@ -252,7 +252,7 @@ _LAUNCHES = (
         "conservative_mode_ignored",
         "the limit of upscaling_speed is not applied: all queued instances are launched in one loop",
         "launches_within_speed",
-        without_guard("launch", "chosen"),
+        drop_guard("launch", "s.chosen_of(i) < s.launch_limit(i)"),
         parameters=CALM,
     ),
     _report(

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Expr, Ite, Machine, Quantified, all_, any_, implies, ite, require
-from model.language.mutation import disabled, rewritten, with_update, without_guard, without_update
+from model.language.mutation import disabled, drop_guard, rewritten, with_update, without_update
 from specs.mutant import Mutant
 from specs.volcano.machine import volcano
 from specs.volcano.parameters import Edition, Layout
@@ -15,7 +15,6 @@ from specs.volcano.state import Job, Namespace, Queue, Quota, Session, State
 _ENDS: Final = ("all_jobs_can_end", "every_submitted_job_ends")
 _ONE_BY_ONE: Final = {"size": 2, "minimum": 1, "namespaces": 1}
 """A queue has its turn again before it has all that it deserves."""
-_QUEUES: Final = "(in_queue[q] * ite("
 """Text that occurs only in the guard on queue order."""
 _JobAction = Callable[[Queue, Namespace, Job], None]
 
@@ -105,7 +104,7 @@ _SEEDED = (
         "a task is placed although the cluster is full",
         "cluster_capacity",
         volcano,
-        (without_guard("allocate", "< 3)"),),
+        (drop_guard("allocate", "s.fits(q, n)"),),
         {"capacity": 3, "size": 2},
     ),
     Mutant(
@@ -127,7 +126,7 @@ _SEEDED = (
         "a statement is committed before the job is ready",
         "no_partial_gang_is_bound",
         volcano,
-        (without_guard("commit", "=="),),
+        (drop_guard("commit", "s.placed(q, n, j) == s.goal(q, n, j)"),),
         consequences=_ENDS,
     ),
     Mutant(
@@ -143,14 +142,14 @@ _SEEDED = (
         "the order of namespaces is ignored",
         "turns_follow_namespace_shares",
         volcano,
-        (without_guard("pop_job", "* weight["),),
+        (drop_guard("pop_job", "s.namespace_is_first(q, n)"),),
     ),
     Mutant(
         "no_namespace_order_as_shipped",
         "the order of namespaces across all queues is ignored",
         "turns_follow_namespace_shares",
         volcano,
-        (without_guard("pop_job", "* weight["),),
+        (drop_guard("pop_job", "s.namespace_is_first(q, n)"),),
         {"edition": Edition.SHIPPED},
     ),
     Mutant(
@@ -158,7 +157,7 @@ _SEEDED = (
         "the order of queues is ignored",
         "turns_follow_queue_shares",
         volcano,
-        (without_guard("pop_job", _QUEUES),),
+        (drop_guard("pop_job", "s.queue_is_first(q, n)"),),
         _ONE_BY_ONE,
     ),
     Mutant(
@@ -166,7 +165,7 @@ _SEEDED = (
         "the order of a namespace's queues is ignored",
         "turns_follow_queue_shares",
         volcano,
-        (without_guard("pop_job", _QUEUES),),
+        (drop_guard("pop_job", "s.queue_is_first(q, n)"),),
         {"edition": Edition.SHIPPED, **_ONE_BY_ONE},
     ),
     Mutant(
@@ -190,7 +189,7 @@ _SEEDED = (
         "jobs are popped in any order",
         "ready_jobs_come_last",
         volcano,
-        (without_guard("pop_job", "dominant[k]) <"),),
+        (drop_guard("pop_job", "s.job_is_first(q, n, j)"),),
         {"queues": 1, "jobs": 2},
     ),
     Mutant(
@@ -198,7 +197,7 @@ _SEEDED = (
         "job order is ignored, including whether a gang has lost a task",
         "broken_gangs_come_first",
         volcano,
-        (without_guard("pop_job", "dominant[k]) <"),),
+        (drop_guard("pop_job", "s.job_is_first(q, n, j)"),),
         {"drains": 1, "size": 2, "capacity": 2, "queues": 1, "namespaces": 1, "jobs": 2, "repaired": True},
     ),
     Mutant(
@@ -231,7 +230,7 @@ _SEEDED = (
         "a session closes although jobs may still be popped",
         "no_job_that_fits_is_left_out",
         volcano,
-        (without_guard("close_session", "all_"),),
+        (drop_guard("close_session", "is_candidate"),),
         consequences=("every_submitted_job_ends",),
     ),
     Mutant(

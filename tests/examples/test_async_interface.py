@@ -10,7 +10,7 @@ import pytest
 
 from model.explore import explore
 from model.language import Machine
-from model.language.mutation import disabled, mutated, without_guard, without_update
+from model.language.mutation import disabled, drop_guard, mutated, without_update
 from model.semantics import Semantics
 from model.semantics import explore as explore_slowly
 from model.verdict import Outcome, Verdict
@@ -79,7 +79,7 @@ def test_three_applications() -> None:
 
 
 MUTANTS = [
-    (without_guard("allocate", "< 1"), "quota_never_exceeded"),
+    (drop_guard("allocate", "< quota"), "quota_never_exceeded"),
     (without_update("on_release", "asked"), "nothing_is_left_behind"),
     (without_update("on_release", "held"), "nothing_is_left_behind"),
     (without_update("allocate", "asked"), "nobody_asks_twice"),

@@ -132,7 +132,7 @@ def test_a_verdict_can_be_sent_to_another_process():
         lambda: gangproof.check("gang", max_states="many"),
         lambda: gangproof.check("gang", aps=2),
         lambda: gangproof.check("gang", resume="absent.checkpoint"),
-        lambda: gangproof.check(gangproof.machine("gang"), vacuity=True),
+        lambda: gangproof.prove(gangproof.machine("gang"), any_size=True),
         lambda: gangproof.prove("gang", properties=["absent"]),
         lambda: gangproof.explain("gang", state="absent > 1"),
         lambda: gangproof.export("gang", "png"),

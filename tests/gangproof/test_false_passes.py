@@ -106,7 +106,7 @@ def test_a_forgotten_decorator_gives_a_warning(command: str, capsys: pytest.Capt
     assert re.search(r"warning:\s+\S*forgot.py:\d+:\s+slots_suffice", "".join(capsys.readouterr()))
 
 
-def test_a_forgotten_decorator_warns_in_pytest() -> None:
+def test_a_forgotten_decorator_fails_in_pytest() -> None:
     Path("forgot.py").write_text(TOY.replace("    @m.always\n", ""))
-    with pytest.warns(UserWarning, match="slots_suffice"):
+    with pytest.warns(UserWarning, match="slots_suffice"), pytest.raises(AssertionError, match="forgot.py:25"):
         assert_holds("forgot.py")

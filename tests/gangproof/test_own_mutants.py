@@ -12,7 +12,7 @@ from gangproof.testing import assert_caught, mutants_of
 
 SPEC = """
 from model.language import Machine, Sort, count_, require
-from model.language.mutation import without_guard
+from model.language.mutation import drop_guard
 from specs.mutant import Mutant
 
 class App(Sort):
@@ -41,8 +41,8 @@ def toy(apps: int = 2) -> Machine:
 def other(apps: int = 2) -> Machine:
     return toy(apps)
 
-TWO = Mutant("two", "nobody counts", "one_at_a_time", toy, (without_guard("start", "< 1"),))
-TWICE = Mutant("twice", "a runner starts", "one_at_a_time", toy, (without_guard("start", "~running[a]"),))
+TWO = Mutant("two", "nobody counts", "one_at_a_time", toy, (drop_guard("start", "< 1"),))
+TWICE = Mutant("twice", "a runner starts", "one_at_a_time", toy, (drop_guard("start", "~running[a]"),))
 """
 
 
@@ -96,8 +96,8 @@ def test_they_are_cases_for_pytest(tmp_path: Path) -> None:
             "mutant x names the property 'nothing': expected one of one_at_a_time",
         ),
         (
-            "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (without_guard('start', '< 9'),)),)",
-            "mine.py:15: 0 guards of start contain '< 9', expected one",
+            "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (drop_guard('start', '< 9'),)),)",
+            "no guard of start matches '< 9'; it has: ~running[a]; count_",
         ),
         (
             "MUTANTS = (Mutant('x', '', 'one_at_a_time', toy, (), {'pods': 3}),)",

@@ -15,12 +15,12 @@ from model.language import Expr, Machine, Sort, SpecError, all_, implies, requir
 from model.language.mutation import (
     Edit,
     disabled,
+    drop_guard,
     mutated,
+    replace_guard,
     rewritten,
     with_action,
-    with_guard,
     with_update,
-    without_guard,
     without_update,
 )
 from model.semantics import Semantics
@@ -82,7 +82,7 @@ def _quota(**also: object) -> Mutant:
     given: dict[str, Any] = {
         "violated": "quota_never_exceeded",
         "report": "a report",
-        "edits": (without_guard("allocate", "< 3"),),
+        "edits": (drop_guard("allocate", "< quota"),),
         **also,
     }
     return Mutant("no_quota", "a reason to be", build=gang, parameters={"nodes": 1, "capacity": 4}, **given)
@@ -342,7 +342,7 @@ def test_properties_see_an_edited_action() -> None:
 
 
 def test_a_replaced_guard_and_a_replaced_value() -> None:
-    wider = with_guard("finish", "AppState.RUNNING", lambda g: g | True)
+    wider = replace_guard("finish", "AppState.RUNNING", lambda old: old | True)
     assert explore(mutated(gang, wider)).coverage.actions["finish"] > explore(gang()).coverage.actions["finish"]
     straight = with_update("submit", "state", lambda _: AppState.KILLED)
     assert size_of(mutated(gang, straight)) == 4
@@ -351,11 +351,11 @@ def test_a_replaced_guard_and_a_replaced_value() -> None:
 @pytest.mark.parametrize(
     ("edit", "message"),
     [
-        (without_guard("allocate", "nonsense"), "0 guards of allocate contain 'nonsense', expected one"),
-        (without_guard("allocate", "<"), "2 guards of allocate contain '<', expected one"),
+        (drop_guard("allocate", "nonsense"), "no guard of allocate matches 'nonsense'; it has: "),
+        (drop_guard("allocate", "<"), "guards of allocate match '<'; they are: "),
         (without_update("submit", "reals"), "submit writes reals 0 times, expected once. It writes: state"),
         (with_update("submit", "state", lambda _: 3), "submit: state cannot hold 3, which is an integer"),
-        (with_guard("submit", "NEW", lambda _: 3), "takes a boolean"),
+        (replace_guard("submit", "NEW", lambda: 3), "takes a boolean"),
         (disabled("sumbit"), "gang has no action sumbit, so this changes nothing: sumbit never fires"),
     ],
 )
@@ -365,9 +365,17 @@ def test_an_edit_that_misses_is_an_error(edit: object, message: str) -> None:
     assert size_of(gang()) == 144
 
 
-def test_mutants_do_not_nest() -> None:
-    with pytest.raises(SpecError, match="inside another"):
-        mutated(lambda: mutated(gang, disabled("submit")), disabled("finish"))
+def test_a_mutant_of_a_mutant_has_both_faults() -> None:
+    twice = mutated(lambda: mutated(gang, disabled("timeout")), disabled("finish"))
+    assert set(explore(twice).never_fired) == {"timeout", "finish"}
+
+
+def test_the_released_edits_still_match_expanded_text() -> None:
+    from model.language.mutation import with_guard, without_guard
+
+    expected = size_of(mutated(gang, drop_guard("allocate", "quota")))
+    assert size_of(mutated(gang, without_guard("allocate", "< 3"))) == expected != size_of(gang())
+    assert size_of(mutated(gang, with_guard("allocate", "< 3", lambda guard: guard | True))) == expected
 
 
 def test_a_mutant_describes_its_fault() -> None:

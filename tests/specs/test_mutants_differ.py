@@ -9,7 +9,7 @@ import pytest
 
 from model.language import Machine
 from model.language.machine import Action
-from model.language.mutation import mutated, without_guard
+from model.language.mutation import drop_guard, mutated
 from specs._support.editions import EDITION
 from specs._support.parameters import parameters_of, shown
 from specs.gang import gang
@@ -97,7 +97,7 @@ def test_a_fault_that_is_a_default_is_reported() -> None:
 
 
 def test_equal_machines_are_detected() -> None:
-    unlimited = [without_guard("allocate", "< 3")]
+    unlimited = [drop_guard("allocate", "< quota")]
     some = {"first": mutated(gang, *unlimited), "second": mutated(gang, *unlimited), "base": gang()}
     assert alike({name: told(machine) for name, machine in some.items()}) == [["first", "second"]]
     large = mutated(lambda: gang(apps=3), *unlimited)

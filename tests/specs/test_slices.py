@@ -18,7 +18,7 @@ from tables import assert_same_counts, vacuous
 from model.explore import explore
 from model.explore.vacuity import vacuity
 from model.language import Machine, PropertyKind
-from model.language.mutation import mutated, without_guard
+from model.language.mutation import drop_guard, mutated
 from model.prove import prove
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, typed
@@ -200,7 +200,7 @@ def breaking(spec: str) -> list[Mutant]:
 
 def test_the_slice_rejects_a_mutant_of_a_proved_property() -> None:
     build = partial(yunikorn, size=2, quota=3)
-    faulty = mutated(build, without_guard("allocate_placeholder", "< capacity[n]"))
+    faulty = mutated(build, drop_guard("allocate_placeholder", "< s.capacity[n]"))
     _, small = slice_of("yunikorn").machines({"size": 2, "quota": 3})
     bad = compare(slice_of("yunikorn"), faulty, small).first_bad
     assert bad is not None

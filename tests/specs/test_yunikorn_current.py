@@ -16,7 +16,7 @@ from tables import assert_same_counts, found, load, reference, rows, told
 import specs.yunikorn.current
 from model.explore import explore
 from model.export.graph import merged_graphs
-from model.language.mutation import mutated, without_guard
+from model.language.mutation import drop_guard, mutated
 from model.query import read_query
 from model.semantics import Semantics
 from model.trace import named_state
@@ -86,8 +86,8 @@ def test_each_event_has_a_scope_in_which_the_spec_holds(event: str) -> None:
 BINDS = re.findall(
     r"^\| (node|leaf|parent|root) \| (.+) \| (.+) \| (node_capacity|quota_on_every_level) \|$", REFERENCE, re.MULTILINE
 )
-GUARDS = {"node": "node_used", "leaf": "leaf_used", "parent": "(parent_used + 1) <= {quota}", "root": "<= total"}
-"""What the guard of a level reads."""
+GUARDS = {"node": "fits_node", "leaf": "fits_leaf", "parent": "fits_parent", "root": "fits_cluster"}
+"""The guard of each level."""
 
 
 def test_every_limit_has_a_documented_scope() -> None:
@@ -107,9 +107,7 @@ def test_every_limit_has_a_documented_scope() -> None:
     ),
 )
 def test_a_limit_binds_in_its_documented_scope(action: str, level: str, scope: str, broken: str) -> None:
-    machine = load("yunikorn", scope, CURRENT)
-    guard = GUARDS[level].format(quota=machine.parameters["quota"])
-    faulty = mutated(lambda: load("yunikorn", scope, CURRENT), without_guard(action, guard))
+    faulty = mutated(lambda: load("yunikorn", scope, CURRENT), drop_guard(action, GUARDS[level]))
     assert explore(faulty)[broken].outcome is Outcome.VIOLATED
 
 
@@ -121,7 +119,7 @@ def test_reading_a_missing_parked_pod_crashes_the_core(where: str) -> None:
     """Without its guard, a replacement is confirmed whose real pod is no longer parked."""
     faulty = mutated(
         lambda: load("yunikorn", "node_removals=1 size=1 repaired=true", CURRENT),
-        without_guard(f"confirm_on_{where}_node", "linked["),
+        drop_guard(f"confirm_on_{where}_node", "linked"),
     )
     assert explore(faulty)["core_does_not_crash"].outcome is Outcome.VIOLATED
 

@@ -33,6 +33,8 @@ WRITERS: Final = {
     "gangproof.api.specs.Catalogue": ("list", "specs:CATALOGUE"),
     "gangproof.linting.Linted": ("lint", "lint:LINT"),
     "gangproof.sweeps.run.Sweep": ("sweep", "sweep:SWEEP"),
+    "model.difference.result.Difference": ("diff", "diff:diff_answer"),
+    "model.explain.listing.Listing": ("show", "diff:show_answer"),
     "model.prove.certificate.check.Checked": ("verify-certificate", "specs:certificate_answer"),
     "model.simulation.Simulation": ("simulate", "specs:walks_answer"),
 }

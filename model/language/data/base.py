@@ -175,7 +175,10 @@ def read(variable: VariableBase, indices: Indices) -> Expr:
 def note(variable: VariableBase) -> None:
     """Record a read of ``variable``, which is an error after a write."""
     if OPEN.recording is not None and OPEN.recording.kind is Kind.ACTION:
-        OPEN.recording.note_read(Read(variable, ()), variable)
+        marker = Read(variable, ())
+        OPEN.recording.note_read(marker, variable)
+        if marker.origin is not None:
+            marker.origin.built.pop()  # it is not a value of the spec's
 
 
 def before(variable: VariableBase, indices: Indices) -> Expr:

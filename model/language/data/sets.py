@@ -34,10 +34,10 @@ from model.language.data.base import (
     write,
 )
 from model.language.data.shown import SetText
-from model.language.discarded import note_built
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Op, logic
 from model.language.indexing import ComputedElement, Selection
+from model.language.origins import note_built
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.sorts import Sort

@@ -6,14 +6,12 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Machine, any_, ite, require
-from model.language.mutation import disabled, rewritten, without_guard
+from model.language.mutation import disabled, drop_guard, rewritten
 from specs.mutant import Mutant
 from specs.volcano.reclaim.machine import start, volcano_reclaim
 from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Stage, State
 from specs.volcano.reclaim.statements import may_pipeline
 
-_FITS: Final = "~any_(((("
-_GANG: Final = "tentative[p, i, n]) for n in Node) > 1)"
 _Evict = Callable[[Queue, Job, Queue, Job, Node], None]
 
 
@@ -98,7 +96,7 @@ _REPORTS = (
         "each other forever",
         "every_job_ends",
         volcano_reclaim,
-        (without_guard("evict", _GANG),),
+        (drop_guard("evict", "can_spare"),),
         _ONE_EACH,
         consequences=("victims_are_chosen_by_every_plugin",),
         report="volcano#377",
@@ -149,7 +147,7 @@ _REPORTS = (
         volcano_reclaim,
         (
             rewritten("pipeline", _victims_nodes_only, "pipeline only where a victim was chosen"),
-            without_guard("evict", _FITS),
+            drop_guard("evict", "some_node_fits"),
         ),
         _ONE_NODE_FREE,
         consequences=("no_eviction_while_a_node_fits", "a_task_is_evicted"),
@@ -172,7 +170,7 @@ _SEEDED = (
         "victims are chosen before free room is checked",
         "no_eviction_while_a_node_fits",
         volcano_reclaim,
-        (without_guard("evict", _FITS),),
+        (drop_guard("evict", "some_node_fits"),),
         _ONE_NODE_FREE,
     ),
     Mutant(
@@ -180,7 +178,7 @@ _SEEDED = (
         "pipelined tasks are bound while their victims are still terminating",
         "node_capacity",
         volcano_reclaim,
-        (without_guard("bind", "<="),),
+        (drop_guard("bind", "s.idle(n)"),),
         _REPAIRED,
     ),
     Mutant(
@@ -188,7 +186,7 @@ _SEEDED = (
         "resources promised to pipelined tasks are ignored",
         "room_is_promised_once",
         volcano_reclaim,
-        (without_guard("pipeline", "evicting[q, j, n]) for q"),),
+        (drop_guard("pipeline", "s.fits(q, n)"),),
         _REPAIRED,
         consequences=("all_jobs_can_end", "every_job_ends", "a_task_is_evicted", "values_in_range"),
     ),
@@ -197,7 +195,7 @@ _SEEDED = (
         "only the capacity plugin selects victims",
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
-        (without_guard("evict", _GANG),),
+        (drop_guard("evict", "can_spare"),),
         {"jobs": 2, "size": 2, "nodes": 1, "room": 2},
     ),
     Mutant(
@@ -205,7 +203,7 @@ _SEEDED = (
         "only the gang plugin selects the victims of preempt",
         "victims_are_chosen_by_every_plugin",
         volcano_reclaim,
-        (without_guard("preempt", "priority[j] > priority[i]"),),
+        (drop_guard("preempt", "s.comes_before(q, j, i)"),),
         {"queues": 1, "jobs": 2, "size": 2, "nodes": 2, "preempt": True},
     ),
     Mutant(

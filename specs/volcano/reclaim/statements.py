@@ -73,7 +73,7 @@ def _evict(s: State, q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
     if s.rules.repaired:
         require(~s.some_node_fits(q))
     if s.rules.gang:
-        require(s.ready(p, i) > s.minimum)
+        require(can_spare=s.ready(p, i) > s.minimum)
     if s.jobs > 1 and s.room > 1:
         require(victims.is_last_job(s, p, i, n))
     s.evicting[p, i, n] += 1

@@ -52,7 +52,7 @@ def declare_cycle(m: Machine, s: State) -> None:
         Design rules: Y3, Y8, Y9, Y13, Y22.
         """
         require(s.placeholder[a, p] == Placeholder.PENDING, ~s.over(a), s.fits_node(n, scope.placeholder_size))
-        require(*s.fits_queues(a, scope.placeholder))
+        require(**s.fits_queues(a, scope.placeholder))
         if scope.max_apps:
             require(may_run(a))
         first, last = s.allocated(a) == 0, s.allocated(a) + 1 == scope.size
@@ -121,7 +121,7 @@ def declare_cycle(m: Machine, s: State) -> None:
             """
             g = s.groups.chosen()
             require(s.real_asks[a, g] > 0, ~s.can_replace(a, g), ~s.over(a), s.fits_node(n, scope.real_size))
-            require(*s.fits_queues(a, scope.real))
+            require(**s.fits_queues(a, scope.real))
             if scope.max_apps:
                 require(may_run(a))
             move(s, a, by_run(s.core[a]), allocates=True)

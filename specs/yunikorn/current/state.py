@@ -266,15 +266,18 @@ class State:
         fits = self.serves(n) & (self.node_used[n] + pod.units <= self.scope.capacity)
         return fits & (self.memory_used(n) + pod.memory <= self.scope.memory) if self.scope.memory else fits
 
-    def fits_queues(self, a: App, units: int) -> list[Expr]:
-        """Whether the units fit the leaf's maximum, if any, the parent's, the cluster, and the user's limits."""
-        levels = [self.parent_used + units <= self.scope.quota, self.parent_used + units <= self.total]
+    def fits_queues(self, a: App, units: int) -> dict[str, Expr]:
+        """Named guards: the units fit the leaf's maximum, if any, the parent's, the cluster, and the user's limits."""
+        levels = {}
         if self.scope.leaf_quota:
             leaf = sum_(ite(self.in_leaf(a, q), self.leaf_used[q], 0) for q in Queue)
-            levels.insert(0, leaf + units <= self.scope.leaf_quota)
+            levels["fits_leaf"] = leaf + units <= self.scope.leaf_quota
+        levels["fits_parent"] = self.parent_used + units <= self.scope.quota
+        levels["fits_cluster"] = self.parent_used + units <= self.total
         if self.scope.user_limit:
             in_leaf = sum_(ite(self.queue_of[b] == self.queue_of[a], self.holds(b), 0) for b in App)
-            levels += [(self.limit == 0) | (used + units <= self.limit) for used in (in_leaf, self.user_used)]
+            for name, used in (("fits_user_in_leaf", in_leaf), ("fits_user", self.user_used)):
+                levels[name] = (self.limit == 0) | (used + units <= self.limit)
         return levels
 
     def outstanding(self, q: Queue) -> Expr:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language.mutation import disabled, with_update, without_guard, without_update
+from model.language.mutation import disabled, drop_guard, with_update, without_update
 from specs.mutant import Faults
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Queues
@@ -40,7 +40,7 @@ _ADMISSION = (
         "oversized_submitted",
         "Y5: the placeholderAsk is not compared with the quota",
         "oversized_gangs_are_rejected",
-        without_guard("submit", "size[a] <="),
+        drop_guard("submit", "s.fits_empty_queues(a)"),
         parameters=_ONE_OVERSIZED,
     ),
 )
@@ -50,34 +50,34 @@ _RESOURCES = (
         "no_node_capacity",
         "Y3: a node's free room is ignored",
         "node_capacity",
-        without_guard("allocate_placeholder", "< capacity[n]"),
+        drop_guard("allocate_placeholder", "s.used(n) < s.capacity[n]"),
     ),
     _mutant(
         "full_node_takes_real",
         "Y18: the other node's free room is ignored",
         "node_capacity",
-        without_guard("confirm_on_other_node", "< capacity[other]"),
+        drop_guard("confirm_on_other_node", "s.used(other) < s.capacity[other]"),
     ),
     _mutant(
         "no_leaf_quota",
         "the leaf's quota is ignored when a placeholder is allocated",
         "quota_never_exceeded",
-        without_guard("allocate_placeholder", "+ 1) <= leaf_quota[a]"),
+        drop_guard("allocate_placeholder", "s.fits_leaf(a, 1)"),
         parameters=_NO_GATE,
     ),
     _mutant(
         "no_quota_for_real_pods",
         "the leaf's quota is ignored in the normal cycle",
         "quota_never_exceeded",
-        without_guard("allocate_real", "+ 1) <= leaf_quota[a]"),
+        drop_guard("allocate_real", "s.fits_leaf(a, 1)"),
         parameters={"capacity": 3},
     ),
     _mutant(
         "no_parent_quota",
         "YUNIKORN-1920: a limit above the leaf is ignored",
         "parent_quota_never_exceeded",
-        without_guard("allocate_placeholder", "+ 1) <= 4"),
-        without_guard("allocate_placeholder", "(asks[a] < size[a]) |"),
+        drop_guard("allocate_placeholder", "s.fits_parent(1)"),
+        drop_guard("allocate_placeholder", "may_start(a)"),
         parameters=_TWO_LEAVES,
     ),
 )
@@ -87,7 +87,7 @@ _GANGS = (
         "real_pods_at_once",
         "Y14: a real ask is scheduled while placeholder asks are pending",
         "no_partial_gang_runs",
-        without_guard("replace", "asks[a] == 0"),
+        drop_guard("replace", "s.asks[a] == 0"),
     ),
     _mutant(
         "confirmed_twice",
@@ -111,13 +111,13 @@ _GANGS = (
         "completes_before_confirmations",
         "YUNIKORN-574: the application ends while placeholders wait for their release",
         "terminal_holds_nothing",
-        without_guard("complete", "placeholders["),
+        drop_guard("complete", "s.allocated(a) == 0"),
     ),
     _mutant(
         "allocates_while_it_is_killed",
         "YUNIKORN-577: a failing application is still scheduled",
         "terminal_holds_nothing",
-        without_guard("allocate_placeholder", "sum_(releasing[a, n] for"),
+        drop_guard("allocate_placeholder", "s.timed_out(a) == 0"),
     ),
     _mutant(
         "waits_while_pods_run",
@@ -156,14 +156,14 @@ _LIFE_CYCLE = (
         "killed_completes",
         "Y27: an application that has ended ends again",
         "ends_are_final",
-        without_guard("complete", "AppState.WAITING"),
+        drop_guard("complete", "s.state[a] == AppState.WAITING"),
     ),
     _mutant(
         "whole_gangs_time_out",
         "Y23: pending asks are ignored when the timer fires",
         "only_partial_gangs_time_out",
-        without_guard("placeholder_timeout", "asks[a] > 0"),
-        without_guard("placeholder_timeout", "< size[a]"),
+        drop_guard("placeholder_timeout", "s.asks[a] > 0"),
+        drop_guard("placeholder_timeout", "s.allocated(a) < s.size[a]"),
     ),
 )
 
@@ -172,13 +172,13 @@ _ORDER_AND_PROGRESS = (
         "no_order",
         "Y7: a FIFO queue starts a later application while an earlier one reserves",
         "order_is_kept",
-        without_guard("allocate_placeholder", "=>"),
+        drop_guard("allocate_placeholder", "comes_first(a)"),
     ),
     _mutant(
         "no_gate_under_a_parent",
         "Y8, Y11: two leaves under one quota start to reserve without checking what fits",
         "no_starving_gangs",
-        without_guard("allocate_placeholder", "(asks[a] < size[a]) |"),
+        drop_guard("allocate_placeholder", "may_start(a)"),
         parameters=_TWO_LEAVES,
     ),
     _mutant(

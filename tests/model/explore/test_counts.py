@@ -59,7 +59,7 @@ def lamps(count: int) -> Machine:
 
     @m.always
     def fine() -> Expr:
-        return all_(implies(lit[i], lit[i]) for i in Item)
+        return all_(implies(lit[i], lit[i]) for i in Item)  # intended
 
     @m.always
     def not_all() -> Expr:
@@ -70,8 +70,8 @@ def lamps(count: int) -> Machine:
         return implies(all_(lit[i] & ~lit[i] for i in Item), lit_somewhere())
 
     @m.step
-    def nothing_smashed() -> Expr:
-        return all_(implies(lit[i], lit[i]) for i in Item)
+    def nothing_smashed() -> Expr:  # intended
+        return all_(implies(lit[i], lit[i]) for i in Item)  # intended
 
     @m.sometimes
     def dark() -> Expr:

@@ -22,7 +22,7 @@ from model.language import (
     require,
     when,
 )
-from model.language.mutation import mutated, with_update, without_guard, without_update
+from model.language.mutation import drop_guard, mutated, with_update, without_update
 from model.verdict import Outcome
 
 # Coverage tracing is slow here, and other tests cover the same lines.
@@ -76,7 +76,7 @@ def test_a_message_into_a_full_channel_is_a_fault_with_a_trace(order: Order) -> 
 
 @pytest.mark.parametrize("order", Order)
 def test_a_blocking_channel_overflows_without_its_guard(order: Order) -> None:
-    mutant = mutated(lambda: pipe(order, 2, 1, 1), without_guard("send", "<= 2"))
+    mutant = mutated(lambda: pipe(order, 2, 1, 1), drop_guard("send", "<="))
     assert outcome(pipe(order, 2, 1, 1), "values_in_range") is Outcome.HOLDS
     assert outcome(mutant, "values_in_range") is Outcome.VIOLATED
 

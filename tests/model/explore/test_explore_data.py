@@ -21,7 +21,7 @@ from model.language import (
     when,
 )
 from model.language.describe import describe
-from model.language.mutation import mutated, without_guard
+from model.language.mutation import drop_guard, mutated
 from model.verdict import Outcome
 
 # Coverage tracing is slow here, and other tests cover the same lines.
@@ -228,7 +228,7 @@ def test_an_urgent_timer_stops_the_clock_and_a_lazy_one_does_not() -> None:
 
     assert outcome(late(True), "in_time") is Outcome.HOLDS
     assert outcome(late(False), "in_time") is Outcome.VIOLATED
-    mutant = mutated(lambda: late(True), without_guard("tick", "due == 0"))
+    mutant = mutated(lambda: late(True), drop_guard("tick", "due == 0"))
     assert outcome(mutant, "in_time") is Outcome.VIOLATED
 
 

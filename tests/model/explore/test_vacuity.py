@@ -254,7 +254,7 @@ def test_violated_properties_are_skipped() -> None:
         m = jobs()
 
         @m.always
-        def wrong() -> bool:
+        def wrong() -> bool:  # intended
             return False
 
         return m
@@ -275,7 +275,7 @@ def spec() -> Machine:
         require(x < 2)
         x.next = 1 - x
     @m.always
-    def nothing() -> bool:
+    def nothing() -> bool:  # intended
         return True
     return m
 """

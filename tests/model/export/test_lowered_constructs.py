@@ -288,7 +288,7 @@ def test_a_read_at_none_is_a_violation_unless_it_is_skipped(claim: Callable[...,
         holder.next = n
 
     @m.step
-    def read() -> Expr:
+    def read() -> Expr:  # intended
         return claim(x, holder) | True
 
     assert set(semantics.explore(m).violated) == (set() if defined else {"read_is_well_defined"})

@@ -18,15 +18,15 @@ ROOT: Final = Path(__file__).resolve().parents[3]
 PAGE: Final = ROOT / "docs" / "language.md"
 
 ENGINES: Final = frozenset(
-    """attach attached cells environment_action finish initial_choices reserve show show_cell values with_auxiliary
-    """.split()
+    """attach attached cells environment_action finish initial_choices note_spec reserve show show_cell values
+    with_auxiliary    """.split()
 )
 """Methods of a machine that engines call, and specs do not."""
 
 PARTS: Final = frozenset(
     """Action After Cell Const Expr Fairness Guard Ite Location Lookup Message Op Operand Property PropertyKind
     Quantified Read Record RecordType Scalar SortDeclaration SpecError Symbol Table Update Variable VariableBase
-    describe_domain Machine""".split()
+    Variation    describe_domain Machine""".split()
 )
 """What a spec is made of when it has been read: types that a spec may name, but does not make."""
 
@@ -88,6 +88,14 @@ CHAPTERS: Final = (
     Chapter("In a step property", "", ("after",)),
     Chapter("Fairness", "Each liveness property states the fairness that it assumes.", ("weak", "strong", "each")),
     Chapter("Progress", "", ("progress",), Machine, "m."),
+    Chapter(
+        "Variations",
+        "`new = gangproof.vary(SPEC)` is a machine that starts as a copy of SPEC; see [the how-to](changing-a-spec.md).\n"
+        "It has these methods too. An action or property that it declares replaces the one of the same name.",
+        ("drop_guard", "replace_guard", "add_guard", "drop_write", "extend", "change_variable", "remove", "apply"),
+        language.Variation,
+        "new.",
+    ),
     Chapter(
         "Data",
         "These are built from plain variables, and a trace shows each as one value.",

@@ -24,7 +24,7 @@ from model.language import (
     strong,
     weak,
 )
-from model.language.mutation import mutated, without_guard
+from model.language.mutation import drop_guard, mutated
 from model.semantics import Semantics, explore
 from model.semantics.liveness import demands
 from model.strategies import live_machines
@@ -325,7 +325,7 @@ def test_a_mutant_is_fair_to_its_edited_action() -> None:
         found: Machine = s.m
         return found
 
-    mutant = mutated(build, without_guard("start", "held"))
+    mutant = mutated(build, drop_guard("start", "held"))
     assert len(mutant.actions[0].guards) == 1
     assert mutant.properties[0].fairness[0].actions == (mutant.actions[0],)
     explore(mutant)

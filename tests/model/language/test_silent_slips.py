@@ -11,7 +11,6 @@ import pytest
 
 from model.explore import explore
 from model.language import Machine, SpecError, require
-from model.language.undeclared import check_declared
 
 SPEC = """
 import collections, itertools, random, sys
@@ -193,19 +192,6 @@ def test_a_python_value_used_as_state(tmp_path: Path, line: str, name: str) -> N
         build(tmp_path, "action", line)
 
 
-def test_a_declaration_after_the_return(tmp_path: Path) -> None:
-    source = SPEC.format(action="pass", claim="pass")
-    path = tmp_path / "late.py"
-    path.write_text(f"{source}\n# Added later.\n    @m.always\n    def late(): return ~done\n")
-    with pytest.raises(SpecError, match=rf"late.py:{len(source.splitlines()) + 3}: .*after the return"):
-        check_declared(runpy.run_path(str(path))["spec"])
-    path.write_text(source)
-    check_declared(runpy.run_path(str(path))["spec"])
-    path = tmp_path / "outside.py"
-    path.write_text(f"{source}@staticmethod\ndef other(): pass\n")
-    check_declared(runpy.run_path(str(path))["spec"])
-
-
 def test_a_counter_inside_a_generator(tmp_path: Path) -> None:
     assert "runs once" in error_of(tmp_path, "claim", "n = 0; return sum_((n := n + 1) * x[k] for k in Job) < 5")
 
@@ -308,15 +294,6 @@ def test_a_function_without_its_decorator_gives_a_warning(line: str, name: str |
     exec(compile(source, "<stdin>", "exec"), names)  # noqa: S102
     expected = [] if name is None else [f"<stdin>:{13 if line.startswith('if') else 12}: {name}"]
     assert [text.partition(" is ")[0] for text in names["m"].warnings] == expected
-
-
-def test_an_action_without_its_decorator_is_an_error(tmp_path: Path) -> None:
-    source = SPEC.format(action="require(~done)", claim="pass")
-    for name, text in (("sound.py", source), ("slip.py", source.replace("    @m.action\n", ""))):
-        (tmp_path / name).write_text(text)
-    check_declared(runpy.run_path(str(tmp_path / "sound.py"))["spec"])
-    with pytest.raises(SpecError, match=r"slip.py:\d+: act "):
-        check_declared(runpy.run_path(str(tmp_path / "slip.py"))["spec"])
 
 
 def test_the_verdict_carries_the_warning_about_a_forgotten_decorator() -> None:

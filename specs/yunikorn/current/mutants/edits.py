@@ -33,18 +33,18 @@ def keeps_state(action: str, state: Any) -> Edit:
 def also(other: Any) -> Callable[[Expr], Operand]:
     """Widen a guard ``x == y`` to accept ``other`` too."""
 
-    def widen(guard: Expr) -> Expr:
-        assert isinstance(guard, Op)
-        either: Expr = guard | (guard.args[0] == other)
+    def widen(old: Expr) -> Expr:
+        assert isinstance(old, Op)
+        either: Expr = old | (old.args[0] == other)
         return either
 
     return widen
 
 
-def first_half(guard: Expr) -> Operand:
+def first_half(old: Expr) -> Operand:
     """The left side of an ``and``."""
-    assert isinstance(guard, Op)
-    left: Expr = guard.args[0]
+    assert isinstance(old, Op)
+    left: Expr = old.args[0]
     return left
 
 

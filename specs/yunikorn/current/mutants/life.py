@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from model.language import Expr, Machine, Op, Operand, ite, require
-from model.language.mutation import rewritten, with_action, with_update, without_guard, without_update
+from model.language.mutation import drop_guard, rewritten, with_action, with_update, without_update
 from specs.yunikorn.current.core import ask_removed, handled, left_by_placeholder, nothing_else, swap_on_same_node
 from specs.yunikorn.current.moves import by_complete, by_run, move
 from specs.yunikorn.current.mutants.edits import keeps_state, report
@@ -182,7 +182,7 @@ LIFE = (
         "runs_over_the_limit",
         "maxapplications is ignored when a placeholder is allocated",
         "running_applications_within_limit",
-        without_guard("allocate_placeholder", "<= 1)"),
+        drop_guard("allocate_placeholder", "may_run(a)"),
         parameters={"apps": 2, "size": 1, "max_apps": 1, "timers": Timers.OFF},
         consequences=("running_applications_are_counted",),
     ),

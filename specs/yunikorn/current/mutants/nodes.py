@@ -6,7 +6,7 @@ from typing import Any, Final
 
 from model.language import Expr, Machine, Op, Operand, all_, require, sum_
 from model.language.expressions import lift
-from model.language.mutation import disabled, rewritten, with_guard, with_update, without_guard, without_update
+from model.language.mutation import disabled, drop_guard, replace_guard, rewritten, with_update, without_update
 from specs.yunikorn.current.mutants.edits import counts_only_if, report
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.current.recovery import goes_on, live_pods, restarted, started
@@ -30,17 +30,17 @@ def _root_first(m: Machine) -> Any:
     return remove_node
 
 
-def _nothing_allocated(guard: Expr) -> Operand:
+def _nothing_allocated(old: Expr) -> Operand:
     """Check only for allocated pods, not parked ones."""
-    assert isinstance(guard, Op)
-    assert isinstance(guard.args[0], Op)
-    return guard.args[0].args[0] == 0
+    assert isinstance(old, Op)
+    assert isinstance(old.args[0], Op)
+    return old.args[0].args[0] == 0
 
 
-def _nothing_where_nothing_is_listed(guard: Expr) -> Operand:
+def _nothing_where_nothing_is_listed(old: Expr) -> Operand:
     """Use the smallest headroom on the path, where a leaf without a maximum has 0."""
-    assert isinstance(guard, Op)
-    with_it, maximum = guard.args
+    assert isinstance(old, Op)
+    with_it, maximum = old.args
     assert isinstance(with_it, Op)
     used, units = with_it.args
     return units <= least(lift(0), maximum - used)
@@ -123,7 +123,7 @@ NODES = (
         "removing a node misses real pods on it that are replacing a placeholder on another node",
         "lost_nodes_are_empty",
         disabled("unpark_real_pod_of_node"),
-        with_guard("node_removed", "== 0", _nothing_allocated),
+        replace_guard("node_removed", "s.on_node(n) == 0", _nothing_allocated),
         parameters=NODE,
     ),
     report(
@@ -218,7 +218,7 @@ NODES = (
         "parent_limit_without_usage",
         "the user's usage is ignored when its limit in a parent queue is checked",
         "user_within_limit",
-        without_guard("allocate_placeholder", "user_used"),
+        drop_guard("allocate_placeholder", "fits_user"),
         parameters={"apps": 2, "size": 1, "queues": Queues.TWO_LEAVES, "user_limit": 1, "timers": Timers.OFF},
     ),
     report(
@@ -234,8 +234,8 @@ NODES = (
         "nothing_of_a_type_not_listed",
         "a resource type that a queue's maximum omits is treated as limited to 0",
         "every_admitted_gang_is_decided",
-        with_guard("allocate_placeholder", "(parent_used + 1) <= 4", _nothing_where_nothing_is_listed),
-        with_guard("allocate_real", "(parent_used + 1) <= 4", _nothing_where_nothing_is_listed),
+        replace_guard("allocate_placeholder", "fits_parent", _nothing_where_nothing_is_listed),
+        replace_guard("allocate_real", "fits_parent", _nothing_where_nothing_is_listed),
         parameters={"leaf_quota": 0},
         consequences=(
             "an_application_completes",
@@ -276,7 +276,7 @@ NODES = (
         "no_quota",
         "a queue's headroom is ignored when a placeholder is allocated",
         "quota_on_every_level",
-        without_guard("allocate_placeholder", "leaf_used"),
+        drop_guard("allocate_placeholder", "fits_leaf"),
         parameters={"apps": 2, "leaf_quota": 2, "timers": Timers.OFF},
     ),
 )

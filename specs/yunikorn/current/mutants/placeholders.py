@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Any, Final
 
 from model.language import Machine, Op, among, ite, require
-from model.language.mutation import rewritten, with_action, with_guard, without_update
+from model.language.mutation import replace_guard, rewritten, with_action, without_update
 from specs.yunikorn.current.core import found_no_more, handled, removed, replaced_by_nothing
 from specs.yunikorn.current.mutants.edits import also, counts_only_if, first_half, report
 from specs.yunikorn.current.state import App, Member, Node, Placeholder, Reason, State
@@ -45,11 +45,11 @@ def _ask_release(m: Machine) -> Any:
     return release_ask
 
 
-def _all_of_the_group(guard: Any) -> Any:
+def _all_of_the_group(old: Any) -> Any:
     """Require that the group has no placeholder at all, instead of that not all are replaced or timed out."""
-    assert isinstance(guard, Op)
-    assert isinstance(guard.args[0], Op)
-    return guard.args[0].args[0] == 0
+    assert isinstance(old, Op)
+    assert isinstance(old.args[0], Op)
+    return old.args[0].args[0] == 0
 
 
 def _unchecked(m: Machine) -> Any:
@@ -180,8 +180,8 @@ PLACEHOLDERS = (
         "replaces_a_victim",
         "a preempted placeholder can be chosen for replacement",
         "released_for_one_reason",
-        with_guard("replace_on_same_node", "mark[a, p]", also(Reason.PREEMPTED)),
-        with_guard("replace_on_other_node", "mark[a, p]", also(Reason.PREEMPTED)),
+        replace_guard("replace_on_same_node", "s.mark[a, p] == Reason.NONE", also(Reason.PREEMPTED)),
+        replace_guard("replace_on_other_node", "s.mark[a, p] == Reason.NONE", also(Reason.PREEMPTED)),
         parameters=PREEMPTION,
     ),
     report(
@@ -215,7 +215,7 @@ PLACEHOLDERS = (
         "preempts_twice",
         "preempted pods can be chosen as victims again",
         "victims_are_preempted_once",
-        with_guard("preempt_placeholder", "Reason.NONE", also(Reason.PREEMPTED)),
+        replace_guard("preempt_placeholder", "s.mark[a, p] == Reason.NONE", also(Reason.PREEMPTED)),
         parameters={"preemptions": 2, "repaired": True},
     ),
     report(
@@ -251,7 +251,7 @@ PLACEHOLDERS = (
         "waits_for_used_placeholders",
         "a real ask waits for a placeholder if its group ever had one, even when none is left",
         "every_real_ask_is_served",
-        with_guard("allocate_real", "count[a] >", _all_of_the_group),
+        replace_guard("allocate_real", "~s.can_replace(a, g)", _all_of_the_group),
         parameters={"size": 1, "reals": 2},
         consequences=(
             "deadlock_free",
@@ -286,7 +286,7 @@ PLACEHOLDERS = (
         "no_room_looked_at",
         "Y18: the room of another node is ignored when a replacement goes there",
         "node_capacity",
-        with_guard("replace_on_other_node", "node_used", first_half),
+        replace_guard("replace_on_other_node", "s.fits_node(k, scope.real_size)", first_half),
         parameters={"apps": 2, "size": 1, "capacity": 1},
     ),
     report(
@@ -294,9 +294,9 @@ PLACEHOLDERS = (
         "no_memory_looked_at",
         "only the first resource is checked when a pod is placed on a node",
         "node_capacity",
-        with_guard("allocate_placeholder", "due_memory", first_half),
-        with_guard("replace_on_other_node", "due_memory", first_half),
-        with_guard("allocate_real", "due_memory", first_half),
+        replace_guard("allocate_placeholder", "s.fits_node(n, scope.placeholder_size)", first_half),
+        replace_guard("replace_on_other_node", "s.fits_node(k, scope.real_size)", first_half),
+        replace_guard("allocate_real", "s.fits_node(n, scope.real_size)", first_half),
         parameters=MEMORY,
     ),
     report(

@@ -13,7 +13,7 @@ from few_examples import a_few
 from hypothesis import given, settings
 
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, ite, require, sum_
-from model.language.mutation import Edit, mutated, without_guard, without_update
+from model.language.mutation import Edit, drop_guard, mutated, without_update
 from model.proof import Method, Proof
 from model.prove.any_size import prove_any_size
 from model.prove.any_size.family import family_of
@@ -55,13 +55,13 @@ def test_gang_holds_for_any_size() -> None:
 
 FAULTS = [
     *((m.build, m.violated, m.edits, m.parameters) for m in MUTANTS if m.violated != "every_app_finishes"),
-    (kubernetes_slice, "values_in_range", (without_guard("place_pod", "node_used[n] < 2"),), {}),
+    (kubernetes_slice, "values_in_range", (drop_guard("place_pod", "node_used[n] < capacity"),), {}),
     (kubernetes_slice, "node_usage_is_conserved", (without_update("bind_fails", "node_used"),), {}),
-    (kubernetes_slice, "decision_is_atomic", (without_guard("decide_success", ">= 2"),), {}),
+    (kubernetes_slice, "decision_is_atomic", (drop_guard("decide_success", ">= min_count"),), {}),
     (volcano_slice, "usage_is_conserved", (without_update("finish", "in_queue"),), {}),
-    (volcano_slice, "statements_are_committed_or_discarded", (without_guard("pop_job", "all_"),), {}),
+    (volcano_slice, "statements_are_committed_or_discarded", (drop_guard("pop_job", "all_"),), {}),
     (yunikorn_slice, "queue_usage_is_conserved", (without_update("allocate_placeholder", "parent_used"),), {}),
-    (yunikorn_slice, "no_partial_gang_runs", (without_guard("replace", "asks[a] == 0"),), {}),
+    (yunikorn_slice, "no_partial_gang_runs", (drop_guard("replace", "asks[a] == 0"),), {}),
 ]
 
 
@@ -113,7 +113,7 @@ def counting(jobs: int = 2, most: int = 3, by_python: bool = False) -> Machine:
 
 def unlimited(jobs: int = 2, most: int = 3) -> Machine:
     """counting, where jobs take what they want."""
-    return mutated(lambda: counting(jobs, most), without_guard("take", f"< {most}"))
+    return mutated(lambda: counting(jobs, most), drop_guard("take", "< limit"))
 
 
 def test_a_fault_is_violated_where_a_run_was_looked_at() -> None:

@@ -1,0 +1,77 @@
+"""Compares a changed spec with the original."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Mapping
+
+from gangproof.api.arguments import bytes_of, check_limits
+from gangproof.api.specs import Instance, Spec, check_spec, machine
+from gangproof.errors import UsageError
+from model.difference import Difference, difference
+from model.difference.observing import RefinementMapping
+from model.explore import Progress
+from model.language import Machine, Variation
+from specs._support.loading import find_function
+
+
+def diff(
+    old: Spec,
+    new: Spec | None = None,
+    /,
+    *,
+    old_parameters: Mapping[str, object] | None = None,
+    new_parameters: Mapping[str, object] | None = None,
+    refines: bool = False,
+    mapping: RefinementMapping | None = None,
+    max_states: int | None = None,
+    max_memory: int | str | None = None,
+    time_limit: float | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    stop: Callable[[], bool] | None = None,
+    **parameters: object,
+) -> Difference:
+    """Report the properties that a change breaks or heals, and the shortest run that only one side allows.
+
+    A variation alone is compared with its base. A parameter goes to each spec that has it;
+    ``old_parameters`` and ``new_parameters`` are for one side.
+
+    With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
+    terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
+    those of the same name.
+    """
+    check_limits(max_states=max_states, time_limit=time_limit)
+    if new is None and old_parameters:
+        raise UsageError("`old_parameters` needs both specs")
+    sides = [(old, new_parameters)] if new is None else [(old, old_parameters), (new, new_parameters)]
+    known = [_parameter_names(spec) for spec, _ in sides]
+    for name in parameters:
+        if all(name not in each for each in known):
+            listed = ", ".join(dict.fromkeys(each for names in known for each in names)) or "none"
+            raise UsageError(f"neither spec has a parameter {name!r}; they have {listed}")
+    built = [
+        machine(spec, **{**{name: each for name, each in parameters.items() if name in names}, **(own or {})})
+        for (spec, own), names in zip(sides, known, strict=True)
+    ]
+    if new is None:
+        if not isinstance(built[0], Variation):
+            raise UsageError(f"{built[0].name} is not a variation of another spec, so give both specs")
+        built.insert(0, built[0].base)
+    return difference(
+        built[0],
+        built[1],
+        {} if refines and mapping is None else mapping,
+        max_states=max_states,
+        max_memory=bytes_of(max_memory),
+        time_limit=time_limit,
+        progress=progress,
+        stop=stop,
+    )
+
+
+def _parameter_names(spec: Spec) -> list[str]:
+    """Return the parameters that can still be given to ``spec``."""
+    if isinstance(spec, Machine | Instance):
+        return []
+    check_spec(spec)
+    return list(inspect.signature(find_function(spec) if isinstance(spec, str) else spec).parameters)

@@ -1,0 +1,46 @@
+"""Lists a spec, and steps through it."""
+
+from __future__ import annotations
+
+from gangproof.api.specs import Spec, machine
+from gangproof.errors import UsageError
+from model.explain.listing import Listing, listing
+from model.explain.stepping import Run
+from model.trace import Trace
+from model.verdict import PropertyVerdict
+
+
+def show(spec: Spec, /, **parameters: object) -> Listing:
+    """List a spec as it is built: parameters and the branches on them are resolved, and helpers keep their names."""
+    return listing(machine(spec, **parameters))
+
+
+def run(
+    spec: Spec,
+    trace: Trace | PropertyVerdict | None = None,
+    /,
+    *,
+    step: int | None = None,
+    start: str | None = None,
+    **parameters: object,
+) -> Run:
+    """Step through a spec, from its initial state or from ``step`` of a ``trace``, by default its end.
+
+    The trace may be a counterexample of another version of the spec. The condition ``start`` selects one of several
+    initial states. A run has the methods ``do``, ``at``, ``enabled``, ``why_not``, ``value`` and ``expect``, and the
+    attributes ``state``, ``trace`` and ``violated``.
+    """
+    built = machine(spec, **parameters)
+    if isinstance(trace, PropertyVerdict):
+        if trace.trace is None:
+            raise UsageError(f"{trace.name} has no trace: {trace.outcome.value}, {trace.how}")
+        trace = trace.trace
+    if trace is None:
+        if step is not None:
+            raise UsageError("`step` needs a trace")
+        return Run.start(built, start)
+    if not isinstance(trace, Trace):
+        raise UsageError(f"expected a trace, such as check(spec)[name].trace, not {type(trace).__name__}")
+    if start is not None:
+        raise UsageError("`start` cannot be combined with a trace")
+    return Run.following(built, trace, step)

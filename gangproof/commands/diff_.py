@@ -1,0 +1,103 @@
+"""The command ``gangproof diff``."""
+
+from __future__ import annotations
+
+import inspect
+import re
+from collections.abc import Sequence
+from typing import Any
+
+import click
+
+import gangproof
+from gangproof.ci.options import Reports, with_reports
+from gangproof.commands.options import Count, Seconds
+from gangproof.commands.terminal import Bar, Interrupts, print_answer
+
+
+@click.command("diff")
+@click.argument("words", nargs=-1, required=True, metavar="[OLD] NEW [NAME=VALUE]...")
+@click.option(
+    "--old", "old_parameters", multiple=True, metavar="NAME=VALUE", help="Set a parameter of OLD only. May be repeated."
+)
+@click.option(
+    "--new", "new_parameters", multiple=True, metavar="NAME=VALUE", help="Set a parameter of NEW only. May be repeated."
+)
+@click.option("--refines", is_flag=True, help="Check that NEW refines OLD. Variables correspond by name.")
+@click.option(
+    "--map",
+    "mapping",
+    multiple=True,
+    metavar="'CELL = EXPRESSION'",
+    help="Give a variable of OLD in terms of NEW, as in 'busy[j] = phase[j] == RUNNING'. Implies --refines.",
+)
+@click.option("--property", "shown", metavar="NAME", help="Show the new spec's trace of this property.")
+@click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states of either spec.")
+@click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
+@click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+@with_reports
+def command(
+    words: tuple[str, ...],
+    old_parameters: tuple[str, ...],
+    new_parameters: tuple[str, ...],
+    refines: bool,
+    mapping: tuple[str, ...],
+    shown: str | None,
+    as_json: bool,
+    reports: Reports,
+    **limits: Any,
+) -> int:
+    """Check two specs, and report what the change from OLD to NEW does.
+
+    The report has the properties that broke, healed, became vacuous or disappeared, the declarations that differ, and
+    the shortest run that only one side allows. OLD and NEW are names from `gangproof list`, or FILE.py:FUNCTION.
+    Without OLD, NEW must be a variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
+
+    Exit status: 0 nothing got worse, 1 a new violation or no refinement, 2 bad input, 3 unknown, 4 a property became
+    vacuous or disappeared.
+    """
+    from gangproof.api.specs import check_properties
+    from gangproof.render.diff import difference_text
+
+    shared = [each for each in words if re.match(r"\w+=", each) and not re.search(r"\.py(:\w+)?$", each)]
+    specs = [each for each in words if each not in shared]
+    if not 1 <= len(specs) <= 2:
+        raise click.UsageError(f"expected OLD and NEW, or one variation, but found {len(specs)} specs")
+    parameters = _pairs(shared, "NAME=VALUE")
+    if taken := parameters.keys() & inspect.signature(gangproof.diff).parameters.keys() - {"old", "new", "parameters"}:
+        raise click.UsageError(f"give {min(taken)} with --old and --new, because it is also the name of an option")
+    with Bar() as bar, Interrupts() as interrupts:
+        found = gangproof.diff(
+            *specs,
+            old_parameters=_pairs(old_parameters, "NAME=VALUE"),
+            new_parameters=_pairs(new_parameters, "NAME=VALUE"),
+            refines=refines,
+            mapping=_pairs(mapping, "'CELL = EXPRESSION'") or None,
+            progress=bar.update,
+            stop=interrupts.stop,
+            **limits,
+            **parameters,
+        )
+    check_properties(found.machines[1], [shown])
+    if as_json:
+        print_answer(found)
+    else:
+        click.echo(difference_text(found, shown))
+    if reports:
+        from gangproof.ci.suites import of_diff
+
+        reports.write(lambda: of_diff(" ".join(words), found))
+    return found.outcome.exit_status
+
+
+def _pairs(entries: Sequence[str], form: str) -> dict[str, Any]:
+    pairs: dict[str, Any] = {}
+    for entry in entries:
+        name, equals, value = (each.strip() for each in entry.partition("="))
+        if not (name and equals and value) or value.startswith("="):
+            raise click.UsageError(f"expected {form}, found {entry!r}")
+        if name in pairs:
+            raise click.UsageError(f"{name} is given twice")
+        pairs[name] = value
+    return pairs

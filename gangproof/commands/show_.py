@@ -1,0 +1,31 @@
+"""The command ``gangproof show``."""
+
+from __future__ import annotations
+
+import click
+
+import gangproof
+from gangproof.commands.terminal import print_answer, warn
+
+
+@click.command("show")
+@click.argument("spec")
+@click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+def command(spec: str, parameters: tuple[str, ...], as_json: bool) -> int:
+    """Print SPEC as it is built: its variables, actions, properties and helpers.
+
+    SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Parameters are replaced by their values, and code that
+    they exclude is left out. Helpers keep their names, and are defined at the end.
+
+    Exit status: 0 printed, 2 bad input.
+    """
+    from gangproof.api.specs import Instance
+
+    listing = gangproof.show(Instance.parse(spec, parameters))
+    if as_json:
+        print_answer(listing)
+    else:
+        click.echo(listing.text())
+        warn(listing.warnings)
+    return 0

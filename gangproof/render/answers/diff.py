@@ -1,0 +1,145 @@
+"""The JSON of ``diff`` and ``show``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Literal, TypedDict
+
+from model.json_types import OutcomeJson, SpecJson, StepJson
+
+if TYPE_CHECKING:
+    from model.difference import Difference, Inclusion, PropertyChange
+    from model.explain.listing import Listing
+    from model.verdict import Verdict
+
+
+class SideJson(SpecJson):
+    """One of the two specs, with the verdict of its own check."""
+
+    verdict: OutcomeJson
+    distinct_states: int
+    complete: bool
+
+
+class ChangeJson(TypedDict):
+    """A property in both specs. A verdict is null where a spec lacks it. trace is the new spec's, if it is violated."""
+
+    name: str
+    change: Literal["broke", "healed", "became vacuous", "disappeared", "added", "undecided", "unchanged"]
+    old: OutcomeJson | None
+    new: OutcomeJson | None
+    how: str | None
+    redefined: bool
+    loop_start: int | None
+    trace: list[StepJson]
+
+
+class EditJson(TypedDict):
+    """A declaration that differs. Its lines begin with + or -."""
+
+    kind: str
+    name: str
+    change: str
+    lines: Sequence[str]
+
+
+class InclusionJson(TypedDict):
+    """Whether the other spec allows every run of this one. If not, trace is a shortest run that it does not allow."""
+
+    verdict: OutcomeJson
+    why: str | None
+    trace: list[StepJson]
+
+
+class DiffAnswer(TypedDict):
+    """What a change does. With a mapping, refines is the verdict of only_new, and only_old is null."""
+
+    verdict: OutcomeJson
+    reason: str
+    old: SideJson
+    new: SideJson
+    properties: list[ChangeJson]
+    edits: list[EditJson]
+    refines: OutcomeJson | None
+    only_new: InclusionJson
+    only_old: InclusionJson | None
+    warnings: Sequence[str]
+
+
+def diff_answer(result: Difference) -> DiffAnswer:
+    """Write the answer of ``diff``."""
+    return {
+        "verdict": result.outcome.value,
+        "reason": result.reason,
+        "old": _side(result.old),
+        "new": _side(result.new),
+        "properties": list(map(_change, result.properties)),
+        "edits": [{"kind": e.kind, "name": e.name, "change": e.change, "lines": e.lines} for e in result.edits],
+        "refines": None if result.refines is None else result.refines.value,
+        "only_new": _inclusion(result.only_new),
+        "only_old": None if result.only_old is None else _inclusion(result.only_old),
+        "warnings": result.warnings,
+    }
+
+
+def _side(verdict: Verdict) -> SideJson:
+    return {
+        "spec": verdict.spec,
+        "parameters": verdict.parameters,
+        "verdict": verdict.outcome.value,
+        "distinct_states": verdict.coverage.distinct_states,
+        "complete": verdict.coverage.complete,
+    }
+
+
+def _change(each: PropertyChange) -> ChangeJson:
+    trace = each.new.trace if each.new is not None and each.new.outcome.value == "violated" else None
+    return {
+        "name": each.name,
+        "change": each.change.value,
+        "old": None if each.old is None else each.old.outcome.value,
+        "new": None if each.new is None else each.new.outcome.value,
+        "how": None if each.new is None else each.new.how,
+        "redefined": each.is_redefined,
+        "loop_start": None if trace is None else trace.loop_start,
+        "trace": [] if trace is None else trace.to_json(),
+    }
+
+
+def _inclusion(side: Inclusion) -> InclusionJson:
+    trace = [] if side.trace is None else side.trace.to_json()
+    return {"verdict": side.outcome.value, "why": side.why or None, "trace": trace}
+
+
+class DeclarationJson(TypedDict):
+    """A sort, enum, constant, variable, action, property or helper. at is its file and line."""
+
+    kind: str
+    name: str
+    head: str
+    doc: str
+    lines: Sequence[str]
+    at: str | None
+
+
+class ShowAnswer(SpecJson):
+    """A spec as it is built for its parameters."""
+
+    parts: list[DeclarationJson]
+    warnings: Sequence[str]
+
+
+def show_answer(result: Listing) -> ShowAnswer:
+    """Write the answer of ``show``."""
+    parts: list[DeclarationJson] = [
+        {
+            "kind": p.kind,
+            "name": p.name,
+            "head": p.head,
+            "doc": p.doc,
+            "lines": p.lines,
+            "at": str(p.at) if p.at else None,
+        }
+        for p in result.parts
+    ]
+    return {"spec": result.spec, "parameters": result.parameters, "parts": parts, "warnings": result.warnings}

@@ -1,0 +1,230 @@
+"""Explores two machines and compares them."""
+
+from __future__ import annotations
+
+import difflib
+import time
+from collections.abc import Callable, Iterator, Mapping
+
+import numpy as np
+
+from model.difference.inclusion import Search, Side, Unfinished, Witness
+from model.difference.observing import Observer, RefinementMapping, observer
+from model.difference.result import Difference, Edited, Inclusion, PropertyChange
+from model.explain.helpers import HelperWording, enabled_text
+from model.explain.listing import Part, behaviour, declarations
+from model.explain.stepping import Run
+from model.explain.wording import Wording
+from model.explore import INTERRUPTED, Exploration, Progress
+from model.explore.traces.steps import Numbers, Steps
+from model.language import Expr, Machine, PropertyKind
+from model.semantics import Semantics
+from model.trace import Trace
+from model.verdict import Outcome, typed
+
+MAX_PAIRS = 20_000_000
+"""The default limit of the search for a run, which takes about 100 bytes for each pair of states."""
+
+
+def difference(
+    old: Machine,
+    new: Machine,
+    mapping: RefinementMapping | None = None,
+    *,
+    max_states: int | None = None,
+    max_memory: int | None = None,
+    time_limit: float | None = None,
+    progress: Callable[[Progress], None] | None = None,
+    stop: Callable[[], bool] | None = None,
+) -> Difference:
+    """Compare two machines. With a ``mapping``, check that ``new`` refines ``old``. Raises QueryError for a bad one.
+
+    ``max_states`` and ``max_memory`` apply to each machine, and ``time_limit`` to everything together.
+    """
+    observed, started = observer(old.finish(), new.finish(), mapping), time.perf_counter()
+
+    def left() -> float | None:
+        return None if time_limit is None else max(0.0, time_limit - (time.perf_counter() - started))
+
+    def check(pairs: int) -> None:
+        if stop is not None and stop():
+            raise Unfinished(INTERRUPTED)
+        if left() == 0.0:
+            raise Unfinished(f"time limit of {time_limit:g} s ran out")
+        if pairs > max(max_states or 0, MAX_PAIRS):
+            raise Unfinished(f"there are more than {pairs:,} pairs of states")
+
+    before, after = (
+        Exploration(each, max_states=max_states, max_memory=max_memory, time_limit=left(), progress=progress, stop=stop)
+        for each in (old, new)
+    )
+    runs = _Runs({"old": before, "new": after}, observed, mapping is not None, check)
+    edits = list(_edits(old, new))
+    redefined = {each.name for each in edits if each.kind == "property" and each.change == "changed"}
+    generated = {each.name for each in old.properties if each.is_generated}
+    olds, news = ({each.name: each for each in side.verdict.properties} for side in (before, after))
+    properties = tuple(
+        PropertyChange(
+            name, olds.get(name), news.get(name), name in redefined, mapping is None and name not in generated
+        )
+        for name in olds | news
+    )
+    warnings = [*dict.fromkeys((*before.verdict.warnings, *after.verdict.warnings)), *_other_parameters(old, new)]
+    if after.verdict.coverage.complete:
+        warnings += [
+            f"{name} never fires in the new spec"
+            for name in after.verdict.never_fired
+            if name not in before.verdict.never_fired
+        ]
+    only_old = runs.inclusion("old", "new") if mapping is None else None
+    only_new = runs.inclusion("new", "old")
+    return Difference(
+        before.verdict,
+        after.verdict,
+        properties,
+        tuple(edits if mapping is None else ()),
+        only_new,
+        only_old,
+        tuple(warnings),
+        (old, new),
+    )
+
+
+def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:
+    """A variation that was made with other sizes than the old spec differs from it for that reason too."""
+    base = getattr(new, "base", None)
+    if base is not None and base.name == old.name:
+        for name, value in base.parameters.items():
+            if old.parameters.get(name, value) != value:
+                before = f"{name}={typed(old.parameters[name])}"
+                yield f"the new spec varies {old.name} with {name}={typed(value)}, but the old one has {before}"
+
+
+# ---- declarations
+
+
+class _Meaning(Wording):
+    """Expands helpers, but not ``enabled``, which changes with its action."""
+
+    def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
+        return super()._text(expr, env) if expr.stands_for is None else enabled_text(self, expr.stands_for, env)
+
+
+def _parts(machine: Machine) -> dict[tuple[str, str], tuple[list[str], list[str]]]:
+    """Return the lines of each declaration: as they are listed, and with helpers expanded."""
+    fixed = list(declarations(machine))
+    listed = [*fixed, *behaviour(machine, HelperWording(machine, constructs=True))]
+    expanded = [*fixed, *behaviour(machine, _Meaning(machine))]
+    properties = {each.value for each in PropertyKind} - {"terminal", "initially"}
+
+    def lines(part: Part) -> list[str]:
+        return [part.head, *(f"  {each}" for each in part.lines)]
+
+    return {
+        ("property" if a.kind in properties else a.kind, a.name): (lines(a), lines(b))
+        for a, b in zip(listed, expanded, strict=True)
+    }
+
+
+def _edits(old: Machine, new: Machine) -> Iterator[Edited]:
+    before, after = _parts(old), _parts(new)
+    for key in before | after:
+        (listed, meant), (now_listed, now_meant) = before.get(key, ([], [])), after.get(key, ([], []))
+        if meant != now_meant:
+            a, b = (meant, now_meant) if listed == now_listed else (listed, now_listed)  # a helper has changed
+            lines = [f"{each[0]} {each[1:]}" for each in list(difflib.unified_diff(a, b, n=0))[2:] if each[0] != "@"]
+            yield Edited(*key, "added" if not meant else "removed" if not now_meant else "changed", tuple(lines))
+
+
+# ---- runs
+
+
+class _Runs:
+    """The state graphs of both machines. Steps match by action, parameters and effect; in a refinement, by effect."""
+
+    def __init__(
+        self, explored: Mapping[str, Exploration], observed: Observer, is_refinement: bool, check: Callable[[int], None]
+    ) -> None:
+        self._explored, self._observed, self._is_refinement, self._check = explored, observed, is_refinement, check
+        self._semantics = {name: Semantics(each.program.machine) for name, each in explored.items()}
+        self._labels: dict[object, int] = {}
+        classes: dict[bytes, int] = {}
+        self._sides = {
+            name: Side(Steps(explored[name].search), self._numbered(self._semantics[name]), observe, classes)
+            for name, observe in (("old", observed.of_old), ("new", observed.of_new))
+        }
+
+    def _numbered(self, semantics: Semantics) -> Numbers:
+        if self._is_refinement:
+            return np.zeros(len(semantics.instances), np.int64)
+        calls = (
+            (each.action.name, *(value for _, value in semantics.arguments(each)[: len(each.action.parameters)]))
+            for each in semantics.instances
+        )
+        return np.array([self._labels.setdefault(call, len(self._labels)) for call in calls], np.int64)
+
+    def inclusion(self, leader: str, follower: str) -> Inclusion:
+        """Search for a run of ``leader`` that ``follower`` lacks."""
+        for each in self._explored.values():
+            if not each.search.complete:
+                return Inclusion(leader, Outcome.UNKNOWN, why=str(each.search.budget))
+        try:
+            found = Search(
+                self._sides[leader], self._sides[follower], stutter=self._is_refinement, check=self._check
+            ).witness()
+        except Unfinished as limit:
+            return Inclusion(leader, Outcome.UNKNOWN, why=str(limit))
+        if found is None:
+            slips = [text for each in self._semantics.values() for text in each.machine.warnings]
+            return (
+                Inclusion(leader, Outcome.UNKNOWN, why="a spec has a likely slip")
+                if slips
+                else Inclusion(leader, Outcome.HOLDS)
+            )
+        trace = self._semantics[leader].run(self._raw(leader, found.start), found.instances)
+        return Inclusion(leader, Outcome.VIOLATED, trace, self._why(leader, follower, found, trace))
+
+    def _raw(self, side: str, state: int) -> tuple[int, ...]:
+        return tuple(self._sides[side].steps.raw(np.array([state]))[0].tolist())
+
+    def _seen(self, side: str, raw: tuple[int, ...]) -> dict[str, str]:
+        return self._observed.named(self._sides[side].observe(np.array([raw], np.int64))[0])
+
+    def _why(self, leader: str, follower: str, found: Witness, trace: Trace) -> str:
+        semantics, wanted = self._semantics[follower], self._seen(leader, self._raw(leader, found.end))
+
+        def differing(raw: tuple[int, ...]) -> list[tuple[str, str, str]]:
+            return [
+                (cell, value, wanted[cell])
+                for cell, value in self._seen(follower, raw).items()
+                if value != wanted[cell]
+            ]
+
+        if found.stuck is None:
+            nearest = min(map(differing, semantics.initial_states()[:1000]), key=len)
+            return (
+                f"The {follower} spec does not start with "
+                + ", ".join(f"{cell} = {value}" for cell, _, value in nearest)
+                + "."
+            )
+        state, step = self._raw(follower, found.stuck), trace.steps[-1]
+        if self._is_refinement:
+            changes = "; ".join(f"{cell}: {a} -> {b}" for cell, a, b in differing(state))
+            return f"Under the mapping, the last step is {changes}. No action of the {follower} spec does that."
+        if all(each.name != step.action for each in semantics.machine.actions):
+            return f"The {follower} spec has no action {step.action}."
+        label = self._sides[leader].labels[found.instances[-1]]
+        same = [semantics.instances[each] for each in np.flatnonzero(self._sides[follower].labels == label).tolist()]
+        if not same:
+            return f"In the {follower} spec, {step.action} does not take these arguments."
+        results = [semantics.fire(each, state) for each in same if semantics.is_enabled(each, state)]
+        if not results:
+            arguments = [value for _, value in semantics.arguments(same[0])[: len(same[0].action.parameters)]]
+            return (
+                f"In the {follower} spec, {Run.from_state(semantics.machine, state).why_not(step.action, *arguments)!r}"
+            )
+        states = [each for each in results if isinstance(each, tuple)]
+        if not states:
+            return f"In the {follower} spec, the last step is an error: {results[0].message}."  # type: ignore[union-attr]
+        values = ", ".join(f"{cell} = {a} instead of {b}" for cell, a, b in min(map(differing, states), key=len))
+        return f"In the {follower} spec, the last step gives {values}."

@@ -1,0 +1,115 @@
+"""Formats expressions with the names of the helpers that built them, such as ``fits(q, n)``."""
+
+from __future__ import annotations
+
+import ast
+import enum
+import itertools
+from collections.abc import Iterator, Mapping
+
+from model.explain.wording import ATOM, Wording
+from model.language import Const, Expr, Machine, Symbol, Table, VariableBase
+from model.language.data.base import Derived
+from model.language.enabling import Enabled
+from model.language.origins import Call, Site
+from model.language.source import source_of
+from model.language.walking import children
+
+
+class HelperWording(Wording):
+    """Shows the result of a helper as its call. ``definitions`` collects the helpers that were shown.
+
+    With ``constructs``, an operation on a set, channel or timer is shown as its source, with the names of that source.
+    """
+
+    def __init__(self, machine: Machine, *, constructs: bool = False) -> None:
+        super().__init__(machine)
+        self._constructs = constructs
+        self._helpers: dict[int, Call] = {}
+        self._operations: set[int] = set()
+        self._seen: set[int] = set()
+        self._names: dict[tuple[int, int], str] = {}
+        self._parameters: dict[int, str] = {}
+        self._defined: Expr | None = None
+        self.definitions: dict[str, str] = {}
+        """The expression of each helper, by its signature."""
+        for expr, site in _roots(machine):
+            self._scan(expr, site)
+
+    def _scan(self, expr: Expr, user: Site | None) -> None:
+        """An expression is a helper's result if the helper built it and code outside the helper uses it."""
+        site = expr.origin
+        if site is not None and site is not user and not isinstance(expr, Symbol | Const):
+            running = () if user is None else list(user.call.stack())
+            finished = [each for each in site.call.stack() if each.is_helper and each not in running]
+            if finished:
+                self._helpers.setdefault(id(expr), finished[-1])
+            if site.is_construct:
+                self._operations.add(id(expr))
+        if id(expr) not in self._seen and expr.stands_for is None:  # which shares parts with a guard
+            self._seen.add(id(expr))
+            for child in children(expr):
+                self._scan(child, site or user)
+
+    def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
+        if id(expr) in self._parameters:
+            return self._parameters[id(expr)], ATOM
+        if expr is not self._defined and (call := self._helpers.get(id(expr))) is not None:
+            given = [
+                self.text(each, env) if isinstance(each, Expr) else _literal(each) for each in call.arguments.values()
+            ]
+            return f"{self._define(call, expr)}({', '.join(filter(None, given))})", ATOM
+        if expr.stands_for is not None:
+            return enabled_text(self, expr.stands_for, env)
+        if self._constructs and id(expr) in self._operations and (node := source_node(expr.origin)) is not None:
+            return ast.unparse(node), ATOM if isinstance(node, ast.Call | ast.Subscript | ast.Attribute) else 0
+        return super()._text(expr, env)
+
+    def _define(self, call: Call, result: Expr) -> str:
+        """Return the helper's name, with a number if it has another meaning than a helper of the same name."""
+        key = id(call), id(result)
+        if key not in self._names:
+            outer = self._bound, self._parameters, self._defined
+            symbolic = {name: each for name, each in call.arguments.items() if isinstance(each, Expr)}
+            self._bound = {each.uid: name for name, each in symbolic.items() if isinstance(each, Symbol)}
+            self._parameters = {id(each): name for name, each in symbolic.items() if each is not result}
+            self._defined = result
+            body = self.text(result, {})
+            self._bound, self._parameters, self._defined = outer
+            shown = (name if name in symbolic else _literal(each) for name, each in call.arguments.items())
+            parameters, name = ", ".join(filter(None, shown)), call.code.co_name
+            names = itertools.chain([name], (f"{name}_{number}" for number in itertools.count(2)))
+            self._names[key] = next(n for n in names if self.definitions.setdefault(f"{n}({parameters})", body) == body)
+        return self._names[key]
+
+
+def enabled_text(wording: Wording, meaning: Enabled, env: Mapping[int, int]) -> tuple[str, int]:
+    """Return the text of ``enabled`` or ``any_enabled``, and its precedence."""
+    if meaning.but is not None:
+        return f"any_enabled(but {', '.join(meaning.but)})" if meaning.but else "any_enabled()", ATOM
+    arguments = [meaning.actions[0].name, *(wording.text(each, env) for each in meaning.arguments)]
+    return f"enabled({', '.join(arguments)})", ATOM
+
+
+def source_node(site: Site | None) -> ast.AST | None:
+    """Return the expression that ``site`` evaluates, or the assignment whose target it sets."""
+    source = None if site is None else source_of(site.call.code)
+    node = None if site is None or source is None else source.expression(site.call.code, site.offset)
+    return source.parents[node] if source and node and isinstance(getattr(node, "ctx", None), ast.Store) else node
+
+
+def _literal(value: object) -> str:
+    """Return the text of an argument, or nothing for one that only carries the spec's variables, such as ``self``."""
+    if isinstance(value, enum.Enum | VariableBase | Table | Derived):
+        return value.name
+    return str(value).lower() if isinstance(value, int) else repr(value) if isinstance(value, str) else ""
+
+
+def _roots(machine: Machine) -> Iterator[tuple[Expr, Site | None]]:
+    for action in machine.actions:
+        yield from ((each.condition, each.origin) for each in action.guards)
+        for update in action.updates:
+            yield from ((each, update.origin) for each in (update.condition, update.value))
+    for claim in (*machine.properties, *machine.auxiliaries, *machine.terminals, *machine.initial_constraints):
+        if not claim.is_generated:
+            yield from ((each, None) for each in (claim.trigger, claim.condition) if each is not None)

@@ -1,0 +1,202 @@
+"""A machine as it was built, for a reader: parameters are resolved, and helpers keep their names."""
+
+from __future__ import annotations
+
+import ast
+import enum
+import itertools
+import operator
+import re
+import textwrap
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from model.explain.helpers import HelperWording, source_node
+from model.explain.wording import Wording
+from model.language import Action, Const, Expr, Location, Machine, Op, Property, Symbol, Update, VariableBase
+from model.language.origins import Site
+from model.language.types import describe_domain
+from model.language.walking import conjunction, free_symbols
+from model.notebook import Displayed
+from model.trace import show
+from model.verdict import typed
+
+_INDENT = "  "
+
+
+@dataclass(frozen=True, slots=True)
+class Part:
+    """One declaration. ``kind`` is sort, enum, constant, variable, action, helper, or the kind of a property."""
+
+    kind: str
+    name: str
+    head: str
+    lines: tuple[str, ...] = ()
+    doc: str = ""
+    at: Location | None = None
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class Listing(Displayed):
+    """The parts of a machine. Printing it gives the text of ``gangproof show``."""
+
+    _renderer = "model.explain.views:html"
+
+    spec: str
+    parameters: Mapping[str, Any]
+    parts: tuple[Part, ...]
+    warnings: tuple[str, ...] = ()
+
+    def __repr__(self) -> str:
+        return self.text()
+
+    def __getitem__(self, name: str) -> Listing:
+        """Return the listing of one action or property, with the helpers that it uses directly."""
+        parts = [each for each in self.parts if each.name == name]
+        if not parts:
+            known = ", ".join(each.name for each in self.parts if each.lines)
+            raise KeyError(f"{self.spec} has nothing named {name!r}; it has {known}")
+        called = set(re.findall(r"\b\w+\(", " ".join(line for each in parts for line in each.lines)))
+        parts += [each for each in self.parts if each.kind == "helper" and each.name.startswith(tuple(called))]
+        return replace(self, parts=tuple(parts))
+
+    def text(self, width: int = 80) -> str:
+        """Return the listing within ``width`` columns."""
+        lines = wrapped(
+            " ".join([self.spec, *(f"{name}={typed(each)}" for name, each in self.parameters.items())]), width
+        )
+        before = ""
+        for part in self.parts:
+            lines += [""] * (part.kind != before or bool(part.lines))
+            lines += wrapped(part.head, width)
+            lines += textwrap.wrap(part.doc, width, initial_indent=f"{_INDENT}# ", subsequent_indent=f"{_INDENT}# ")
+            lines += [line for each in part.lines for line in wrapped(_INDENT + each, width)]
+            before = part.kind
+        return "\n".join(lines)
+
+
+def wrapped(line: str, width: int = 80) -> list[str]:
+    """Wrap a line of code, and indent its continuation."""
+    indent = " " * (len(line) - len(line.lstrip()) + 4)
+    return textwrap.wrap(line, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+
+
+def listing(machine: Machine) -> Listing:
+    """List ``machine``. The helpers that its actions and properties use are defined at the end."""
+    wording = HelperWording(machine, constructs=True)
+    parts = [*declarations(machine), *behaviour(machine, wording)]
+    parts += [Part("helper", head, f"{head} = {body}") for head, body in sorted(wording.definitions.items())]
+    return Listing(machine.name, dict(machine.parameters), tuple(parts), machine.warnings)
+
+
+def declarations(machine: Machine) -> Iterator[Part]:
+    """Yield the sorts, enums, constants and variables."""
+    for sort, declared in machine.sorts.items():
+        flags = ", symmetric" * declared.symmetric + ", ordered" * declared.ordered
+        yield Part(
+            "sort", sort.__name__, f"sort {sort.__name__} = {{{', '.join(declared.names)}}}{flags}", at=declared.at
+        )
+    for domain in dict.fromkeys(each.domain for each in machine.variables):
+        if isinstance(domain, type) and issubclass(domain, enum.Enum):
+            yield Part(
+                "enum", domain.__name__, f"enum {domain.__name__} = {{{', '.join(each.name for each in domain)}}}"
+            )
+    for table in machine.tables:
+        values = ", ".join(str(value) for _, value in sorted(table.values.items()))
+        yield Part("constant", table.name, f"constant {_indexed(table.name, table.sorts)} = {values}")
+    for variable in machine.variables:
+        head = f"variable {_indexed(variable.label, variable.sorts)}: {describe_domain(variable.domain)}"
+        yield Part("variable", variable.name, f"{head} = {_initial(machine, variable)}", at=variable.at)
+
+
+def behaviour(machine: Machine, wording: Wording) -> Iterator[Part]:
+    """Yield the actions and properties."""
+    for action in machine.actions:
+        head = f"action {action.name}({_typed(action.parameters)})"
+        yield Part("action", action.name, head, tuple(_body(action, wording)), _summary(action.doc), action.at)
+    for claim in (*machine.initial_constraints, *machine.terminals, *machine.properties, *machine.auxiliaries):
+        if not claim.is_generated:
+            kind = "auxiliary" if claim.is_auxiliary else claim.kind.value
+            head = f"{kind} {claim.name}" + (f"({_typed(claim.parameters)})" if claim.parameters else "")
+            yield Part(kind, claim.name, head, tuple(_claim(machine, claim, wording)), _summary(claim.doc), claim.at)
+
+
+def _indexed(name: str, sorts: tuple[type, ...]) -> str:
+    return f"{name}[{', '.join(each.__name__ for each in sorts)}]" if sorts else name
+
+
+def _typed(symbols: tuple[Symbol, ...]) -> str:
+    return ", ".join(f"{each.name}: {describe_domain(each.domain)}" for each in symbols)
+
+
+def _summary(doc: str) -> str:
+    return " ".join(doc.partition("\n\n")[0].split())
+
+
+def _initial(machine: Machine, variable: VariableBase) -> str:
+    cells = [
+        " or ".join(each.name if isinstance(each, enum.Enum) else show(each) for each in choice.values)
+        for _, choice in machine.initial_choices(variable)
+    ]
+    return cells[0] if len(set(cells)) == 1 else ", ".join(cells)
+
+
+def _claim(machine: Machine, claim: Property, wording: Wording) -> Iterator[str]:
+    if claim.trigger is not None:
+        yield f"whenever {wording.text(claim.trigger, {})}"
+    yield ("eventually " if claim.kind.is_liveness else "") + wording.text(claim.condition, {})
+    for each in claim.fairness:
+        others = ", ".join(action.name for action in machine.actions if action not in each.actions)
+        yield f"assuming progress({others and f'but {others}'})" if each.progress else f"assuming {each}"
+
+
+def _body(action: Action, wording: Wording) -> Iterator[str]:
+    as_source = isinstance(wording, HelperWording)
+    for choice in action.choices:
+        yield f"choose {_typed((choice,))}"
+    for guard in action.guards:
+        if not (as_source and _statement(guard.origin) and any(each.origin is guard.origin for each in action.updates)):
+            yield f"require {f'{guard.name}: ' if guard.name and as_source else ''}{wording.text(guard.condition, {})}"
+    shown: set[Site] = set()
+    opened: list[str] = []
+    # A channel records its writes at the end of the body.
+    for update in sorted(action.updates, key=lambda each: each.origin.number if each.origin else 0):
+        site, loops, condition = update.origin, update.binders, update.condition
+        text = _statement(site) if as_source else None
+        if text is not None and site is not None:
+            if site in shown:
+                continue
+            shown.add(site)
+            loops, condition = site.loops, conjunction(site.conditions)
+        blocks = _blocks(loops, condition, wording)
+        common = sum(1 for _ in itertools.takewhile(bool, map(operator.eq, opened, blocks)))
+        yield from (_INDENT * depth + blocks[depth] for depth in range(common, len(blocks)))
+        yield _INDENT * len(blocks) + (text or _write(update, wording))
+        opened = blocks
+
+
+def _statement(site: Site | None) -> str | None:
+    """Return the source of an operation on a set, channel or timer, whose writes are only its encoding."""
+    node = source_node(site) if site is not None and site.is_construct else None
+    return None if node is None else ast.unparse(node)
+
+
+def _blocks(loops: tuple[Symbol, ...], condition: Expr, wording: Wording) -> list[str]:
+    heads = [f"for {each.name} in {describe_domain(each.domain)}:" for each in loops]
+    if not (isinstance(condition, Const) and condition.raw):
+        free = {each.uid for each in free_symbols(condition)}
+        depth = max((number for number, each in enumerate(loops, 1) if each.uid in free), default=0)
+        heads.insert(depth, f"when {wording.text(condition, {})}:")
+    return heads
+
+
+def _write(update: Update, wording: Wording) -> str:
+    indices = ", ".join(wording.text(each, {}) for each in update.indices)
+    cell = f"{update.variable.label}[{indices}]" if indices else update.variable.label
+    match update.value:
+        case Const(value=int(amount)) if update.adds and amount < 0:
+            return f"{cell} -= {-amount}"
+        case Op(op="-", args=(Const(raw=0), amount)) if update.adds:
+            return f"{cell} -= {wording.text(amount, {})}"
+    return f"{cell} {'+=' if update.adds else '='} {wording.text(update.value, {})}"

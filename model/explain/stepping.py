@@ -1,0 +1,237 @@
+"""Steps through a machine by hand, in the interpreter."""
+
+from __future__ import annotations
+
+import enum
+import functools
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from model.errors import QueryError
+from model.explain.calls import read_call
+from model.explain.guards import Conjunct, Part, explain_guards, explain_value
+from model.explain.helpers import HelperWording
+from model.explain.listing import wrapped
+from model.language import Machine, PropertyKind
+from model.notebook import Displayed
+from model.query import read_condition, read_query
+from model.semantics import Fault, Instance, Semantics, State
+from model.trace import NamedState, Step, Trace, Value, named_state, show
+
+_DEPTH = 3
+_MAX_LISTED = 12
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class WhyNot(Displayed):
+    """The guards that keep ``call`` from firing. ``failing`` is empty if it is enabled."""
+
+    _renderer = "model.explain.views:html"
+
+    call: str
+    failing: tuple[Conjunct, ...]
+    is_closest: bool = False
+    """Whether arguments were left open, and ``call`` is the instance with the fewest failing guards."""
+
+    @property
+    def headline(self) -> str:
+        """The answer in one line."""
+        if not self.failing:
+            return f"{self.call} is enabled"
+        return f"{self.call} is disabled{', and no other instance is closer' if self.is_closest else ''}"
+
+    @property
+    def reasons(self) -> tuple[tuple[int, str], ...]:
+        """Each failing guard, and below it the values that decide it, with their depth."""
+        return tuple(dict.fromkeys(line for each in self.failing for line in _reasons(each.part, 0)))
+
+    def __repr__(self) -> str:
+        lines = [line for depth, text in self.reasons for line in wrapped("  " * (depth + 1) + text)]
+        return "\n".join([f"{self.headline}{':' if lines else '.'}", *lines])
+
+
+def _reasons(part: Part, depth: int) -> Iterator[tuple[int, str]]:
+    values = f": {part.compared}" if part.compared not in (None, part.text) else ""
+    yield depth, f"{part.text} is {show(part.value)}{values}"
+    for each in part.parts if depth + 1 < _DEPTH and (isinstance(part.value, bool) and not values) else ():
+        yield from _reasons(each, depth + 1)
+
+
+class _Interpreter(Semantics):
+    """What the runs of one machine share."""
+
+    @functools.cached_property
+    def wording(self) -> HelperWording:
+        return HelperWording(self.machine)
+
+
+class Run(Displayed):
+    """A run of a machine. Its methods return a new run and leave this one as it is, so a run can branch.
+
+    An action is given as ``"allocate", "app1", "node1"`` or as ``"allocate(app1, node1)"``.
+    """
+
+    _renderer = "model.explain.views:html"
+
+    def __init__(self, interpreter: _Interpreter, states: tuple[State, ...], steps: tuple[Step, ...] = ()) -> None:
+        self._interpreter, self._states, self._steps = interpreter, states, steps
+
+    @classmethod
+    def start(cls, machine: Machine, where: str | None = None) -> Run:
+        """Begin in the first initial state, or the first in which the condition ``where`` holds."""
+        interpreter = _Interpreter(machine)
+        query = read_condition(machine, where or "true")
+        for state in interpreter.initial_states():
+            if interpreter.evaluate(query.expr, state, dict(query.elements)):
+                return cls(interpreter, (state,))
+        raise QueryError(f"{where!r} holds in no initial state of {machine.name}")
+
+    @classmethod
+    def from_state(cls, machine: Machine, state: State) -> Run:
+        """Begin in any raw state."""
+        return cls(_Interpreter(machine), (state,))
+
+    @classmethod
+    def following(cls, machine: Machine, trace: Trace, steps: int | None = None) -> Run:
+        """Take the first ``steps`` of ``trace``, which may be a run of another version of the spec."""
+        interpreter, trace = _Interpreter(machine), trace.sound()
+        for state in interpreter.initial_states():
+            if all(trace.initial.get(cell, value) == value for cell, value in named_state(machine, state).items()):
+                run = cls(interpreter, (state,))
+                for step in trace.steps[: _position(steps, len(trace))]:
+                    run = run.do(step.action, *(value for _, value in step.arguments))
+                return run
+        raise QueryError(f"the trace does not begin in an initial state of {machine.name}")
+
+    # ---- moving
+
+    def do(self, action: str, *arguments: object) -> Run:
+        """Take one step. Arguments and choices may be left out at the end if only one value is enabled."""
+        interpreter, state = self._interpreter, self._states[-1]
+        enabled = [each for each in self._instances(action, arguments) if interpreter.is_enabled(each, state)]
+        if not enabled:
+            raise QueryError(f"step {len(self) + 1}: {self.why_not(action, *arguments)!r}")
+        if len(enabled) > 1:
+            listed = ", ".join(map(interpreter.call, enabled[:_MAX_LISTED])) + ", ..." * (len(enabled) > _MAX_LISTED)
+            raise QueryError(f"step {len(self) + 1}: give more arguments, to choose one of {listed}")
+        after = interpreter.fire(enabled[0], state)
+        if isinstance(after, Fault):
+            call = interpreter.call(enabled[0])
+            raise QueryError(f"step {len(self) + 1}: {call} violates {after.kind.value} at {after.at}: {after.message}")
+        return Run(interpreter, (*self._states, after), (*self._steps, interpreter.step(enabled[0], after)))
+
+    def at(self, step: int) -> Run:
+        """Return the run up to ``step``. 0 is the initial state, and -1 undoes the last step."""
+        count = _position(step, len(self))
+        return Run(self._interpreter, self._states[: count + 1], self._steps[:count])
+
+    # ---- asking
+
+    @property
+    def machine(self) -> Machine:
+        """The machine that runs."""
+        return self._interpreter.machine
+
+    @property
+    def state(self) -> NamedState:
+        """The current value of each cell."""
+        return named_state(self.machine, self._states[-1])
+
+    @property
+    def trace(self) -> Trace:
+        """The steps so far."""
+        return Trace(named_state(self.machine, self._states[0]), self._steps)
+
+    @property
+    def violated(self) -> tuple[str, ...]:
+        """The safety properties that the current state or the last step violates."""
+        interpreter, now = self._interpreter, self._states[-1]
+        found = []
+        for each in self.machine.properties:
+            if each.kind is PropertyKind.ALWAYS or (each.kind is PropertyKind.STEP and self._steps):
+                before = now if each.kind is PropertyKind.ALWAYS else self._states[-2]
+                if not interpreter.evaluate(each.condition, before, {}, now):
+                    found.append(each.name)
+        return (*found, *(() if self.enabled() or interpreter.is_terminal(now) else ("deadlock_free",)))
+
+    def enabled(self) -> list[str]:
+        """Return the steps that can be taken now, in the form that `do` accepts."""
+        interpreter = self._interpreter
+        return [
+            interpreter.call(each) for each in interpreter.instances if interpreter.is_enabled(each, self._states[-1])
+        ]
+
+    def why_not(self, action: str, *arguments: object) -> WhyNot:
+        """Explain which guards of a step fail now. Arguments that are left out get the values that come closest."""
+        interpreter, state, instances = self._interpreter, self._states[-1], self._instances(action, arguments)
+
+        def failures(instance: Instance) -> int:
+            env = instance.environment()
+            return sum(not interpreter.evaluate(each.condition, state, env) for each in instance.action.guards)
+
+        closest = min(instances, key=failures)
+        failing = [each for each in explain_guards(interpreter, closest, state, interpreter.wording) if not each.holds]
+        return WhyNot(interpreter.call(closest), tuple(failing), len(instances) > 1)
+
+    def value(self, expression: str) -> Value:
+        """Evaluate an expression such as ``"sum(held[j] for j in Job)"`` in the current state."""
+        query = read_query(self.machine, expression)
+        raw = self._interpreter.evaluate(query.expr, self._states[-1], dict(query.elements))
+        return self._interpreter.wording.value(query.expr, raw)
+
+    def expect(self, condition: str) -> Run:
+        """Raise AssertionError unless a condition such as ``"phase[job1] == RUNNING"`` holds now. Return this run."""
+        __tracebackhide__ = True
+        query, state = read_condition(self.machine, condition), self._states[-1]
+        if not self._interpreter.evaluate(query.expr, state, dict(query.elements)):
+            part = explain_value(self._interpreter, query.expr, dict(query.elements), state)
+            lines = ["  " * depth + text for depth, text in _reasons(part, 0)]
+            raise AssertionError(f"after step {len(self)}: " + "\n".join(lines))
+        return self
+
+    def __len__(self) -> int:
+        return len(self._steps)
+
+    def __bool__(self) -> bool:
+        return True
+
+    def __repr__(self) -> str:
+        enabled = self.enabled()
+        more = f" and {len(enabled) - _MAX_LISTED} more" * (len(enabled) > _MAX_LISTED)
+        violated = wrapped(f"Violated: {', '.join(self.violated)}") if self.violated else []
+        listed = wrapped(f"Enabled: {', '.join(enabled[:_MAX_LISTED]) or 'nothing'}{more}")
+        return "\n".join([self.trace.table(), "", *violated, *listed])
+
+    def _instances(self, action: str, arguments: tuple[object, ...]) -> list[Instance]:
+        machine, interpreter = self.machine, self._interpreter
+        if not isinstance(action, str):
+            raise QueryError(f"give an action by its name, not {action!r}")
+        exact = [
+            each
+            for each in interpreter.instances
+            if action.startswith(each.action.name) and interpreter.call(each) == action
+        ]
+        if exact and not arguments:  # an element's name need not be an identifier
+            return exact
+        name, written = read_call(machine, action)
+        given = (*written, *(each.name if isinstance(each, enum.Enum) else show(each) for each in arguments))  # type: ignore[arg-type]
+        symbols = next(each.symbols for each in machine.actions if each.name == name)
+        if len(given) > len(symbols):
+            raise QueryError(f"{name} takes ({', '.join(each.name for each in symbols)}), found {len(given)} arguments")
+        values = []
+        for symbol, word in zip(symbols, given, strict=False):
+            known = {machine.show(symbol.domain, raw): raw for raw in machine.values(symbol.domain)}
+            if word not in known:
+                raise QueryError(f"{name}: {symbol.name} must be one of {', '.join(list(known)[:20])}, not {word}")
+            values.append(known[word])
+        return [
+            each
+            for each in interpreter.instances
+            if each.action.name == name and list(each.values[: len(given)]) == values
+        ]
+
+
+def _position(step: int | None, length: int) -> int:
+    if step is not None and not -length <= step <= length:
+        raise QueryError(f"there is no step {step}; the run has steps 0 to {length}")
+    return length if step is None else step + length if step < 0 else step

@@ -1,0 +1,133 @@
+"""Records which call in a spec's source built each expression, guard and write.
+
+The checks for slips use this to find expressions that are lost, and listings use it to keep the names of helpers.
+"""
+
+from __future__ import annotations
+
+import itertools
+import os
+import sys
+from collections.abc import Iterator
+from contextvars import ContextVar
+from types import CodeType, FrameType
+from typing import TYPE_CHECKING
+
+from model.language.errors import LANGUAGE
+from model.language.source import remember
+
+if TYPE_CHECKING:
+    from model.language.expressions import Expr, Symbol
+
+_CONSTRUCTS = tuple(LANGUAGE + name for name in (f"data{os.sep}", "indexing.py", "order.py"))
+_numbers = itertools.count()
+
+
+class Call:
+    """One run of a function of the spec, started by the instruction at ``offset`` of ``caller``."""
+
+    __slots__ = ("arguments", "caller", "code", "offset")
+
+    def __init__(self, frame: FrameType, caller: Call | None, offset: int) -> None:
+        self.code = code = frame.f_code
+        self.caller, self.offset = caller, offset
+        remember(code)
+        values = frame.f_locals if self.is_helper else {}
+        names = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
+        self.arguments: dict[str, object] = {name: values[name] for name in names if name in values}
+
+    @property
+    def is_helper(self) -> bool:
+        """Whether it is a named function below the body, rather than the body, a generator or a lambda."""
+        return self.caller is not None and not self.code.co_name.startswith("<")
+
+    def stack(self) -> Iterator[Call]:
+        """Yield this call and its callers."""
+        call: Call | None = self
+        while call is not None:
+            yield call
+            call = call.caller
+
+
+class Site:
+    """One use of the language, such as an operator or a ``require``, by the instruction at ``offset`` of ``call``."""
+
+    __slots__ = ("built", "call", "conditions", "has_effect", "is_construct", "loops", "number", "offset")
+
+    def __init__(self, call: Call, frame: FrameType, entry: CodeType) -> None:
+        self.call, self.offset = call, frame.f_lasti
+        self.number = next(_numbers)
+        """Increases in the order of execution."""
+        self.built: list[object] = []
+        self.has_effect = False
+        """Whether it records a guard, a choice or a write."""
+        self.loops: tuple[Symbol, ...] = ()
+        self.conditions: tuple[Expr, ...] = ()
+        """With ``loops``, the ``when`` blocks and ``for`` statements around its effect."""
+        self.is_construct = entry.co_filename.startswith(_CONSTRUCTS)
+        """Whether it uses a set, channel, timer, record or element, whose expressions are an encoding."""
+
+    def stack(self) -> Iterator[tuple[CodeType, int]]:
+        """Yield the running instructions, innermost first."""
+        offset = self.offset
+        for call in self.call.stack():
+            yield call.code, offset
+            offset = call.offset
+
+
+class Origins:
+    """The sites of one body, which runs below the frame ``top``."""
+
+    def __init__(self, top: FrameType) -> None:
+        self._top = top
+        self._calls: dict[FrameType, Call] = {}
+        self._sites: dict[FrameType, Site] = {}
+
+    @property
+    def sites(self) -> list[Site]:
+        """The sites in the order of execution."""
+        return list(self._sites.values())
+
+    def site(self) -> Site | None:
+        """Return the running site, or None if the language itself declares the body."""
+        entry = sys._getframe(1)
+        frame = entry.f_back
+        while frame is not None and frame is not self._top and frame.f_code.co_filename.startswith(LANGUAGE):
+            entry, frame = frame, frame.f_back
+        if frame is None or frame is self._top:
+            return None
+        found = self._sites.get(entry)
+        if found is None:
+            found = self._sites[entry] = Site(self._call(frame), frame, entry.f_code)
+        return found
+
+    def _call(self, frame: FrameType) -> Call:
+        found = self._calls.get(frame)
+        if found is None:
+            above = frame.f_back
+            while above is not None and above is not self._top and above.f_code.co_filename.startswith(LANGUAGE):
+                above = above.f_back
+            if above is None or above is self._top:
+                found = Call(frame, None, 0)
+            else:
+                found = Call(frame, self._call(above), above.f_lasti)
+            self._calls[frame] = found
+        return found
+
+
+ORIGINS: ContextVar[Origins | None] = ContextVar("the origins in the open body", default=None)
+
+
+def current_site() -> Site | None:
+    """Return the running site of the body that is being read, if there is one."""
+    origins = ORIGINS.get()
+    return None if origins is None else origins.site()
+
+
+def note_built(value: object) -> Site | None:
+    """Record that the running site has built ``value``, and return the site."""
+    origins = ORIGINS.get()
+    site = None if origins is None else origins.site()
+    if site is not None:
+        site.built.append(value)
+    return site

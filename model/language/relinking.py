@@ -1,0 +1,158 @@
+"""Brings a machine's references up to date after its actions or variables have changed.
+
+``enabled`` and ``any_enabled`` are copies of guards, and fairness lists actions. Each must follow a change by name.
+"""
+
+from __future__ import annotations
+
+import copy
+import operator
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, TypeVar
+
+from model.language import enabling
+from model.language.errors import SpecError, standing_at
+from model.language.expressions import Const, Expr, Ite, Op, Read
+from model.language.fairness import Each, Fairness
+from model.language.properties import AllCases, Property
+from model.language.variables import VariableBase
+from model.language.walking import children
+
+if TYPE_CHECKING:
+    from model.language.machine import Action, Machine
+
+T = TypeVar("T")
+
+
+class Relinker:
+    """Rewrites the parts of ``machine``. A part that needs no change stays the same object.
+
+    ``variables`` maps the identity of a replaced variable to its successor. ``known`` names the actions that the
+    machine's fairness was written for.
+    """
+
+    def __init__(self, machine: Machine, variables: Mapping[int, VariableBase], known: frozenset[str]) -> None:
+        self._actions = {each.name: each for each in machine.actions}
+        self._variables, self._known = variables, known
+        self._done: dict[str, Action] = {}
+        self._open: list[str] = []
+        self._rewritten: dict[int, Expr] = {}
+
+    def action(self, name: str) -> Action:
+        """Return the action ``name`` with current references."""
+        if name in self._open:
+            cycle = " and ".join(self._open[self._open.index(name) :])
+            raise SpecError(f"the guards of {cycle} depend on each other through enabled()", self._actions[name].at)
+        if name not in self._done:
+            self._open.append(name)
+            old = self._actions[name]
+            guards = tuple(_with(each, condition=self._expr(each.condition)) for each in old.guards)
+            self._open.pop()
+            self._done[name] = _with(old, guards=_same(guards, old.guards))
+            updates = tuple(
+                _with(
+                    each,
+                    variable=self._variables.get(id(each.variable), each.variable),
+                    value=self._expr(each.value),
+                    condition=self._expr(each.condition),
+                )
+                for each in old.updates
+            )
+            self._done[name] = _with(self._done[name], updates=_same(updates, old.updates))
+        return self._done[name]
+
+    def property(self, old: Property) -> Property:
+        """Return the property with current references."""
+        fairness = tuple(each for each in map(self._fairness, old.fairness) if each is not None)
+        return _with(
+            old,
+            condition=self._expr(old.condition),
+            trigger=None if old.trigger is None else self._expr(old.trigger),
+            premises=_same(tuple(map(self._expr, old.premises)), old.premises),
+            fairness=_same(fairness, old.fairness),
+        )
+
+    def _expr(self, expr: Expr) -> Expr:
+        found = self._rewritten.get(id(expr))
+        if found is None:
+            found = self._rewritten[id(expr)] = self._enabled(expr) if expr.stands_for else self._rebuilt(expr)
+        return found
+
+    def _rebuilt(self, expr: Expr) -> Expr:
+        if isinstance(expr, Read):
+            if id(expr.variable) in self._variables:
+                expr = copy.copy(expr)
+                expr.variable = self._variables[id(expr.variable)]
+            return expr
+        before = children(expr)
+        below = tuple(map(self._expr, before))
+        if all(map(operator.is_, before, below)):
+            return expr
+        other = copy.copy(expr)
+        if isinstance(other, AllCases):
+            other.cases = tuple(map(self._expr, other.cases))
+        if isinstance(other, Op):
+            other.args = below
+        elif isinstance(other, Ite):
+            other.condition, other.then, other.otherwise = below
+        else:
+            (other.body,) = below  # type: ignore[attr-defined]  # a quantifier or after()
+        return other
+
+    def _enabled(self, expr: Expr) -> Expr:
+        meaning, owner = expr.stands_for, self._open[-1:]
+        assert meaning is not None
+        names = [each.name for each in meaning.actions]
+        if meaning.but is not None:
+            names = [each for each in self._actions if each not in (*meaning.but, *owner)]
+        elif names == owner:  # the replacement of an action may refer to the guard that it replaces
+            return self._rebuilt(enabling.marked(expr, None))
+        actions = [self.action(each) for each in names if each in self._actions]
+        if [id(each.guards) for each in actions] == [id(each.guards) for each in meaning.actions]:
+            return expr
+        with standing_at(expr.at):
+            if meaning.but is not None:
+                found = enabling.any_enabled(actions, meaning.but)
+            else:
+                found = (
+                    enabling.enabled(actions[0], meaning.arguments)
+                    if actions
+                    else enabling.marked(Const(False), meaning)
+                )
+        found.origin = expr.origin
+        return found
+
+    def _fairness(self, old: Fairness) -> Fairness | None:
+        members = {each.action.name: each for each in old.members() if each.action.name in self._actions}
+        if old.progress:
+            names = [each for each in self._actions if each in members or each not in self._known]
+            return _with(old, actions=_same(tuple(map(self.action, names)), old.actions)) if names else None
+        current = [self._member(each, old) for each in members.values()]
+        actions = _same(tuple(each.action for each in current), old.actions)
+        if actions is old.actions or not current:
+            return old if current else None
+        others = tuple(each.parameters for each in current[1:])
+        return replace(old, actions=actions, apart=current[0].parameters, also_apart=others)
+
+    def _member(self, old: Each, fairness: Fairness) -> Each:
+        action = self.action(old.action.name)
+        by_name = {each.name: each for each in action.parameters}
+        if [each.type for each in action.parameters] == [each.type for each in old.action.parameters]:
+            if by_name.keys() != {each.name for each in old.action.parameters}:
+                by_name = dict(zip((each.name for each in old.action.parameters), action.parameters, strict=True))
+        for each in old.parameters:
+            if each.name not in by_name or by_name[each.name].type != each.type:
+                raise SpecError(
+                    f"{action.name} needs the parameter {each.name} for {fairness} at {fairness.at}", action.at
+                )
+        return Each(action, tuple(by_name[each.name] for each in old.parameters))
+
+
+def _same(new: tuple[T, ...], old: tuple[T, ...]) -> tuple[T, ...]:
+    return old if len(new) == len(old) and all(map(operator.is_, new, old)) else new
+
+
+def _with(part: T, **fields: object) -> T:
+    is_unchanged = all(getattr(part, name) is value for name, value in fields.items())
+    return part if is_unchanged else replace(part, **fields)  # type: ignore[type-var]

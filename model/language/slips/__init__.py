@@ -1,0 +1,127 @@
+"""Finds code that is probably a slip, but may be deliberate. While a spec has any, none of its properties HOLDS.
+
+- `lost`: every expression that is built must reach the machine.
+- `dead_code` and `undeclared`: code that no parameter excludes must run.
+- `misread`: Python must mean what the code seems to say.
+- `trivial`: a property must depend on the state, and a step property on the step.
+
+The comment ``# intended`` accepts a line. Certain mistakes are errors instead, raised while the spec is read.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from collections import ChainMap
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from types import CodeType, FrameType, FunctionType
+from typing import TYPE_CHECKING
+
+from model.language.bytecode import line_at
+from model.language.errors import LANGUAGE, Location, SpecError
+from model.language.origins import Site
+from model.language.source import remember, source_of
+
+if TYPE_CHECKING:
+    from model.language.machine import Machine
+    from model.language.tracing import Recording
+
+BUNDLED = tuple(f"{Path(LANGUAGE).parents[1] / name}{os.sep}" for name in ("model", "specs"))
+"""The project's tests check the specs in these folders, which spares every run the time."""
+
+_INTENDED = re.compile(r"#\s*intended\b", re.IGNORECASE)
+
+
+@dataclass
+class Audit:
+    """The code that has declared a machine, with the values of its names."""
+
+    scopes: dict[int, tuple[CodeType, Mapping[str, object]]] = field(default_factory=dict)
+    """The functions, modules and notebook cells that declare its parts, by identity."""
+    functions: dict[int, tuple[CodeType, Mapping[str, object]]] = field(default_factory=dict)
+    """The bodies and their helpers."""
+    lost: list[Site] = field(default_factory=list)
+    reached: set[Location] = field(default_factory=set)
+    """The lines of bodies and helpers that have used the language."""
+    failed: dict[str, tuple[Location, str]] = field(default_factory=dict)
+    """The declarations that ended with an error, by name."""
+    _found: tuple[str, ...] | None = None
+
+    def copy(self) -> Audit:
+        """Return an audit that later declarations extend separately."""
+        return Audit(dict(self.scopes), dict(self.functions), list(self.lost), set(self.reached), dict(self.failed))
+
+    def note_scope(self, frame: FrameType) -> None:
+        """Record that ``frame`` declares a part of the machine."""
+        code, self._found = frame.f_code, None
+        remember(code)
+        own = {} if frame.f_locals is frame.f_globals else dict(frame.f_locals)
+        self.scopes[id(code)] = code, ChainMap(own, frame.f_globals)
+
+    def note_spec(self, function: FunctionType) -> None:
+        """Record a function that has returned the machine."""
+        self._found = None
+        remember(function.__code__)
+        self.scopes.setdefault(id(function.__code__), (function.__code__, function.__globals__))
+
+    def note_failure(self, name: str, at: Location, error: SpecError) -> None:
+        """Record that the action or property ``name`` could not be declared."""
+        self._found = None
+        self.failed[name] = at, f"{name} is not part of the spec, because its declaration failed: {error.message}"
+
+    def note_functions(self, functions: Iterable[tuple[CodeType, Mapping[str, object]]]) -> None:
+        """Record a body and its helpers."""
+        for code, values in functions:
+            if not code.co_filename.startswith(BUNDLED):
+                remember(code)
+                self.functions[id(code)] = code, values
+
+    def note_body(self, recording: Recording, sites: list[Site], result: object) -> None:
+        """Record what a body has built, and what of that it has lost."""
+        self._found = None
+        if not all(site.call.code.co_filename.startswith(BUNDLED) for site in sites):
+            from model.language.slips.lost import unused_sites
+
+            self.lost += unused_sites(sites, recording.expressions(result))
+            running = {(id(code), offset): code for site in sites for code, offset in site.stack()}
+            self.reached.update(
+                Location(code.co_filename, line_at(code, offset)) for (_, offset), code in running.items()
+            )
+
+    def warnings(self, machine: Machine) -> tuple[str, ...]:
+        """Return one message for each suspicious line that is not marked as intended."""
+        if self._found is None:
+            self._found = self._warnings(machine)
+        return self._found
+
+    def _warnings(self, machine: Machine) -> tuple[str, ...]:
+        codes = [code for code, _ in (*self.scopes.values(), *self.functions.values())]
+        if all(code.co_filename.startswith(BUNDLED) for code in codes):
+            return ()
+        lines = {code.co_filename: remember(code) for code in codes}
+        found: dict[Location, str] = {}
+        for at, problem in self._findings(machine):
+            is_marked = _INTENDED.search("".join(lines.get(at.file, ())[at.line - 1 : at.line]))
+            if not is_marked and not at.file.startswith(BUNDLED):
+                found.setdefault(at, f"{at}: {problem}. If this is deliberate, end the line with '# intended'.")
+        return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
+
+    def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:
+        from model.language.slips import dead_code, lost, misread, trivial, undeclared
+        from model.language.slips.names import Names
+
+        names = Names()
+        for code, values in (*self.functions.values(), *self.scopes.values()):
+            if not code.co_filename.startswith(BUNDLED) and (source := source_of(code)) is not None:
+                names.add(source, code, values)
+        yield from self.failed.values()
+        yield from undeclared.findings(self, machine)
+        for file in names.files.values():
+            for node in file.nodes():
+                for rule in (dead_code.findings, misread.findings):
+                    for place, problem in rule(node, file, self.reached):
+                        yield Location(file.source.file, place.lineno), problem
+        yield from lost.findings(self.lost, names)
+        yield from trivial.findings(machine, names)

@@ -1,0 +1,171 @@
+"""Finds code that does not run, or does not run to its end, whatever the spec's parameters are."""
+
+from __future__ import annotations
+
+import ast
+import contextlib
+import enum
+import inspect
+import itertools
+from collections.abc import Collection, Iterator
+from typing import TypeAlias
+
+from model.language.errors import Location, SpecError
+from model.language.slips.names import UNKNOWN, File, quoted
+
+Findings: TypeAlias = Iterator[tuple[ast.stmt | ast.expr | ast.excepthandler | ast.pattern, str]]
+
+_MISTAKES = (BaseException, Exception, AttributeError, NameError, TypeError, ValueError, SpecError)
+
+
+def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findings:
+    """Yield the places in ``node`` itself, not in its children, with their problems."""
+    for field in ("body", "orelse", "finalbody"):
+        block = getattr(node, field, None)
+        for before, statement in itertools.pairwise(block) if isinstance(block, list) else ():
+            if (way_out := _way_out(before)) is not None:
+                word = type(way_out).__name__.lower()
+                yield statement, f"this never runs, because it comes after the {word} in line {way_out.lineno}"
+                break
+    for test in _tests(node):
+        if (why := _why_fixed(test, file)) is not None:
+            yield test, f"{quoted(test)} is a test with a fixed result, so some code never runs: {why}"
+    match node:
+        case ast.If(test=test):
+            later = node
+            while len(later.orelse) == 1 and isinstance(later := later.orelse[0], ast.If):  # type: ignore[assignment]
+                if ast.dump(later.test) == ast.dump(test):
+                    yield later, f"this branch never runs, because line {node.lineno} has the same test"
+        case ast.For(body=[*_, last]) if isinstance(way_out := _way_out(last), ast.Return | ast.Break):
+            if not any(isinstance(each, ast.Continue) for each in ast.walk(node)):
+                yield way_out, f"this ends the loop of line {node.lineno} in its first round"
+        case ast.Match(subject=subject, cases=cases) if file.is_symbolic(subject):
+            yield cases[0].pattern, f"match cannot see the value of {quoted(subject)}; use ite() or when()"
+        case ast.Expr(value=value) if file.is_iterator(value):
+            yield node, f"{quoted(value)} is lazy, so its code never runs"
+        case ast.Try(body=body, handlers=handlers):
+            for handler in handlers:
+                if not isinstance(_way_out(handler.body[-1]), ast.Raise):
+                    yield from _swallowed(body, handler, handler.type, file, reached)
+        case ast.With(body=body, items=[ast.withitem(context_expr=ast.Call() as manager), *_]):
+            if file.value(manager.func) is contextlib.suppress:
+                yield from _swallowed(body, manager, manager, file, reached)
+    if isinstance(node, ast.For | ast.comprehension) and _is_empty(node.iter, file):
+        yield node.iter, f"{quoted(node.iter)} is always empty, so its loop never runs"
+
+
+def _way_out(statement: ast.stmt) -> ast.stmt | None:
+    """Return a statement by which every path through ``statement`` leaves the block."""
+    match statement:
+        case ast.Return() | ast.Raise() | ast.Break() | ast.Continue():
+            return statement
+        case ast.If(body=[*_, then], orelse=[*_, otherwise]):
+            return _way_out(then) and _way_out(otherwise)
+        case ast.With(body=[*_, ast.Return() as last]):
+            return last
+    return None
+
+
+def _tests(node: ast.AST) -> list[ast.expr]:
+    """Return the children of ``node`` whose truth Python tests."""
+    match node:
+        case ast.While(test=ast.Constant(value=True)):
+            return []
+        case ast.If(test=test) | ast.IfExp(test=test) | ast.While(test=test):
+            return _operands(test)
+        case ast.comprehension(ifs=tests):
+            return [each for test in tests for each in _operands(test)]
+        case ast.BoolOp(values=[*tested, _]):
+            return [each for each in tested if not isinstance(each, ast.BoolOp)]  # as in `c and a or b`
+        case ast.UnaryOp(op=ast.Not(), operand=operand):
+            return _operands(operand)
+    return []
+
+
+def _operands(test: ast.expr) -> list[ast.expr]:
+    return [each for value in test.values for each in _operands(value)] if isinstance(test, ast.BoolOp) else [test]
+
+
+def _why_fixed(test: ast.expr, file: File) -> str | None:
+    """Return why no parameter can change the result of ``test``. A named constant counts as a parameter."""
+    value = file.value(test)
+    match test:
+        case ast.UnaryOp(op=ast.Invert()):
+            return "on a Python bool, ~ gives -1 or -2, which are both true; use 'not'"
+        case ast.BinOp(op=ast.BitOr(), left=left, right=right):
+            return next((_why_fixed(each, file) for each in (left, right) if isinstance(each, ast.UnaryOp)), None)
+        case ast.Attribute(value=owner) if isinstance(value, enum.Enum) and isinstance(file.value(owner), type):
+            return "it is a constant; compare with each member, as in among(x, A, B)"
+        case ast.Constant() | ast.Lambda() | ast.Dict(keys=[ast.expr(), *_]):
+            return "it is a constant"
+        case ast.Tuple(elts=items) | ast.List(elts=items) | ast.Set(elts=items):
+            return None if any(isinstance(each, ast.Starred) for each in items) else "it tests the length of a literal"
+        case ast.Call(func=function) if file.is_language(function, "require"):
+            return "require() returns None"
+        case ast.Compare(left=left, ops=[op], comparators=[right]):
+            return _why_same_answer(left, op, right, file)
+    if inspect.isfunction(value) and isinstance(test, ast.Attribute) and not hasattr(value, "__gangproof_action__"):
+        return "the method is not called"
+    return "an iterator is always true" if file.is_iterator(test) else None
+
+
+def _why_same_answer(left: ast.expr, op: ast.cmpop, right: ast.expr, file: File) -> str | None:
+    if ast.dump(left) == ast.dump(right):
+        return "both sides are the same"
+    options = [right] if isinstance(op, ast.Eq | ast.NotEq | ast.Is | ast.IsNot) else getattr(right, "elts", [])
+    for option in options:
+        for a, b in itertools.permutations((file.value(left), file.value(option))):
+            if b is UNKNOWN or b is None or isinstance(a, type(b)) or isinstance(b, type(a)):
+                continue
+            if (isinstance(a, enum.Enum) and not isinstance(a, int)) or (isinstance(a, int) and isinstance(b, str)):
+                return f"a value of type {type(a).__name__} never equals one of type {type(b).__name__}"
+    return None
+
+
+def _is_empty(values: ast.expr, file: File) -> bool:
+    match values:
+        case ast.Call(func=function, args=[_, *_] as bounds) if file.value(function) is range:
+            try:
+                return not range(*map(ast.literal_eval, bounds))
+            except (ValueError, TypeError):
+                match bounds:  # range(size, 0) lacks its step, and range(k, k) a second bound
+                    case [_, ast.Constant(value=0)]:
+                        return not isinstance(bounds[0], ast.UnaryOp)
+                return len(bounds) == 2 and ast.dump(bounds[0]) == ast.dump(bounds[1])
+    return isinstance(values, ast.List | ast.Tuple) and not values.elts
+
+
+def _swallowed(
+    body: list[ast.stmt],
+    handler: ast.ExceptHandler | ast.expr,
+    caught: ast.expr | None,
+    file: File,
+    reached: Collection[Location],
+) -> Findings:
+    """The language cannot see an error of Python's that the spec catches, but it knows which lines have run."""
+    statements = [
+        each for top in body for each in ast.walk(top) if isinstance(each, ast.stmt) and _is_effect(each, file)
+    ]
+    if statements and (
+        caught is None
+        or any(file.value(each) in _MISTAKES for each in ast.walk(caught) if isinstance(file.value(each), type))
+    ):
+        yield handler, f"this would hide a mistake in line {statements[0].lineno}, and the spec would go on without it"
+    for each in statements:
+        lines = range(each.lineno, (each.end_lineno or each.lineno) + 1)
+        around = itertools.takewhile(lambda node: node is not file.source.parents[body[0]], file.source.ancestors(each))
+        if not isinstance(each, ast.FunctionDef) and not any(map(file.is_decision, around)):
+            if reached and not any(Location(file.source.file, line) in reached for line in lines):
+                yield handler, f"this has caught an error, so line {each.lineno} is not part of the spec"
+
+
+def _is_effect(statement: ast.stmt, file: File) -> bool:
+    """Return whether ``statement`` seems to declare, require, write or return a part of the machine."""
+    if isinstance(statement, ast.FunctionDef):
+        return any(isinstance(node, ast.Attribute) for each in statement.decorator_list for node in ast.walk(each))
+    if not isinstance(statement, ast.Expr | ast.Assign | ast.AugAssign | ast.Return):
+        return False
+    uses = (
+        each for each in ast.walk(statement) if isinstance(each, ast.Call | ast.Subscript | ast.Compare | ast.Attribute)
+    )
+    return any(file.is_symbolic(node) for each in uses for node in ast.walk(each) if isinstance(node, ast.expr))

@@ -1,0 +1,202 @@
+"""Finds Python that means something other than it seems to say."""
+
+from __future__ import annotations
+
+import ast
+import itertools
+from collections.abc import Collection
+
+from model.language.errors import Location
+from model.language.slips.dead_code import Findings
+from model.language.slips.names import UNKNOWN, File, quoted
+from model.language.source import Function
+
+INTROSPECTION = (isinstance, type, hasattr, getattr, callable)
+
+
+def findings(node: ast.AST, file: File, _: Collection[Location]) -> Findings:
+    """Yield the places in ``node`` itself, not in its children, with their problems."""
+    match node:
+        case ast.UnaryOp(op=ast.Invert(), operand=operand) if _is_python_bool(operand, file):
+            yield node, f"{quoted(node)} is -1 or -2, because ~ negates only expressions; use 'not'"
+        case ast.Assign(targets=[ast.Subscript() | ast.Attribute()], value=ast.UnaryOp(op=ast.UAdd())):
+            yield node, "'=+' assigns; to add, write '+='"
+        case ast.Assign(targets=[ast.Name() as name], value=value) if _is_never_read(name, value, file):
+            yield node, f"{name.id} is never used, so {quoted(value)} is not part of the spec"
+        case ast.Expr(value=value) if _is_outside_bodies(node, file) and _is_condition(value, file):
+            yield node, f"{quoted(value)} is outside any action or property, so it is not part of the spec"
+        case ast.Compare(left=left, comparators=[right]) if file.is_symbolic(node):
+            yield from _repeated([left, right])
+            yield from _alternatives([left, right], file)
+        case ast.BinOp(op=ast.BitAnd() | ast.BitOr() | ast.Sub() as op) if file.is_symbolic(node):
+            yield from _repeated([node.left, node.right] if isinstance(op, ast.Sub) else _chain(node, type(op)))
+        case ast.Dict(keys=keys):
+            yield from _repeated([each for each in keys if each is not None])
+        case ast.Call():
+            yield from _call(node, file)
+        case ast.GeneratorExp():
+            yield from _unused_elements(node, file)
+        case ast.Name(ctx=ast.Load()) | ast.Attribute(ctx=ast.Load()):
+            yield from _used_up(node, file)
+    if isinstance(node, Function | ast.GeneratorExp):
+        yield from _late_binding(node, file)
+
+
+def _is_python_bool(node: ast.expr, file: File) -> bool:
+    if (value := file.value(node)) is not UNKNOWN:
+        return isinstance(value, bool)
+    match node:
+        case ast.Compare(left=left, comparators=others):
+            values = map(file.value, (left, *others))
+            return all(each is not UNKNOWN for each in values) and not any(map(file.is_symbolic, (left, *others)))
+        case ast.BoolOp(values=operands):
+            return all(_is_python_bool(each, file) for each in operands)
+        case ast.Name():
+            return file.always(node, lambda each: _is_python_bool(each, file))
+    return isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
+
+
+def _is_condition(node: ast.expr, file: File) -> bool:
+    is_call = isinstance(node, ast.Call) and isinstance(node.func, ast.Name)
+    return (is_call or isinstance(node, ast.Compare | ast.BinOp | ast.UnaryOp)) and file.is_symbolic(node)
+
+
+def _is_outside_bodies(node: ast.AST, file: File) -> bool:
+    """Inside a body, `lost` knows what became of an expression."""
+    function = file.source.enclosing(node)
+    return any(
+        isinstance(each, ast.FunctionDef) and each.decorator_list for each in ast.walk(function) if each is not function
+    )
+
+
+def _is_never_read(name: ast.Name, value: ast.expr, file: File) -> bool:
+    is_public = not name.id.startswith("_") and file.owner(name) is not file.source.tree
+    return is_public and not file.uses(name, ast.Load) and _is_outside_bodies(name, file) and _is_condition(value, file)
+
+
+def _chain(node: ast.expr, op: type[ast.operator]) -> list[ast.expr]:
+    is_link = isinstance(node, ast.BinOp) and isinstance(node.op, op)
+    return [*_chain(node.left, op), *_chain(node.right, op)] if is_link else [node]  # type: ignore[attr-defined]
+
+
+def _repeated(operands: list[ast.expr]) -> Findings:
+    seen: set[str] = set()
+    for each in operands:
+        if (text := ast.dump(each)) in seen and "choose" not in text:
+            yield each, f"{quoted(each)} is written twice, where something else was probably meant"
+        seen.add(text)
+
+
+def _alternatives(operands: list[ast.expr], file: File) -> Findings:
+    """``x == (A or B)`` and ``x == 1 | 2`` compare with one value."""
+    for each in operands:
+        match each:
+            case ast.BoolOp(values=values) if not any(_is_python_bool(v, file) or file.is_symbolic(v) for v in values):
+                parent = file.source.parents[each]
+                if isinstance(parent, ast.Compare) and not isinstance(parent.ops[0], ast.Eq | ast.NotEq):
+                    continue  # a default, as in x < (limit or 3)
+            case ast.BinOp(op=ast.BitOr() | ast.BitAnd(), left=left, right=right):
+                if type(file.value(left)) is not int or type(file.value(right)) is not int:
+                    continue
+            case _:
+                continue
+        yield each, f"Python makes one value of {quoted(each)}; to compare with several, use among(x, A, B)"
+
+
+def _call(node: ast.Call, file: File) -> Findings:
+    if any(file.value(node.func) is each for each in INTROSPECTION) and node.args and file.is_symbolic(node.args[0]):
+        about_language = any(
+            file.is_language(each) for given in node.args[1:] for each in getattr(given, "elts", [given])
+        )
+        if not about_language and not (file.value(node.func) is getattr and len(node.args) == 2):
+            yield node, f"{quoted(node)} inspects a symbol, not its value, so it is the same in every state"
+    elif file.is_language(node.func, "among", "one_of", "implies", "require"):
+        yield from _repeated(node.args)
+        yield from _alternatives(node.args, file) if file.is_language(node.func, "among", "one_of") else ()
+    elif file.is_language(node.func, "ite"):
+        yield from _repeated(node.args[1:])
+
+
+def _unused_elements(node: ast.GeneratorExp, file: File) -> Findings:
+    """``all_(x[j] for k in Job)`` is about one job."""
+    names = [each for each in ast.walk(node) if isinstance(each, ast.Name) and isinstance(each.ctx, ast.Load)]
+    bound = [(each.target, each.iter) for each in node.generators if file.is_sort(each.iter)]
+    for number, (target, sort) in enumerate(bound):
+        if isinstance(target, ast.Name) and not target.id.startswith("_"):
+            is_hidden = any(ast.dump(later) == ast.dump(target) for later, _ in bound[number + 1 :])
+            is_used = any(each.id == target.id and file.owner(each) is node for each in names)
+            if is_hidden or (not is_used and any(file.sort_of(each) is file.value(sort) for each in names)):
+                yield target, f"this quantifier never uses its {target.id}, but another element of {ast.unparse(sort)}"
+
+
+def _used_up(node: ast.Name | ast.Attribute, file: File) -> Findings:
+    if not (_is_consumed(node, file) and file.is_iterator(node)):
+        return
+    if isinstance(node, ast.Name):
+        owner, stores = file.owner(node), file.uses(node, ast.Store)
+        loads = sorted(file.uses(node, ast.Load), key=lambda each: (each.lineno, each.col_offset))
+        earlier = [each for each in loads[: loads.index(node)] if _is_consumed(each, file)]
+        is_second = len(stores) < 2 and any(not _are_alternatives(each, node, file) for each in earlier)
+        is_shared = owner is file.source.tree and owner not in file.values  # by every machine that is built
+        if not (is_second or is_shared or _is_repeated(node, stores[0] if stores else owner, file)):
+            return
+    yield node, f"{ast.unparse(node)} is an iterator, which is empty after its first use; make it a list"
+
+
+def _is_consumed(node: ast.expr, file: File) -> bool:
+    parent = file.source.parents[node]
+    if isinstance(parent, ast.Call):
+        return node in parent.args and file.value(parent.func) not in (next, print, isinstance, itertools.islice)
+    return isinstance(parent, ast.Starred | ast.Compare) or getattr(parent, "iter", None) is node
+
+
+def _are_alternatives(first: ast.AST, second: ast.AST, file: File) -> bool:
+    """Return whether the nodes are in different branches of one ``if``."""
+    a, b = ([each, *file.source.ancestors(each)] for each in (first, second))
+    common = next(each for each in a if each in b)
+    mine, theirs = a[a.index(common) - 1], b[b.index(common) - 1]
+    if isinstance(common, ast.If):
+        return mine in common.body and theirs in common.orelse
+    return isinstance(common, ast.IfExp) and common.test not in (mine, theirs)
+
+
+def _is_repeated(use: ast.expr, binding: ast.AST, file: File) -> bool:
+    """Return whether ``use`` may run several times for one run of ``binding``."""
+    around = {binding, *file.source.ancestors(binding)}
+    inside = [use, *file.source.ancestors(use)]
+    for each in itertools.takewhile(lambda each: each not in around, inside):
+        if isinstance(each, ast.FunctionDef) and not each.decorator_list:
+            calls = file.mentions(each.name)
+            if len(calls) > 1 or any(
+                _is_repeated(call, binding, file) for call in calls if each not in file.source.ancestors(call)
+            ):
+                return True
+        loops = [each.iter] if isinstance(each, ast.For) else [loop.iter for loop in getattr(each, "generators", ())]
+        if not all(map(file.is_sort, itertools.takewhile(lambda values: values not in inside, loops))):
+            return True
+    return False
+
+
+def _late_binding(node: Function | ast.GeneratorExp, file: File) -> Findings:
+    """A function that is stored in a Python loop sees the last value of the loop's variable."""
+    if isinstance(node, ast.FunctionDef):
+        is_stored = not node.decorator_list and any(_is_stored(each, file) for each in file.mentions(node.name))
+    else:
+        is_stored = _is_stored(node, file)
+    body = node.elt if isinstance(node, ast.GeneratorExp) else node.body
+    parts = body if isinstance(body, list) else [body]
+    around = list(file.source.ancestors(node)) if is_stored else []
+    for name in (each for part in parts for each in ast.walk(part) if isinstance(each, ast.Name) and around):
+        for store in file.uses(name, ast.Store):
+            loop = next(each for each in file.source.ancestors(store) if not isinstance(each, ast.Tuple))
+            is_around = loop in around or (isinstance(loop, ast.comprehension) and file.source.parents[loop] in around)
+            if isinstance(loop, ast.For | ast.comprehension) and is_around and not file.is_sort(loop.iter):
+                yield name, f"this runs after its loop, so {name.id} always has its last value"
+
+
+def _is_stored(node: ast.AST, file: File) -> bool:
+    match file.source.parents[node]:
+        case ast.Call(func=ast.Attribute(attr="append" | "add" | "insert")) | ast.Assign(targets=[ast.Subscript()]):
+            return True
+        case parent:
+            return isinstance(parent, ast.ListComp | ast.SetComp | ast.DictComp)

@@ -1,0 +1,69 @@
+"""Finds properties that cannot depend on what the machine does, and enums in which two names are one value."""
+
+from __future__ import annotations
+
+import ast
+import enum
+from collections.abc import Iterator
+from typing import TYPE_CHECKING
+
+from model.language.errors import Location
+from model.language.expressions import After, Lookup, Quantified, Read
+from model.language.properties import PropertyKind
+from model.language.slips.names import Names
+from model.language.walking import walk
+
+if TYPE_CHECKING:
+    from model.language.machine import Machine
+
+
+def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
+    """Yield the lines of such declarations, with their problems."""
+    for claim in machine.properties:
+        if claim.is_generated:
+            continue
+        parts = list(walk(claim.condition))
+        if not any(isinstance(each, Read | Lookup | Quantified) for each in parts):
+            if not claim.kind.is_liveness and _may_be_excluded(claim.at, names) is False:
+                yield claim.at, f"{claim.name} reads no variable, so it says nothing about the machine"
+        elif claim.kind is PropertyKind.STEP and not any(isinstance(each, After) for each in parts):
+            yield claim.at, f"{claim.name} never uses after(), so it says nothing about a step"
+    domains = [(each.domain, each.at) for each in machine.variables]
+    for domain, at in (*domains, *((each.domain, each.at) for action in machine.actions for each in action.choices)):
+        if isinstance(domain, type) and issubclass(domain, enum.Enum):
+            yield from _aliases(domain, at, names)
+
+
+def _may_be_excluded(at: Location, names: Names) -> bool | None:
+    """Return whether a parameter may have emptied the function at ``at``, or None if it has no source."""
+    for file in names.files.values():
+        for node in file.values if file.source.file == at.file else ():
+            if isinstance(node, ast.FunctionDef) and node.lineno == at.line:
+                inside = list(ast.walk(node))
+                helpers = [file.definition(each) for each in inside if isinstance(each, ast.Name)]
+                inside += [each for helper in helpers if helper is not None for each in ast.walk(helper)]
+                return any(map(file.is_decision, inside))
+    return None
+
+
+def _aliases(cls: type[enum.Enum], used_at: Location, names: Names) -> Iterator[tuple[Location, str]]:
+    for name, member in cls.__members__.items():
+        if name != member.name and (at := _repeated_value(cls.__name__, name, names, used_at)) is not None:
+            problem = f"{cls.__name__}.{name} has the value of {member.name}, so they are one member"
+            yield at, f"{problem}; for an alias, write {name} = {member.name}"
+
+
+def _repeated_value(cls: str, member: str, names: Names, default: Location) -> Location | None:
+    """Return the line that defines ``member``, or None if it is spelt as an alias."""
+    for file in names.files.values():
+        classes = (each for each in file.source.parents if isinstance(each, ast.ClassDef) and each.name == cls)
+        for statement in (statement for each in classes for statement in each.body):
+            match statement:
+                case ast.Assign(targets=targets, value=value) if member in map(ast.unparse, targets):
+                    is_alias = isinstance(value, ast.Name) and value.id in {
+                        ast.unparse(target)
+                        for each in ast.walk(file.source.parents[statement])
+                        for target in getattr(each, "targets", ())
+                    }
+                    return None if is_alias or len(targets) > 1 else Location(file.source.file, statement.lineno)
+    return default
