@@ -108,5 +108,5 @@ def test_a_forgotten_decorator_gives_a_warning(command: str, capsys: pytest.Capt
 
 def test_a_forgotten_decorator_fails_in_pytest() -> None:
     Path("forgot.py").write_text(TOY.replace("    @m.always\n", ""))
-    with pytest.warns(UserWarning, match="slots_suffice"), pytest.raises(AssertionError, match="forgot.py:25"):
+    with pytest.warns(UserWarning, match="slots_suffice"), pytest.raises(AssertionError, match=r"forgot\.py:25"):
         assert_holds("forgot.py")

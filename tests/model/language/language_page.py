@@ -90,7 +90,7 @@ CHAPTERS: Final = (
     Chapter("Progress", "", ("progress",), Machine, "m."),
     Chapter(
         "Variations",
-        "`new = gangproof.vary(SPEC)` is a machine that starts as a copy of SPEC; see [the how-to](changing-a-spec.md).\n"
+        "`new = gangproof.vary(SPEC)` is a machine that copies SPEC; see [the how-to](changing-a-spec.md).\n"
         "It has these methods too. An action or property that it declares replaces the one of the same name.",
         ("drop_guard", "replace_guard", "add_guard", "drop_write", "extend", "change_variable", "remove", "apply"),
         language.Variation,
