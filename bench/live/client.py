@@ -28,7 +28,7 @@ def until(condition: Callable[[], T], what: str, seconds: float = 120) -> T:
                 return result
         except (ApiError, OSError, urllib3.exceptions.HTTPError) as error:
             problem = f": {error}"
-        time.sleep(0.25)
+        time.sleep(0.5)
     raise TimeoutError(f"waited {seconds:g} s for {what}{problem}")
 
 

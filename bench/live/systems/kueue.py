@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from random import Random
 
 import yaml
@@ -128,6 +129,7 @@ class Kueue(LiveCluster):
         self._config_map = make("v1", "ConfigMap", "kueue-manager-config", self.namespace)
         self.client.create(self._config_map)
         until(lambda: self.client.list(collection(_API, "Workload")) == [], "Kueue's CRDs")
+        self._conditions: dict[str, set[str]] = {}
         self._admitted: dict[str, str] = {}
         self.client.watch(collection(_API, "Workload"), self._observe_workload)
         self.plane.start_scheduler()
@@ -156,9 +158,19 @@ class Kueue(LiveCluster):
         self.start("kueue", f"--config={file}", f"--kubeconfig={self.plane.kubeconfig()}", NAMESPACE=self.namespace)
         self.wait_for_log("kueue", "Starting workers")
 
+    def set_up(self, situation: Situation) -> None:
+        super().set_up(situation)
+
+        def is_active(queue: Object) -> bool:
+            return any(each["status"] == "True" for each in queue.get("status", {}).get("conditions", ()))
+
+        until(lambda: all(map(is_active, self.client.list(collection(_API, "LocalQueue")))), "active queues")
+
     def _observe_workload(self, event: str, workload: Object) -> None:
         true = {each["type"] for each in workload.get("status", {}).get("conditions", ()) if each["status"] == "True"}
         name = workload["metadata"]["name"]
+        if self._conditions.get(name) != true:
+            self._conditions[name], self.kubelet.changed = true, time.monotonic()
         if event != "DELETED" and "Admitted" in true and not true & {"PodsReady", "Finished", "Evicted"}:
             self._admitted[name] = _work_of(workload)
         else:
