@@ -18,7 +18,7 @@ def main() -> None:
 
 
 @main.command("record")
-@click.argument("system", type=click.Choice(list(record.SYSTEMS)))
+@click.argument("system", type=click.Choice(list(record.PROGRAMS)))
 @click.argument("file", type=click.Path(dir_okay=False, path_type=Path))
 @click.option("--programs", required=True, type=click.Path(exists=True, file_okay=False, path_type=Path))
 @click.option("--first", default=0, help="The first seed.")
@@ -30,8 +30,10 @@ def record_command(
     system: str, file: Path, programs: Path, first: int, count: int, workers: int, fixes: bool, worker: int | None
 ) -> None:
     """Append recordings to FILE. PROGRAMS is the directory with the system's programs."""
-    if missing := [name for name in record.SYSTEMS[system].programs if not (programs / name).exists()]:
+    if missing := [name for name in record.PROGRAMS[system] if not (programs / name).exists()]:
         raise click.UsageError(f"{programs} lacks {', '.join(missing)}")
+    if fixes and system == "ray":
+        raise click.UsageError("--fixes needs a Kubernetes system")
     if worker is None:
         command = [sys.executable, "-m", "bench.live", *sys.argv[1:]]
         sys.exit(not record.run_isolated([[*command, f"--worker={each}"] for each in range(workers)]))

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import os
 import time
 from collections import Counter
 from collections.abc import Callable
 from dataclasses import replace
-from pathlib import Path
 from random import Random
 
 from bench.live.client import Object, collection
 from bench.live.cluster import LiveCluster
+from bench.live.quiet import QuietClock
 from bench.live.situation import Situation, Work
 
-THREADS_PER_CORE = 5
 PERSISTENT = 4
 """A state must last this many seconds to count, since pods are bound and deleted one at a time."""
 TIMER_MARGIN = 2
@@ -38,7 +36,7 @@ class Run:
         self._since: dict[tuple[str, str], float] = {}
         self._counts: dict[str, tuple[int, int, int]] = {}
         self._stage = "before"
-        self._quiet = self._sampled = 0.0
+        self._clock = QuietClock()
         self._has_expired = False
         self._is_early = False
         self._stuck: list[str] | None = None
@@ -216,7 +214,7 @@ class Run:
         deadline = time.monotonic() + quiet + LONGEST_UNREST
         while True:
             self._observe()
-            if is_done() or self._quiet_seconds() > quiet:
+            if is_done() or self._clock.since(self._kubelet.changed) > quiet:
                 break
             if self._kubelet.changed > deadline:
                 self.is_restless = True
@@ -225,15 +223,6 @@ class Run:
         self.cluster.plane.check_running()
         if not self._kubelet.thread.is_alive():
             raise RuntimeError("the stand-in kubelet has stopped")
-
-    def _quiet_seconds(self) -> float:
-        """Return the time since the last change. It passes more slowly while the servers wait for a processor."""
-        now, changed = time.monotonic(), self._kubelet.changed
-        runnable = int(Path("/proc/loadavg").read_text().split()[3].partition("/")[0])
-        speed = min(1, THREADS_PER_CORE * (os.cpu_count() or 1) / runnable)
-        self._quiet = (self._quiet if changed < self._sampled else 0) + (now - max(changed, self._sampled)) * speed
-        self._sampled = now
-        return self._quiet
 
     def _observe(self) -> None:
         pods = [pod for pod in self._kubelet.pods.copy().values() if pod.is_active]
@@ -256,7 +245,7 @@ class Run:
                 states.add(("over_quota", limit.name))
         now = time.monotonic()
         self._since = {state: self._since.get(state, now) for state in states}
-        is_at_rest = self._quiet > 1.5 and self._kubelet.changed < self._sampled
+        is_at_rest = self._clock.since(self._kubelet.changed) > 1.5
         for (kind, name), since in self._since.items():
             if kind == "timed_out":
                 if now - since < self.situation.timeout - TIMER_MARGIN:

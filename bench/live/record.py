@@ -19,12 +19,14 @@ from bench.live.client import Object
 from bench.live.cluster import USERS, LiveCluster
 from bench.live.fixes import apply_first
 from bench.live.play import Run, UnusableError, recording
+from bench.live.systems import ray
 from bench.live.systems.kueue import Kueue
 from bench.live.systems.volcano import Volcano
 from bench.live.systems.yunikorn import YuniKorn
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 
 SYSTEMS: dict[str, type[LiveCluster]] = {each.name: each for each in (YuniKorn, Volcano, Kueue)}
+PROGRAMS = {name: each.programs for name, each in SYSTEMS.items()} | {"ray": ray.PROGRAMS}
 _LIGHT = ("--watch-cache=false", "--feature-gates=SizeBasedListCostEstimate=false")
 # The PID namespace ends every server with its worker.
 _ISOLATED = ("unshare", "--user", "--map-root-user", "--net", "--pid", "--fork", "--kill-child", "--mount-proc")
@@ -71,11 +73,27 @@ def missing_seeds(system: str, seeds: range, file: Path, count: int) -> Iterator
 
 def record(system: str, programs: Path, seeds: range, file: Path, count: int, *, fixes: bool) -> None:
     """Be one worker. With `fixes`, the first fix is applied after the snapshot."""
+    missing = missing_seeds(system, seeds, file, count)
+    if system == "ray":
+        results = ray.RayCluster(programs, Path(tempfile.mkdtemp(prefix=""))).record(missing)
+    else:
+        results = _record_on_kubernetes(system, programs, missing, fixes=fixes)
+    for seed, result in results:
+        if isinstance(result, UnusableError):
+            print(f"{system}-{seed}: skipped, {result}", flush=True)
+        else:
+            append(file, {"id": f"{system}-{seed}"} | result)
+            print(f"{system}-{seed}: recorded", flush=True)
+
+
+def _record_on_kubernetes(
+    system: str, programs: Path, seeds: Iterator[int], *, fixes: bool
+) -> Iterator[tuple[int, Object | UnusableError]]:
     with ControlPlane(gangs=False, users=USERS, flags=_LIGHT) as plane:
         kubectl = Path(find_program("kubectl") or "kubectl")
         os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
         cluster = SYSTEMS[system](plane, programs)
-        for seed in missing_seeds(system, seeds, file, count):
+        for seed in seeds:
             rng = Random(f"{system}-{seed}")
             situation = cluster.draw(rng)
             if fixes and situation.timeout:
@@ -89,8 +107,7 @@ def record(system: str, programs: Path, seeds: range, file: Path, count: int, *,
                 fix = {"fix": apply_first(run, snapshot)} if fixes else {}
                 if "error" not in fix.get("fix", ()):
                     run.play()
-                append(file, {"id": f"{system}-{seed}"} | fix | recording(run, snapshot))
-                print(f"{system}-{seed}: recorded", flush=True)
+                yield seed, fix | recording(run, snapshot)
             except UnusableError as error:
-                print(f"{system}-{seed}: skipped, {error}", flush=True)
+                yield seed, error
             cluster.clear(situation)
