@@ -37,7 +37,9 @@ def run_isolated(commands: Sequence[Sequence[str]]) -> bool:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with tempfile.TemporaryDirectory(prefix="live-") as directory:
         environment = os.environ | {"TMPDIR": directory}
-        workers = [subprocess.Popen([*_ISOLATED, *command], env=environment) for command in commands]
+        workers = [
+            subprocess.Popen([*_ISOLATED, *command], env=environment, start_new_session=True) for command in commands
+        ]
         try:
             statuses = [worker.wait() for worker in workers]
         finally:

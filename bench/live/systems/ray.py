@@ -86,7 +86,7 @@ class RayCluster:
         if theme == "lost-node":
             self._configure(1, 1, most)
         self._rest(_PATIENCE)
-        self._started = {name: "before" for name in self._running()}
+        self._started = dict.fromkeys(self._running(), "before")
         if not self._waiting():
             raise UnusableError("no gang waits")
         run = CliRunner().invoke(cli, ["snapshot", "--ray", _ADDRESS, "--ray-config", str(self._file), "-o", "-"])
