@@ -6,6 +6,7 @@
 #   test-newest      Run a review and the language tests on the newest Python
 #   test-page        Test the review page (needs Chromium)
 #   test-snapshot    Test `snapshot` on a local API server (needs micromamba)
+#   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
 #   test-clusters    Run sweeps on local Ray and Dask clusters
 #   test-reports     Validate JUnit and SARIF output (needs npm, actionlint)
@@ -129,6 +130,19 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 
 test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshot
+
+SYSTEM     ?= volcano
+SITUATIONS ?= 10
+SEED       ?= 0
+RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)-$(SEED).jsonl
+
+.PHONY: test-live
+test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)
+	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see docs/live-tests.md" >&2; exit 2; }
+	@mkdir -p $(dir $(RECORDING))
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m bench.live record $(SYSTEM) $(RECORDING) \
+		--programs $(PROGRAMS) --first $(SEED) --count $(SITUATIONS) --workers $(WORKERS) $(if $(FIXES),--fixes)
+	$(BIN)/python -m bench.live score $(RECORDING)
 
 notebooks: $(READY)
 	$(BIN)/python tests/notebooks/executed.py notebooks/*.ipynb
