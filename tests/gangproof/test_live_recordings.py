@@ -1,0 +1,87 @@
+"""Replays recordings of complete real systems, and checks the rules by which they are scored."""
+
+from __future__ import annotations
+
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from bench.live import score
+
+RECORDINGS = score.read(Path(__file__).parents[1] / "data" / "recorded" / "live.jsonl.gz")
+
+
+@pytest.mark.parametrize("recording", RECORDINGS, ids=[each["id"] for each in RECORDINGS])
+def test_answers_agree_with_what_happened(recording):
+    grades = list(score.grades(recording))
+    assert [text for _, grade, text in grades if grade in ("wrong", "contradicted")] == []
+    assert [text for kind, grade, text in grades if (kind, grade) == ("outlook", "undecided")] == []
+
+
+def run(real, **seen):
+    nothing = {"after_timeout": [], "deadlock": [], "below_minimum": [], "over_quota": [], "timeouts_waited": False}
+    return nothing | {"gangs": {"a": real}} | seen
+
+
+LATE = run("starts-later", after_timeout=["a"], timeouts_waited=True)
+
+
+@pytest.mark.parametrize(
+    ("recording", "diagnosis", "grade"),
+    [
+        (run("starts-now"), None, "right"),
+        (run("starts-later"), None, "wrong"),
+        (run("starts-later"), {"outlook": "wait"}, "right"),
+        (run("never-starts"), {"outlook": "wait"}, "wrong"),
+        (run("starts-later"), {"outlook": "never"}, "wrong"),
+        (run("starts-later"), {"outlook": "external"}, "undecided"),
+        (run("starts-later"), {"outlook": "unknown", "depends_on_order": True}, "order"),
+        (run("starts-later"), {"outlook": "wait", "after_timeouts": ["b"]}, "wrong"),
+        (LATE, {"outlook": "wait"}, "wrong"),
+        (LATE, {"outlook": "stuck", "after_timeouts": ["b"]}, "right"),
+    ],
+)
+def test_outlooks_are_graded_by_when_the_gang_started(recording, diagnosis, grade):
+    assert score.grade_outlook(recording, "a", diagnosis) == grade
+
+
+@pytest.mark.parametrize(
+    ("question", "recording"),
+    [
+        ("no_deadlock", run("starts-later", deadlock=["a", "b"])),
+        ("gangs_keep_minimum", run("starts-later", below_minimum=["a"])),
+        ("quotas_honoured", run("starts-later", over_quota=["root"])),
+        ("every_gang_can_start", run("never-starts")),
+    ],
+)
+def test_a_run_contradicts_holds(question, recording):
+    check = {"question": question, "verdict": "holds"}
+    assert score.grade_verdict(recording, check) == "contradicted"
+    assert score.grade_verdict(run("starts-later"), check) == "confirmed"
+
+
+@pytest.mark.parametrize(("in_snapshot", "grade"), [(True, "contradicted"), (False, "unrefuted")])
+def test_a_run_contradicts_only_a_deadlock_that_exists_already(in_snapshot, grade):
+    violation = {"in_snapshot": in_snapshot, "gangs": [{"gang": "a"}]}
+    check = {"question": "no_deadlock", "verdict": "violated", "violations": [violation]}
+    assert score.grade_verdict(run("starts-later"), check) == grade
+
+
+@pytest.mark.parametrize(
+    ("fix", "real", "is_broken"),
+    [
+        ({"gains": ["a"]}, "starts-now", False),
+        ({"gains": ["a"]}, "starts-later", True),
+        ({"unblocks": ["a"]}, "starts-later", False),
+        ({"verdicts": {"every_gang_can_start": "holds"}}, "never-starts", True),
+        ({"error": "denied"}, "starts-now", True),
+    ],
+)
+def test_a_fix_is_held_to_its_promises(fix, real, is_broken):
+    assert any(score.broken_promises(run(real, fix={"verdicts": {}} | fix))) == is_broken
+
+
+def test_depends_on_order_earns_limited_credit():
+    assert score.meets_targets(Counter({"outlook": 100, "outlook right": 75, "outlook order": 25}))
+    assert not score.meets_targets(Counter({"outlook": 100, "outlook right": 74, "outlook order": 26}))
