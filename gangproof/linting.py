@@ -23,12 +23,12 @@ from reference.cluster import (
     TopologyConstraint,
     total,
 )
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.status import roots
 from reference.errors import InputWarning
 from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.parsing.files import small_files
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.domains import room_by_domain, together
 from reference.schedulers.ray.cluster_files import RayNodes, read_files
 

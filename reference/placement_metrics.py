@@ -3,7 +3,7 @@
 - admission: admitted gangs / submitted gangs, also weighted by the gangs' weights.
 - allocation ratio: the requests of running and placed pods / the allocatable amount, by resource.
 - fragmentation (FGD, ATC 2023): the idle GPU that a pod drawn from the workload could not use. See
-  ``reference.simulation.fragmentation``.
+  ``reference.framework.fragmentation``.
 - dominant share: a queue's largest share of any resource of the cluster. Jain's index compares these shares.
 - cost: the total price of the nodes that run a pod.
 """
@@ -16,8 +16,9 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 
 from reference.cluster import PODS, Cluster, Node, Placement, Resources, total
-from reference.simulation.fragmentation import Devices, Fragmentation, gpu_resource, pod_classes
-from reference.simulation.metrics import dominant_share, jain
+from reference.cluster.resources import dominant_share
+from reference.framework.fragmentation import Devices, Fragmentation, gpu_resource, pod_classes
+from reference.simulation.metrics import jain
 
 
 @dataclass(frozen=True, slots=True)

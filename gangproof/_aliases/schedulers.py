@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
-from reference.cluster import InterPodConstraints, Node, Requirement
+from reference.cluster import Cluster, InterPodConstraints, Node, Requirement
+from reference.cluster.features import Feature
 from reference.cluster.settings.kubernetes import ScoringStrategy
-from reference.framework import scores
+from reference.framework import Policy, scores
 from reference.framework.neighbourhood import Neighbourhood
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.findnode import Filters
@@ -16,6 +17,7 @@ from reference.schedulers.kubernetes.scores import STOCK, placement_score
 from reference.schedulers.kubernetes.snapshot import Snapshot
 from reference.schedulers.volcano import nodes as volcano
 from reference.schedulers.volcano.api import Task
+from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
 
 
 def _around(infos: Sequence[NodeInfo]) -> Neighbourhood:
@@ -85,3 +87,11 @@ def balanced(used_cores: int, cores: int, used_memory: int, memory: int) -> int:
 
 def tasks_on(node: volcano.NodeInfo) -> list[Task]:
     return sorted(node.tasks.values(), key=lambda task: (task.job.number, task.number, task.name))
+
+
+SUPPORTED = frozenset({Feature.TOPOLOGY, Feature.PRIORITY, Feature.SHARES, Feature.RESERVED, Feature.USER_LIMITS})
+
+
+class BatchScheduler(DynamicsScheduler):
+    def __init__(self, cluster: Cluster, policy: Policy, options: Mapping[str, object]) -> None:
+        super().__init__(without_work(cluster, policy, options))

@@ -9,8 +9,8 @@ from fractions import Fraction
 from typing import Final
 
 from reference.cluster import MEMORY, PODS, VCORE, Constraints, Reason, ReasonCode, User
+from reference.cluster.amounts import show
 from reference.dynamics import Gang, State
-from reference.schedulers.amounts import show
 
 MAX_HOLDERS: Final = 5
 _QUOTAS: Final = (ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT, ReasonCode.MAX_APPLICATIONS)

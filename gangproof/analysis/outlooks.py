@@ -20,11 +20,11 @@ from gangproof.analysis.verification.inventory import listed, prefixed
 from gangproof.analysis.verification.progress import condition, holders
 from gangproof.analysis.verification.runs import TOO_LARGE, Runs, cause_of
 from reference.cluster import Assignment, Placement, Reason, ReasonCode
+from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics import Event, Gang, Model, State, Timer
 from reference.errors import sample
-from reference.schedulers.amounts import show
 from solver_placement.explain.minimal import minimal_subset
 
 _MAX_STATES: Final = 10**9
@@ -136,7 +136,7 @@ class Outlooks:
         cause, hold = self._cause(name), self._holds.get(name)
         if cause.code is ReasonCode.UNSUPPORTED:
             return _Answer(Outlook.UNKNOWN, "Unknown: gangproof does not model this gang.")
-        if hold is not None and (is_permanent(hold) or not (is_waiting or self._first[name].uncreated)):
+        if hold is not None and not self._first[name].uncreated and (is_permanent(hold) or not is_waiting):
             return _Answer(Outlook.EXTERNAL, _next_step(hold))
         try:
             if name in self._present.looping and not is_waiting:
@@ -208,6 +208,8 @@ class Outlooks:
             return _Answer(Outlook.EXTERNAL, f"Only if nodes recover: {sample(sick)}.")
         if is_hopeless and cause.code is ReasonCode.PREEMPTED and not bad.looping:
             return _Answer(Outlook.EXTERNAL, "Only if its controller creates the evicted pods again.")
+        if is_hopeless and name in self._holds and exceeds_limit(self._holds[name]):
+            return _Answer(Outlook.EXTERNAL, _next_step(self._holds[name]))
         fired = self._after_timeouts(bad).get(name, ())
         if is_hopeless and not fired:
             text = "No. It stays pending on the current nodes even after all other gangs have finished"

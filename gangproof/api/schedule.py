@@ -12,7 +12,7 @@ from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
 from gangproof.api.usage import Usage, usage
 from gangproof.errors import UsageError
-from gangproof.systems import run_scheduler
+from gangproof.systems import run_scheduler, scheduler_of
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
@@ -38,6 +38,8 @@ class Scheduled(ScheduleResult, Viewed):
     refusals: tuple[Violation, ...]
     seconds: float
     warnings: tuple[str, ...]
+    after_timeouts: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
 
     @property
     def usage(self) -> list[Usage]:
@@ -103,6 +105,7 @@ def schedule(
         snapshot=loaded.cluster,
         refusals=tuple(validate(run.cluster, run.placement)),
         seconds=seconds,
+        after_timeouts=scheduler_of(run.policy, options).timeouts_before(loaded.cluster, run),
         warnings=loaded.warnings_with(run.caveats),
     )
 

@@ -4,24 +4,30 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Mapping
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof._notebook import Viewed
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import Input, paths_of, policy_name, reading
 from gangproof.files import check_file, write_text
+from gangproof.systems import default_policy
 from reference.cluster import PODS, Caveat, Cluster, Node
-from reference.cluster.features import reduce_to
-from reference.framework import PolicyLike, get_policy
+from reference.cluster.edits import leaves
+from reference.cluster.features import RULES, Feature, features, reduce_to
+from reference.cluster.status import Lifetime
+from reference.errors import InputError, sample
+from reference.framework import Policy, PolicyLike, get_policy
 from reference.manifests import LoadResult
 from reference.parsing.files import find_files
-from reference.simulation import Run, Settings, Workload, make, simulate
+from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.settings_file import read_settings
+from reference.simulation.snapshot import SnapshotRun, from_snapshot
 from reference.simulation.traces import generate, read_trace
 
 
@@ -61,33 +67,76 @@ def simulate_cluster(
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
         check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])
     given = read_settings(None if settings is None else os.fspath(settings), seed)
+    chosen = get_policy(policy)
     with reading(cluster, system) as loaded:
-        reduced, dropped = reduce_to(
-            loaded.cluster, simulated_features(get_policy(policy), options), f"the simulation of {policy}"
+        has_flags = order != "fifo" or strict
+        is_live = not has_flags and _needs_model(
+            loaded.cluster, chosen, options, replays=trace is None and not given.generator.jobs
         )
+        known = chosen.supported(options) - {Feature.COMPOSITE} if is_live else simulated_features(chosen, options)
+        reduced, dropped = reduce_to(loaded.cluster, known, f"the simulation of {policy}")
     warnings = [*loaded.warnings, *dropped]
     caveats = [*(each for each in reduced.caveats if not each.gang), *(Caveat("policy", text) for text in dropped)]
-    if reduced.settings.kueue is not None:
-        caveats.append(Caveat("kueue", "a simulation adds up the quotas of all flavors and uses no queue policies"))
-    if trace is None:
-        workload = generate(reduced, given.generator, seed)
-    else:
+    if trace is not None:
         found = read_trace(os.fspath(trace), reduced, steps_per_second)
         workload = found.workload
         warnings += map(str, found.warnings)
+    else:
+        workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
+    scheduler: OnlineScheduler
+    if is_live:
+        analysis = Analysis(reduced, policy, options)
+        may_evict = analysis.rules is None or analysis.rules.evicts()
+        start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
+        if not start.jobs and not workload.jobs and trace is None:
+            raise InputError("no gang", "batch work in the cluster, or a trace", where="trace")
+        empty, scheduler, workload = (
+            start.cluster,
+            start.scheduler,
+            replace(workload, jobs=(*start.jobs, *workload.jobs)),
+        )
+        caveats += _assumptions(start, given.generator.duration_ms)
+    else:
+        empty = reduced
+        scheduler = make(policy, reduced, order, strict=strict, release_ms=given.release_ms, options=options)
+        if reduced.running:
+            caveats.append(Caveat("running pods", "the pods that run in the input are assumed never to end"))
+        if reduced.settings.kueue is not None and policy != "kueue":
+            caveats.append(Caveat("kueue", "a simulation adds up the quotas of all flavors and uses no queue policies"))
     warnings += _missing_resources(reduced, workload, given.settings)
     warnings += _missing_labels(reduced, workload, given.settings)
     scaling = given.settings.autoscaler
     if scaling and any(near.required for job in workload.jobs for near in job.application.all_topology):
         warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
-    scheduler = make(policy, reduced, order, strict=strict, release_ms=given.release_ms, options=options)
     started = time.monotonic()
-    run = simulate(reduced, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
+    run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
     seconds = time.monotonic() - started
     if log is not None:
         head = {"policy": policy, "order": order, "strict": strict, "seed": seed}
         write_text(Path(log), (line + "\n" for line in lines(head, run.log)))
     return Simulated(run, reduced, policy, order, strict, seed, seconds, tuple(caveats), tuple(warnings))
+
+
+def _needs_model(cluster: Cluster, policy: Policy, options: Mapping[str, object] | None, *, replays: bool) -> bool:
+    """Return whether the run needs more than a policy's own adapter, which is faster but starts from an idle cluster.
+
+    With ``replays``, the jobs are the cluster's own gangs.
+    """
+    if any(pod.lifetime is not Lifetime.SERVICE for pod in cluster.running) and (cluster.system or cluster.statuses):
+        return True
+    if any(map(leaves, cluster.foreign)) or cluster.resource_quotas:
+        return True
+    rules = features(cluster) & RULES & policy.supported(options) - {Feature.COMPOSITE}
+    is_own = bool(cluster.system) and policy.name == default_policy(cluster)
+    return (is_own and replays) or not rules <= simulated_features(policy, options)
+
+
+def _assumptions(start: SnapshotRun, duration_ms: int) -> Iterator[Caveat]:
+    if start.jobs:
+        text = f"the input has no durations, so they are drawn with a mean of {duration_ms // 1000} s"
+        yield Caveat("durations", f"{text} (generator.duration_ms in --settings)")
+    if start.staying:
+        yield Caveat("services", f"assumed never to end, and not counted as jobs: {sample(list(start.staying))}")
 
 
 def _missing_resources(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:

@@ -13,6 +13,7 @@ from gangproof.editing.steps import Phase, Step
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Risk, Setting, one_of
 from reference.cluster import VCORE, Application, Node, Operator, Taint, TaintEffect, TaskGroup, total
+from reference.cluster.amounts import exact, resource_name, show
 from reference.cluster.node import CORDON
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.errors import sample
@@ -20,7 +21,6 @@ from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.quantity import base_name, is_gpu
 from reference.parsing.document import Field
-from reference.schedulers.amounts import exact, resource_name, show
 
 HOSTNAME: Final = "kubernetes.io/hostname"
 _STATE: Final = "node.kubernetes.io/"

@@ -12,12 +12,12 @@ from gangproof.remedies.nodes import HOSTNAME, slots, unmet_labels, untolerated
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Risk, Setting, one_of
 from reference.cluster import Application, Node, Taint, TaskGroup
+from reference.cluster.amounts import exact, resource_name, show
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import at, section
 from reference.manifests.quantity import base_name
 from reference.manifests.yunikorn.labels import TASK_GROUPS
 from reference.parsing.document import Field, embedded_json
-from reference.schedulers.amounts import exact, resource_name, show
 
 _REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 Groups = Sequence[tuple[Application, TaskGroup]]

@@ -10,9 +10,9 @@ from gangproof.editing.edits import Addition, Edit, assign
 from gangproof.editing.steps import Step
 from gangproof.editing.work import Work
 from reference.cluster import MEMORY, VCORE
+from reference.cluster.amounts import exact, show
 from reference.manifests.quantity import is_gpu
 from reference.parsing.document import Field
-from reference.schedulers.amounts import exact, show
 
 
 class Risk(enum.Enum):

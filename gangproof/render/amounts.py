@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from reference.cluster import MEMORY, PODS, VCORE, Resources
-from reference.schedulers.amounts import resource_name
+from reference.cluster.amounts import resource_name
 
 
 def show_amount(resource: str, amount: int) -> str:

@@ -17,7 +17,7 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
-from reference.schedulers.amounts import resource_name, show
+from reference.cluster.amounts import resource_name, show
 
 Table = tuple[tuple[str, ...], list[tuple[str, ...]]]
 """A head and rows."""

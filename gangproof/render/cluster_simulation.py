@@ -7,7 +7,7 @@ from fractions import Fraction
 from gangproof.api.simulate import Simulated
 from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import counted, paragraph, percent, table
-from reference.schedulers.amounts import resource_name
+from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
 from reference.simulation.metrics import Times
 

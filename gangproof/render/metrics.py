@@ -7,8 +7,8 @@ from fractions import Fraction
 
 from gangproof.render.text import paragraph, percent, table
 from reference.cluster import PODS
+from reference.cluster.amounts import resource_name
 from reference.placement_metrics import PlacementMetrics
-from reference.schedulers.amounts import resource_name
 from solver_placement.comparison.compare import Comparison
 
 

@@ -6,6 +6,7 @@ from gangproof.api.schedule import Scheduled
 from gangproof.render.placement import placement_text, snapshot_text
 from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
+from reference.errors import sample
 
 
 def schedule_text(result: Scheduled, edition: object = None) -> str:
@@ -18,6 +19,8 @@ def schedule_text(result: Scheduled, edition: object = None) -> str:
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
     text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
+    for gang, earlier in result.after_timeouts.items():
+        text += "\n\n" + paragraph(f"{gang} starts only after the placeholder timeout of {sample(list(earlier))}.")
     if result.policy == "volcano":
         shares = result.usage
         if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:

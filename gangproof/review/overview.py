@@ -9,9 +9,9 @@ from typing import Final
 
 from gangproof.review.inventory import queue_usage
 from reference.cluster import NOTHING, VCORE, Cluster, Node, Resources
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.node import CORDON
 from reference.manifests.quantity import is_gpu
-from reference.schedulers.amounts import resource_name, show
 
 MAX_QUEUES: Final = 40
 MAX_POOLS: Final = 12

@@ -27,10 +27,10 @@ from gangproof.review.summary import answers, lasting_summary
 from gangproof.systems import DEFAULT_POLICIES
 from model.display import environment
 from reference.cluster import Cluster, Placement
+from reference.cluster.amounts import resource_name
 from reference.cluster.progress import below_minimum, partly_placed
 from reference.errors import sample
 from reference.manifests import System
-from reference.schedulers.amounts import resource_name
 
 ROWS = 60
 """The length of the lists on the page. The tables of gangs, queues and nodes are complete."""

@@ -15,6 +15,7 @@ everything else (``pods``, ...)                       a plain count
 from __future__ import annotations
 
 from collections.abc import ItemsView, Iterable, Iterator, Mapping
+from fractions import Fraction
 from typing import Final
 
 VCORE: Final = "vcore"
@@ -115,3 +116,10 @@ def total(amounts: Iterable[Resources]) -> Resources:
         for name, amount in each.items():
             result[name] = result.get(name, 0) + amount
     return Resources(result)
+
+
+def dominant_share(used: Mapping[str, int], capacity: Mapping[str, int]) -> Fraction:
+    """Return the largest used / capacity over the resources that have any capacity."""
+    return max(
+        (Fraction(used.get(name, 0), whole) for name, whole in capacity.items() if whole > 0), default=Fraction(0)
+    )

@@ -8,15 +8,28 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, EvictionRule, GangState, Node, Placement, Reason, ReasonCode, RunningPod
-from reference.cluster.status import Lifetime
+from reference.cluster import (
+    Application,
+    Caveat,
+    Cluster,
+    EvictionRule,
+    GangState,
+    GangStatus,
+    Node,
+    Placement,
+    Reason,
+    ReasonCode,
+    RunningPod,
+)
+from reference.cluster.controller import Needs
+from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, is_transient, refreshed, with_bound
 from reference.dynamics.scheduler import Cycle, Scheduler
 from reference.dynamics.state import Gang, State
-from reference.dynamics.workloads import split_pods, workloads_of
+from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
 
 MAX_ENDING_STEPS: Final = 8
@@ -35,12 +48,13 @@ class Model:
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
         """Called before the scheduler runs. It may raise an exception to stop a search."""
-        self._labels = {node.name: node.labels for node in cluster.nodes}
+        self.labels = {node.name: node.labels for node in cluster.nodes}
+        """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
         as_read = self._read()
         refused = self._without_uncreated(as_read)
         self.admission = Admission(cluster.resource_quotas, refused)
-        self.controllers = Controllers(self.workloads, self.admission, self._labels)
+        self.controllers = Controllers(self.workloads, self.admission, self.labels)
         self._as_read = self.controllers.noted_progress(as_read, as_read.members)
         self.snapshot = (
             self._as_read if refused is as_read else self.controllers.noted_progress(refused, refused.members)
@@ -155,7 +169,7 @@ class Model:
 
     def join(self, state: State, node: Node) -> State:
         """Add a node."""
-        self._labels[node.name] = node.labels
+        self.labels[node.name] = node.labels
         self._cycles.clear()
         state = replace(state, base=replace(state.base, nodes=(*state.base.nodes, node)))
         return state.changed(Step(Event.NODE_JOIN, (), f"node {node.name} joins"))
@@ -168,11 +182,26 @@ class Model:
             {p.name for p in state.base.foreign if p.node == name and p.name not in state.others}
         )
         victims = {pod.name for pod in (*state.pods.values(), *state.base.foreign) if pod.node == name}
-        after = self.controllers.lose(state, victims, Reason(f"its node {name} was removed"))
-        changed = [n for n, gang in after.gangs.items() if state.gangs.get(n) is not gang]
-        settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
+        after = self.lose(state, victims, Reason(f"its node {name} was removed"))
         nodes = tuple(node for node in after.base.nodes if node.name != name)
-        return replace(after, base=replace(after.base, nodes=nodes, settings=settings))
+        return replace(after, base=replace(after.base, nodes=nodes))
+
+    def lose(self, state: State, pods: Collection[str], cause: Reason) -> State:
+        """Remove bound pods for a reason other than the scheduler, and let their controllers react."""
+        after = self.controllers.lose(state, pods, cause)
+        changed = [name for name, gang in after.gangs.items() if state.gangs.get(name) is not gang]
+        settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
+        return replace(after, base=replace(after.base, settings=settings)).changed()
+
+    def add(self, state: State, app: Application) -> tuple[State, str]:
+        """Submit a batch gang that is not in the snapshot. Return the new state and the name of its workload."""
+        self._cycles.clear()
+        name, status = f"{app.name} (new)", GangStatus(app, GangState.WAITING, required_pods(app))
+        self.workloads[name] = Workload(name, (app.name,), (), Lifetime.BATCH, Needs.MINIMUM, Needs.MINIMUM)
+        gang = Gang(name, app, status, app, waiting={group.name: group.max_pods for group in app.task_groups})
+        state = replace(state, absent={**state.absent, name: (gang,)})
+        failed = {each: why for each, why in state.failed.items() if each != app.name}
+        return self._submit(replace(state, failed=failed), [name]), name
 
     # The scheduler and the controllers
 
@@ -261,7 +290,7 @@ class Model:
             gang, reserves = state.gangs[name], name in cycle.reserving
             nodes = {g: where[: gang.waiting[g]] for g, where in grown[name].items() if gang.left and g in gang.waiting}
             if nodes:
-                changed[name] = with_bound(gang, nodes, self._labels, _protected(state, name))
+                changed[name] = with_bound(gang, nodes, self.labels, _protected(state, name))
                 steps += [binding(name, group, where, placeholders=reserves) for group, where in nodes.items()]
         for name in (*placement.admitted, *cycle.resumed, *changed):
             if record := changed.get(name) or state.gangs.get(name):
@@ -287,7 +316,7 @@ class Model:
         if any(pod.is_placeholder is not reserves for pod in gang.pods):
             gang = replace(gang, pods=tuple(replace(pod, is_placeholder=reserves) for pod in gang.pods))
         if gang.name in cycle.resumed and not gang.is_resumed:
-            gang = refreshed(replace(gang, is_resumed=True), self._labels)
+            gang = refreshed(replace(gang, is_resumed=True), self.labels)
         return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
 
     def _bind_some(self, state: State, workload: str, count: int) -> State:
@@ -361,14 +390,14 @@ class Model:
         uncreated: dict[str, Counter[str]] = {}
         for each in (each for quota in self.cluster.resource_quotas for each in quota.charges if each.uncreated):
             uncreated.setdefault(each.gang, Counter())[each.task_group] = each.uncreated
-        changed = {n: refreshed(gang, self._labels) for n, gang in state.gangs.items() if gang.is_resumed and gang.left}
+        changed = {n: refreshed(gang, self.labels) for n, gang in state.gangs.items() if gang.is_resumed and gang.left}
         for name, counts in uncreated.items():
             gang = state.gangs.get(name)
             if gang and (gang.status.hold is None or is_transient(gang.status.hold)):
                 sizes = Counter({group.name: group.max_pods for group in gang.definition.task_groups})
                 lacking = sizes - Counter(pod.task_group for pod in gang.pods)
                 gang = replace(gang, waiting=lacking - counts, uncreated=counts & lacking)
-                changed[name] = refreshed(gang, self._labels)
+                changed[name] = refreshed(gang, self.labels)
         return state.with_gangs(changed.values())
 
 

@@ -75,6 +75,10 @@ class Scheduler:
         """Return the gangs to which a run gives quota, in order."""
         return ()
 
+    def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> Mapping[str, tuple[str, ...]]:
+        """Return the gangs that the policy admits only after timeouts, each with the gangs that time out first."""
+        return {}
+
     def places_singly(self, gang: Gang) -> bool:
         """Return whether any one of the gang's waiting pods can be placed now, without the others."""
         return not gang.definition.is_gang

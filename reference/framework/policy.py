@@ -10,7 +10,7 @@ from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
 
 if TYPE_CHECKING:
-    from reference.schedulers.result import LogEntry, ScheduleResult
+    from reference.framework.result import LogEntry, ScheduleResult
 
 
 class Scheduler(Protocol):

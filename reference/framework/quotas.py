@@ -6,7 +6,7 @@ from collections import Counter
 from dataclasses import dataclass
 
 from reference.cluster import NOTHING, Application, Cluster, Queue, Reason, ReasonCode, Resources
-from reference.schedulers.amounts import resource_name, show
+from reference.cluster.amounts import resource_name, show
 
 
 @dataclass(slots=True)

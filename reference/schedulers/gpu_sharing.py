@@ -3,7 +3,7 @@
 A pod takes whole GPUs and at most one fraction, which must come from a single device. That is the fullest device with
 room, except that FGD scores each device and random takes any. Of the nodes with room, a rule minimises:
 
-- fgd: the growth of the node's fragmentation (``reference.simulation.fragmentation``).
+- fgd: the growth of the node's fragmentation (``reference.framework.fragmentation``).
 - best-fit: the mean of the CPU and GPU left over, as shares of the largest node.
 - dot-product: the mean over CPU and GPU of request x free amount, both as shares of the largest node. FGD's paper
   minimises this, while the bin-packing heuristic of the same name maximises it.
@@ -36,12 +36,12 @@ from reference.cluster import (
     Reason,
     Resources,
 )
+from reference.framework.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
 from reference.framework.quotas import Quotas
+from reference.schedulers.packing.room import why_no_room
 from reference.schedulers.result import ScheduleResult
-from reference.simulation.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
-from reference.simulation.schedulers.room import why_no_room
 
 MILLION = 1_000_000
 

@@ -1,4 +1,4 @@
-"""Bin-packing heuristics as policies for a snapshot. ``reference.simulation.schedulers.heuristic`` implements them."""
+"""Bin-packing heuristics as policies for a snapshot. ``reference.schedulers.packing.heuristic`` implements them."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from types import MappingProxyType
 from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
+from reference.framework.online import Bound, Closed
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
+from reference.schedulers.packing.heuristic import HeuristicScheduler, Order
+from reference.schedulers.packing.room import NodeRule
 from reference.schedulers.result import ScheduleResult
-from reference.simulation.scheduler import Bound, Closed
-from reference.simulation.schedulers.heuristic import HeuristicScheduler, Order
-from reference.simulation.schedulers.room import NodeRule
 
 
 def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO) -> Placement:
@@ -60,7 +60,7 @@ def policy(name: str) -> Policy:
     return Policy(
         name,
         schedule,
-        simulator="reference.simulation.schedulers.heuristic:HeuristicScheduler",
+        simulator="reference.schedulers.packing.heuristic:HeuristicScheduler",
         simulator_flags=frozenset({"strict"} if order else {"strict", "order"}),
         simulator_arguments={"rule": NodeRule(rule), **({"order": Order(order)} if order else {})},
     )

@@ -27,7 +27,7 @@ class Rank(enum.IntEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Happening:
+class Event:
     """An event at ``time``. ``subject`` is the name of a job or node.
 
     ``background`` events, such as node failures and autoscaler runs, recur forever and do not keep a run alive.
@@ -44,23 +44,23 @@ class EventQueue:
     """Events ordered by time, rank and insertion."""
 
     def __init__(self) -> None:
-        self._heap: list[tuple[int, Rank, int, Happening]] = []
+        self._heap: list[tuple[int, Rank, int, Event]] = []
         self._numbers = itertools.count()
         self.foreground = 0
         """The number of queued events that are not background."""
 
-    def put(self, happening: Happening) -> None:
-        heapq.heappush(self._heap, (happening.time, happening.rank, next(self._numbers), happening))
-        self.foreground += not happening.background
+    def put(self, event: Event) -> None:
+        heapq.heappush(self._heap, (event.time, event.rank, next(self._numbers), event))
+        self.foreground += not event.background
 
     def next_time(self) -> int | None:
         """Return the time of the next event, or None."""
         return self._heap[0][0] if self._heap else None
 
-    def take(self, now: int) -> Happening | None:
+    def take(self, now: int) -> Event | None:
         """Pop the next event that is due at ``now``, or return None."""
         if not self._heap or self._heap[0][0] > now:
             return None
-        happening = heapq.heappop(self._heap)[3]
-        self.foreground -= not happening.background
-        return happening
+        event = heapq.heappop(self._heap)[3]
+        self.foreground -= not event.background
+        return event

@@ -13,7 +13,7 @@ from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
 from reference.schedulers.limits import MAX_PODS
 from reference.simulation.autoscaler import Autoscaler
-from reference.simulation.clock import Happening, Rank
+from reference.simulation.clock import Event, Rank
 from reference.simulation.gangs import Gangs, OfAttempt
 from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.log import Entry
@@ -87,12 +87,12 @@ class _Simulation(Gangs):
         for node in cluster.nodes:
             self._add_node(node, settings.node_type(node))
         for job in sorted(workload.jobs, key=lambda job: job.arrival):
-            self.queue.put(Happening(job.arrival, Rank.SUBMIT, job.name))
+            self.queue.put(Event(job.arrival, Rank.SUBMIT, job.name))
         for change in workload.node_changes:
             rank = Rank.NODE_COMES if change.node else Rank.NODE_GOES
-            self.queue.put(Happening(change.time, rank, change.name, change))
+            self.queue.put(Event(change.time, rank, change.name, change))
         for failure in workload.pod_failures:
-            self.queue.put(Happening(failure.time, Rank.POD_FAILS, failure.job, failure))
+            self.queue.put(Event(failure.time, Rank.POD_FAILS, failure.job, failure))
 
     # --- the clock ---
 
@@ -100,8 +100,8 @@ class _Simulation(Gangs):
         self._cycle()
         while self.left and (now := self._next_time()) is not None:
             self.now = now
-            while (happening := self.queue.take(now)) is not None:
-                self._happen(happening)
+            while (event := self.queue.take(now)) is not None:
+                self._handle(event)
             self._cycle()
         jobs = tuple(self.jobs.values())
         metrics = summarise(jobs, self.meter, (self.start, max(self.now, self.start)))
@@ -118,9 +118,9 @@ class _Simulation(Gangs):
             return None
         return max(min(times), self.now)
 
-    def _happen(self, happening: Happening) -> None:
-        subject, detail = happening.subject, happening.detail
-        match happening.rank:
+    def _handle(self, event: Event) -> None:
+        subject, detail = event.subject, event.detail
+        match event.rank:
             case Rank.SUBMIT:
                 self._submit(self.jobs[str(subject)])
             case Rank.GROUP_ENDS:
@@ -151,7 +151,7 @@ class _Simulation(Gangs):
             raise SchedulerError(f"{self.scheduler.name} does not reach a stable state at {self.now} ms")
         self.meter.settle(self.now)
         if self.fleet and self.left and (tick := self.fleet.next_look(self.now, self.held)) is not None:
-            self.queue.put(Happening(tick, Rank.AUTOSCALE, "autoscaler", background=True))
+            self.queue.put(Event(tick, Rank.AUTOSCALE, "autoscaler", background=True))
 
     # --- nodes ---
 
@@ -168,7 +168,7 @@ class _Simulation(Gangs):
         self._touch(node.name)
         breaks = self.faults.node_breaks(node.name, self.now)
         if breaks is not None:
-            self.queue.put(Happening(breaks, Rank.NODE_GOES, node.name, node, background=True))
+            self.queue.put(Event(breaks, Rank.NODE_GOES, node.name, node, background=True))
 
     def _remove_node(self, name: str, cause: str) -> None:
         """Remove a node and lose its pods."""
@@ -190,7 +190,7 @@ class _Simulation(Gangs):
         self._remove_node(name, "failed")
         if not launched:
             back = self.now + self.settings.node_repair_ms
-            self.queue.put(Happening(back, Rank.NODE_COMES, name, node, background=True))
+            self.queue.put(Event(back, Rank.NODE_COMES, name, node, background=True))
 
     def _node_comes(self, name: str, node: object) -> None:
         """Add a repaired or launched node."""
@@ -209,4 +209,4 @@ class _Simulation(Gangs):
             self._remove_node(name, "idle")
         for node, node_type, ready in decision.launch:
             self._say("request_launch", node=node.name, type=node_type)
-            self.queue.put(Happening(ready, Rank.NODE_COMES, node.name, node, background=True))
+            self.queue.put(Event(ready, Rank.NODE_COMES, node.name, node, background=True))

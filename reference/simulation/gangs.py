@@ -8,10 +8,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from reference.cluster import Cluster, Node
+from reference.framework.fragmentation import pod_classes
 from reference.simulation.autoscaler import Autoscaler, Fleet
-from reference.simulation.clock import EventQueue, Happening, Rank
+from reference.simulation.clock import Event, EventQueue, Rank
 from reference.simulation.faults import Faults
-from reference.simulation.fragmentation import pod_classes
 from reference.simulation.jobs import JobState, Pod, TrackedJob
 from reference.simulation.log import SIMULATION, Log
 from reference.simulation.meter import Meter
@@ -20,11 +20,11 @@ from reference.simulation.scheduler import (
     Change,
     Closed,
     Ending,
-    HearsGroupEnds,
     OnlineScheduler,
     Released,
-    Said,
     SchedulerError,
+    SchedulerEvent,
+    SupportsElasticGroups,
 )
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, PodFailure, Workload
@@ -54,7 +54,7 @@ class Gangs:
         autoscaler: Autoscaler | None,
     ) -> None:
         self.cluster, self.scheduler, self.settings = cluster, scheduler, settings
-        self._hears_group_ends = scheduler if isinstance(scheduler, HearsGroupEnds) else None
+        self._elastic_scheduler = scheduler if isinstance(scheduler, SupportsElasticGroups) else None
         self.jobs = {job.name: TrackedJob(job) for job in workload.jobs}
         self.start = min((job.arrival for job in workload.jobs), default=0)
         self.now = 0
@@ -78,14 +78,14 @@ class Gangs:
 
     def _take_all(self, changes: Sequence[Change]) -> None:
         """Apply ``changes`` in order, skipping those of a gang that an earlier one has withdrawn."""
-        lives = {c.application: self.jobs[c.application].life for c in changes if not isinstance(c, Said)}
+        lives = {c.application: self.jobs[c.application].life for c in changes if not isinstance(c, SchedulerEvent)}
         for change in changes:
-            if isinstance(change, Said) or self.jobs[change.application].life == lives[change.application]:
+            if isinstance(change, SchedulerEvent) or self.jobs[change.application].life == lives[change.application]:
                 self._take(change)
 
     def _take(self, change: Change) -> None:
         match change:
-            case Said(event, fields):
+            case SchedulerEvent(event, fields):
                 self.log.add(self.now, self.scheduler.name, event, fields)
             case Bound():
                 self._bind(change)
@@ -167,29 +167,29 @@ class Gangs:
         for duration, name in sorted((duration, group.name) for group, duration in groups):
             job.ends[name] = self.now + duration
             ends = OfAttempt(job.attempt, group=name)
-            self.queue.put(Happening(job.ends[name], Rank.GROUP_ENDS, job.name, ends))
+            self.queue.put(Event(job.ends[name], Rank.GROUP_ENDS, job.name, ends))
         members = [pod for pod in job.pods.values() if not pod.placeholder]
         for pod in members:
             self.meter.run(pod.resources, 1, self.now)
         failure = self.faults.first_failure(job, self.now)
         if failure is not None:
             time, number = failure
-            self.queue.put(Happening(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=number)))
+            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=number)))
 
     def _join(self, job: TrackedJob, pod: Pod) -> None:
         """Start a pod beyond the minimum. It works until its task group ends."""
         self.meter.run(pod.resources, 1, self.now)
         time = self.faults.late_failure(job, pod.task_group, self.now)
         if time is not None:
-            self.queue.put(Happening(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=pod.number)))
+            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=pod.number)))
 
     def _end_group(self, job: TrackedJob, group: str) -> None:
         for pod in [p for p in job.pods.values() if p.task_group == group and not p.placeholder]:
             self._drop(job, pod)
             self._say("finish_pod", application=job.name, pod=pod.number)
             self.scheduler.pod_ended(job.name, pod.number, self.now)
-        if self._hears_group_ends:
-            self._hears_group_ends.group_ended(job.name, group, self.now)
+        if self._elastic_scheduler:
+            self._elastic_scheduler.group_ended(job.name, group, self.now)
         job.open_groups.discard(group)
         self.progress = self.now
         if not job.open_groups:

@@ -9,9 +9,10 @@ from collections.abc import ItemsView, Iterable, Mapping
 from fractions import Fraction
 
 from reference.cluster import PODS, Node, Resources
+from reference.cluster.resources import dominant_share
+from reference.framework.fragmentation import Devices, Fragmentation, PodClass, gpu_resource
 from reference.simulation.clock import MS_PER_HOUR
-from reference.simulation.fragmentation import Devices, Fragmentation, PodClass, gpu_resource
-from reference.simulation.metrics import Fragmented, dominant_share
+from reference.simulation.metrics import Fragmented
 from reference.simulation.settings import ONE, Settings
 
 

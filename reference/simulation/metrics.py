@@ -53,13 +53,6 @@ def jain(shares: Sequence[Fraction]) -> Fraction | None:
     return Fraction(sum(shares, Fraction(0)) ** 2, len(shares) * squares) if squares else None
 
 
-def dominant_share(used: Mapping[str, int], capacity: Mapping[str, int]) -> Fraction:
-    """Return the largest used / capacity over the resources that have any capacity."""
-    return max(
-        (Fraction(used.get(name, 0), whole) for name, whole in capacity.items() if whole > 0), default=Fraction(0)
-    )
-
-
 @dataclass(frozen=True, slots=True)
 class QueueMetrics:
     """The metrics of a leaf queue that received jobs.

@@ -8,9 +8,9 @@ from dataclasses import replace
 from fractions import Fraction
 
 from reference.cluster import NOTHING, PODS, Application, Assignment, Cluster, Constraints, Node, Placement
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor
-from reference.schedulers.amounts import resource_name, show
 from reference.validate.gangs import Fault
 from reference.validate.matching import why_not
 

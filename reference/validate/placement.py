@@ -28,8 +28,8 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.flavor_quota import needs_flavors
-from reference.schedulers.amounts import resource_name, show
 from reference.validate.evictions import after_evictions, eviction_faults
 from reference.validate.flavors import flavor_faults
 from reference.validate.gangs import apart, groups_below, no_pod, shares_fit, whole_gang

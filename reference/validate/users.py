@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Limit, Queue, RunningPod, User
-from reference.schedulers.amounts import resource_name, show
+from reference.cluster.amounts import resource_name, show
 
 
 @dataclass(slots=True)

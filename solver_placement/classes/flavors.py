@@ -9,10 +9,10 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import NOTHING, VCORE, Application, Cluster, Queue, QueueTree, Reason, ReasonCode
+from reference.cluster.amounts import show
 from reference.cluster.flavor_quota import UNLIMITED, FlavorResource, QuotaNode, charge_admitted, quota_tree
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
 from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec
-from reference.schedulers.amounts import show
 from solver_placement.classes.options import MAX_WAYS
 from solver_placement.classes.problem import Charge, GangClass, Limit, ProblemTooLarge, Reservation
 from solver_placement.classes.queue_rows import MAX_FORMS, Form, binding_rows

@@ -10,7 +10,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from reference.cluster import Application, Cluster, Constraints, Queue, Reason, ReasonCode, TaskGroup
-from reference.schedulers.amounts import show
+from reference.cluster.amounts import show
 from solver_placement.classes.accounts import Accounts
 from solver_placement.classes.kinds import NodeKind
 from solver_placement.classes.movers import NO_QUEUE

@@ -9,7 +9,7 @@ from dataclasses import replace
 import numpy as np
 
 from reference.cluster import Application, Cluster, Placement, TaskGroup
-from reference.simulation.fragmentation import gpu_resource
+from reference.framework.fragmentation import gpu_resource
 from solver_placement.classes import movers
 from solver_placement.classes.kinds import Detail
 from solver_placement.classes.launches import Offer

@@ -12,10 +12,10 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.edits import stays
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
-from reference.schedulers.amounts import resource_name, show
 from solver_placement.classes.neighbours import company, selects
 from solver_placement.classes.options import groups_below
 from solver_placement.explain import edits

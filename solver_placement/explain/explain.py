@@ -13,12 +13,12 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 
 from reference.cluster import Application, Assignment, Cluster, Placement
+from reference.cluster.amounts import show
 from reference.cluster.edits import without_foreign
 from reference.cluster.features import Feature, refuse
 from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.owners import display_names
 from reference.errors import InputError, sample
-from reference.schedulers.amounts import show
 from reference.validate import validate
 from solver_placement.classes.flavors import Quota, without_summed_quota
 from solver_placement.classes.problem import Unsound

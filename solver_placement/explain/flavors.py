@@ -13,12 +13,12 @@ from typing import Any
 import numpy as np
 
 from reference.cluster import Cluster, Placement, Resources
+from reference.cluster.amounts import show
 from reference.cluster.flavor_quota import FlavorResource, usage_of
 from reference.cluster.flavors import Flavors
 from reference.cluster.node import ANYWHERE, Toleration
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, PodSet, ResourceFlavor
 from reference.errors import sample
-from reference.schedulers.amounts import show
 from solver_placement.classes.flavors import Quota, resource_name
 from solver_placement.classes.options import minimal_counts
 from solver_placement.classes.problem import flavor_assignments

@@ -13,7 +13,7 @@ from collections.abc import Mapping
 import numpy as np
 
 from reference.cluster import PODS, Node
-from reference.simulation.fragmentation import Devices, gpu_resource, pod_classes, unusable
+from reference.framework.fragmentation import Devices, gpu_resource, pod_classes, unusable
 from solver_placement.classes.neighbours import Mask
 from solver_placement.classes.problem import LARGEST, Pattern, ProblemTooLarge
 from solver_placement.classes.question import Question, running_gpus

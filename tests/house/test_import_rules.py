@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from importlib.metadata import packages_distributions, version
 from pathlib import Path
 
+import networkx
 import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
@@ -84,6 +85,15 @@ def against_layers(root: Path) -> Iterator[str]:
         for line, name in imported(path, text):
             if any(f"{name}.".startswith(f"gangproof.{each}.") for each in later):
                 yield f"{path}:{line} imports {name}"
+
+
+def test_the_packages_of_reference_form_no_cycle() -> None:
+    graph = networkx.DiGraph()
+    for path, text in modules(ROOT, "reference"):
+        for _, name in imported(path, text) if len(path.parts) > 2 else ():
+            if name.startswith("reference.") and name.split(".")[1] != path.parts[1]:
+                graph.add_edge(path.parts[1], name.split(".")[1])
+    assert list(networkx.simple_cycles(graph)) == []
 
 
 def test_the_packages_of_gangproof_form_no_cycle() -> None:

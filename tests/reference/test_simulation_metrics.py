@@ -11,7 +11,9 @@ from hypothesis import strategies as st
 from tiny_clusters import cluster, gang, leaf, tree
 
 from reference.cluster import Application, Cluster, Constraints, Node, Resources, TaskGroup
+from reference.cluster.resources import dominant_share
 from reference.errors import InputError
+from reference.framework.fragmentation import Devices, Fragmentation, node_fragmentation, pod_classes, unusable
 from reference.simulation import (
     AutoscalerSettings,
     Job,
@@ -24,11 +26,10 @@ from reference.simulation import (
     simulate,
 )
 from reference.simulation.chance import exponential_ms, stream
-from reference.simulation.clock import EventQueue, Happening, Rank
+from reference.simulation.clock import Event, EventQueue, Rank
 from reference.simulation.faults import Faults
-from reference.simulation.fragmentation import Devices, Fragmentation, node_fragmentation, pod_classes, unusable
 from reference.simulation.jobs import Pod, TrackedJob
-from reference.simulation.metrics import Times, dominant_share, jain, nearest_rank
+from reference.simulation.metrics import Times, jain, nearest_rank
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.scheduler import Bound, Change, Released, SchedulerError
 
@@ -314,13 +315,13 @@ def test_a_workload_that_does_not_fit_the_cluster_is_refused() -> None:
 def test_happenings_have_a_total_order(put: list[tuple[int, Rank, bool]]) -> None:
     queue = EventQueue()
     for number, (time, rank, background) in enumerate(put):
-        queue.put(Happening(time, rank, number, background=background))
+        queue.put(Event(time, rank, number, background=background))
     assert queue.foreground == sum(not background for _, _, background in put)
     assert queue.next_time() == min((time for time, _, _ in put), default=None)
     assert queue.take(-1) is None
     taken = []
-    while (happening := queue.take(3)) is not None:
-        taken.append((happening.time, happening.rank, happening.subject))
+    while (event := queue.take(3)) is not None:
+        taken.append((event.time, event.rank, event.subject))
     assert taken == sorted((time, rank, number) for number, (time, rank, _) in enumerate(put))
     assert queue.foreground == 0
 

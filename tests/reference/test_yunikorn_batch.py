@@ -22,9 +22,9 @@ from reference.cluster import (
     SortPolicy,
     TaskGroup,
 )
+from reference.cluster.amounts import show
 from reference.errors import InputError
 from reference.schedulers import POLICIES, schedule
-from reference.schedulers.amounts import show
 from reference.schedulers.yunikorn import Gate, NodeOrder, Options
 from reference.strategies import clusters
 from reference.validate import validate

@@ -33,10 +33,10 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.framework.fragmentation import PodClass
 from reference.placement_metrics import measure
 from reference.schedulers.all_policies import ALL_POLICIES
 from reference.schedulers.gpu_sharing import Fleet, GpuRule, place_gangs
-from reference.simulation.fragmentation import PodClass
 from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import compare

@@ -28,10 +28,9 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     assert rules is not None
     gangs = analysis.model.snapshot.gangs
     holds = {n: hold for n, hold in analysis.cluster.on_hold().items() if n in gangs and not gangs[n].has_started}
+    holds = {name: hold for name, hold in holds.items() if not (gangs[name].uncreated and is_transient(hold))}
     refused = {name: hold for name, hold in holds.items() if is_permanent(hold)}
-    holds = {
-        n: hold for n, hold in holds.items() if n not in refused and not (gangs[n].uncreated and is_transient(hold))
-    }
+    holds = {name: hold for name, hold in holds.items() if name not in refused}
     if result.verdict is Verdict.HOLDS:
         doubt = next(_against_holding(question, analysis, rules, holds, budget), "")
     else:

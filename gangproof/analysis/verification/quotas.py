@@ -8,8 +8,8 @@ from dataclasses import dataclass
 
 from gangproof.analysis.verification.results import Violation
 from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
+from reference.cluster.amounts import resource_name, show
 from reference.errors import sample
-from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn.current.users import UserGroupManager
 
 

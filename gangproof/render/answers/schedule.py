@@ -17,9 +17,10 @@ def _snapshot(result: Scheduled) -> SnapshotSummary:
 
 SCHEDULE = View(
     "ScheduleAnswer",
-    "The placement of a reference scheduler. refusals are the validator's objections to it.",
+    """The placement of a reference scheduler. refusals are the validator's objections to it.
+    after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.""",
     "policy",
     At("placement", PLACEMENT),
     At(_snapshot, SNAPSHOT),
-    "usage refusals seconds warnings",
+    "usage refusals seconds warnings after_timeouts",
 )

@@ -19,6 +19,7 @@ from gangproof.remedies.setting import Change, Remedy, Risk, Setting, number, on
 from gangproof.remedies.workloads import creation, missing_names, renamed
 from gangproof.systems.kueue import admission_rules
 from reference.cluster import MEMORY, VCORE, Application, Node, ReasonCode, TaskGroup
+from reference.cluster.amounts import exact, resource_name
 from reference.cluster.settings.kueue import KueueSettings, ResourceFlavor
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object
@@ -28,7 +29,6 @@ from reference.manifests.kueue.management import QUEUE_NAME
 from reference.manifests.kueue.queues import GROUP
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field, embedded_yaml
-from reference.schedulers.amounts import exact, resource_name
 
 _CONFIG_KEY: Final = "controller_manager_config.yaml"
 _MANAGER: Final = "deployment/kueue-controller-manager"

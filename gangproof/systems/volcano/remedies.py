@@ -18,6 +18,7 @@ from gangproof.remedies.workloads import creation, minimum_fields, missing_names
 from gangproof.systems.volcano import admission
 from gangproof.systems.volcano.configuration import Configuration
 from reference.cluster import Node, ReasonCode, total
+from reference.cluster.amounts import exact, resource_name
 from reference.cluster.settings.volcano import TIER_LABEL
 from reference.errors import sample
 from reference.manifests.core.amounts import amount_of
@@ -28,7 +29,6 @@ from reference.manifests.volcano.hypernodes import GROUP as TOPOLOGY_GROUP
 from reference.manifests.volcano.pod_groups import MIN_MEMBER, QUEUE_NAME
 from reference.manifests.volcano.queues import GROUP
 from reference.parsing.document import Field
-from reference.schedulers.amounts import exact, resource_name
 
 _API: Final = f"{GROUP}/v1beta1"
 _CLOSED_BY_PARENT: Final = "volcano.sh/closed-by-parent"

@@ -16,7 +16,8 @@ from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
-from reference.schedulers.yunikorn.current.gangs import Gangs
+from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
+from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import Options
@@ -46,6 +47,17 @@ class YuniKornScheduler(Scheduler):
             resumed=frozenset(name for name in past if waiting[name].preempted or name in had_placeholders),
             rejected={name: run.why(name) for name, gang in run.ended.items() if gang.rejected},
         )
+
+    def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
+        found: dict[str, tuple[str, ...]] = {}
+        fired: tuple[str, ...] = ()
+        for step in (step for step in run.log if isinstance(step, CoreStep)):
+            if step.kind is StepKind.TIMEOUT:
+                fired += (step.application,)
+            elif step.kind is StepKind.ALLOCATION and fired:
+                found[step.application] = fired
+        anyway = set(self.cycle(cluster).placement.admitted) if found else set()
+        return {name: found[name] for name in run.placement.admitted if name in found and name not in anyway}
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         return cluster.settings.yunikorn.without_placeholders if cluster.settings.yunikorn else ()

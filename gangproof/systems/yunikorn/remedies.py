@@ -20,6 +20,7 @@ from gangproof.remedies.pods import intended, task_groups
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
 from gangproof.remedies.workloads import renamed
 from reference.cluster import NOBODY, Application, GangStyle, Queue, ReasonCode, Resources
+from reference.cluster.amounts import exact, resource_name
 from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import Pod
@@ -35,7 +36,6 @@ from reference.manifests.yunikorn.labels import (
     task_group_name,
 )
 from reference.parsing.document import Field, ManifestError, embedded_yaml
-from reference.schedulers.amounts import exact, resource_name
 
 _NAMESPACE_QUOTA: Final = DOMAIN + "namespace.quota"
 _NAMESPACE_APPLICATIONS: Final = DOMAIN + "namespace.maxApps"

@@ -9,9 +9,9 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final
 
 from reference.cluster import MEMORY, VCORE
+from reference.cluster.amounts import resource_name
 from reference.errors import one_line, shorten
 from reference.manifests.quantity import is_gpu
-from reference.schedulers.amounts import resource_name
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, to_svg
 from reference.cluster import PODS
-from reference.schedulers.amounts import resource_name
+from reference.cluster.amounts import resource_name
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.cluster.amounts import show
 from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import pod_count
@@ -17,7 +18,6 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.requests import effective_limits
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
-from reference.schedulers.amounts import show
 
 _CONTAINERS: Final = ("containers", "initContainers")
 _SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")

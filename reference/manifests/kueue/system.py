@@ -11,6 +11,7 @@ from reference.cluster import (
     Queue,
     QueueTree,
 )
+from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import Flavors
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
@@ -23,7 +24,6 @@ from reference.manifests.kueue.configuration import documents, read_configuratio
 from reference.manifests.kueue.gangs import KueueGangs
 from reference.manifests.kueue.management import Management
 from reference.manifests.kueue.queues import GROUP, read_kueue_queues
-from reference.schedulers.amounts import resource_name
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.amounts import resource_name
 from reference.framework.node_state import short_of
 from reference.framework.reasons import node_count
 from reference.framework.scores import (
@@ -19,7 +20,6 @@ from reference.framework.scores import (
     pod_affinity_scores,
     topology_spread_scores,
 )
-from reference.schedulers.amounts import resource_name
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin

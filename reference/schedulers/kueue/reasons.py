@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.settings.kueue import PreemptionPolicy
 from reference.errors import sample
-from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.assignment import Nomination, Nominator
 from reference.schedulers.kueue.preemption import may_evict

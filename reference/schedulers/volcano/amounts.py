@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from fractions import Fraction
 
 from reference.cluster import MEMORY, PODS
-from reference.schedulers.amounts import resource_name, show
+from reference.cluster.amounts import resource_name, show
 
 Amounts = dict[str, int]
 Exact = Mapping[str, Fraction | int]

@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 from reference.cluster import PODS
+from reference.cluster.amounts import resource_name
 from reference.framework.neighbourhood import Filter, Neighbourhood
-from reference.schedulers.amounts import resource_name
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank

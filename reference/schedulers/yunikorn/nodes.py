@@ -16,10 +16,10 @@ from dataclasses import replace
 from fractions import Fraction
 
 from reference.cluster import ALONE, MEMORY, VCORE, Constraints, InterPodConstraints, Node, Resources, RunningPod
+from reference.cluster.amounts import resource_name
 from reference.cluster.neighbours import Selector
 from reference.framework.neighbourhood import Neighbourhood, company, selects
 from reference.framework.node_state import NodeState, short_of
-from reference.schedulers.amounts import resource_name
 from reference.schedulers.yunikorn.options import NodeOrder
 
 Pod = tuple[Resources, Constraints]

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections import Counter
 
 from reference.cluster import Application, SortPolicy
+from reference.cluster.amounts import resource_name, show
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.framework.reasons import node_count, reworded
-from reference.schedulers.amounts import resource_name, show
 from reference.schedulers.yunikorn import cycle
 from reference.schedulers.yunikorn.partition_state import PartitionState
 from reference.schedulers.yunikorn.queues import Shortage

@@ -12,10 +12,10 @@ from reference.errors import InputError
 from reference.framework import Policy, get_policy
 from reference.framework.options import unknown_name
 from reference.framework.registry import RegistryView
+from reference.schedulers.packing.heuristic import Order
+from reference.schedulers.packing.room import NodeRule
 from reference.simulation.scheduler import OnlineScheduler
-from reference.simulation.schedulers.batch import SUPPORTED, BatchScheduler
-from reference.simulation.schedulers.heuristic import Order
-from reference.simulation.schedulers.room import NodeRule
+from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
 
 
 def make(
@@ -37,7 +37,7 @@ def make(
     if options:
         chosen.schedule(Cluster((), cluster.queues, ()), **options)  # validates them
     if not chosen.simulator:
-        return BatchScheduler(cluster, chosen, options)
+        return DynamicsScheduler(without_work(cluster, chosen, options))
     flags = {"order": Order(order), "strict": strict, "release_ms": release_ms}
     arguments = {**{name: flags[name] for name in chosen.simulator_flags}, **chosen.simulator_arguments, **options}
     adapter: Callable[..., OnlineScheduler] = pkgutil.resolve_name(chosen.simulator)
@@ -51,7 +51,7 @@ def _factory(policy: Policy) -> Callable[[Cluster, Order, bool, int], OnlineSche
 def simulated_features(policy: Policy, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
     """Return the features that a policy supports in a simulation."""
     if not policy.simulator:
-        return policy.supported(options) & SUPPORTED
+        return policy.supported(options) - {Feature.COMPOSITE}
     return getattr(pkgutil.resolve_name(policy.simulator), "knows", frozenset())
 
 

@@ -20,7 +20,7 @@ from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.plan import Plan, keys_of, plan_of
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.scheduler import Bound, Change, Released, Said
+from reference.simulation.scheduler import Bound, Change, Released, SchedulerEvent
 from reference.simulation.schedulers.own import OwnNodes
 
 
@@ -95,7 +95,7 @@ class KubernetesScheduler:
             for pod in list(gang.group_of):
                 self._delete(gang, pod)
             self._end(gang)
-        self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
+        self._changes = [c for c in self._changes if isinstance(c, SchedulerEvent) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
         self._advance(now)
@@ -134,7 +134,7 @@ class KubernetesScheduler:
     def _note(self, record: Record) -> None:
         if record.outcome is Outcome.SCHEDULED and record.assumed:
             gang = self._of_pod[record.assumed[0][0].name]
-            self._changes.append(Said(record.event.value, {"application": gang.application.name}))
+            self._changes.append(SchedulerEvent(record.event.value, {"application": gang.application.name}))
             for pod, node in record.assumed:
                 self.scheduler.bind_succeeded(pod.name)
                 number = next(self._numbers)
@@ -143,7 +143,9 @@ class KubernetesScheduler:
             for later in gang.plan.later if len(gang.roots) == 1 else ():
                 self._create_root(gang, later)
         elif record.outcome is Outcome.PREEMPTING:
-            self._changes.append(Said("preempt", {"application": record.name, "evicted": list(record.evicted)}))
+            self._changes.append(
+                SchedulerEvent("preempt", {"application": record.name, "evicted": list(record.evicted)})
+            )
             self._lose(record.evicted, f"preempted for {record.name}")
 
     def _lose(self, pods: Sequence[str], reason: str) -> None:

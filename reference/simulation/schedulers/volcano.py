@@ -15,7 +15,7 @@ from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKin
 from reference.schedulers.volcano.batch import SUPPORTED_FEATURES
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.schedulers.volcano.installation import installation
-from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork
 
@@ -83,7 +83,7 @@ class VolcanoScheduler:
             if task in self._number_of:
                 self._forget(task)
         self.scheduler.delete_job(application)
-        self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
+        self._changes = [c for c in self._changes if isinstance(c, SchedulerEvent) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
         self._is_settled = False
@@ -116,7 +116,7 @@ class VolcanoScheduler:
             self._is_settled = not record.bound
             if record.bound:
                 said = (step for step in record.steps if step.kind in _LOGGED)
-                self._changes += (Said(step.kind.value, _fields(step)) for step in said)
+                self._changes += (SchedulerEvent(step.kind.value, _fields(step)) for step in said)
             for task, node in record.bound:
                 self._changes.append(self._bound(task, node))
         changes, self._changes = self._changes, []

@@ -18,7 +18,7 @@ from reference.schedulers.yunikorn import ApplicationState, Event, EventName, Op
 from reference.schedulers.yunikorn.changing import ChangingCore
 from reference.schedulers.yunikorn.reasons import why_timed_out
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 
 _Timer = tuple[int, int, EventName, str, int]
 """Time, sequence number, event, application and key."""
@@ -58,7 +58,7 @@ class YuniKornScheduler:
 
     def withdraw(self, application: str, now: int) -> None:
         self.core.remove_application(application)
-        self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
+        self._changes = [c for c in self._changes if isinstance(c, SchedulerEvent) or c.application != application]
         self._timers = [timer for timer in self._timers if timer[3] != application]
         heapq.heapify(self._timers)
 
@@ -109,7 +109,7 @@ class YuniKornScheduler:
         """Report the changes of ``record``, and run the shim's response. ``real`` is the key of a parked ask."""
         event = record.event
         name = event.application
-        self._changes.append(Said(event.name.value, fields_of(record)))
+        self._changes.append(SchedulerEvent(event.name.value, fields_of(record)))
         if record.outcome is Outcome.REJECTED:
             self._changes.append(Closed(name, Ending.REJECTED, record.reason))
         app = self.core.applications[name]

@@ -11,7 +11,7 @@ from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
-from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, Said
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 
 
 class CurrentYuniKornScheduler:
@@ -40,7 +40,7 @@ class CurrentYuniKornScheduler:
     def withdraw(self, application: str, now: int) -> None:
         self._at(now).withdraw(application)
         self._collect()
-        self._changes = [c for c in self._changes if isinstance(c, Said) or c.application != application]
+        self._changes = [c for c in self._changes if isinstance(c, SchedulerEvent) or c.application != application]
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
         self._at(now).pod_ended(application, str(pod))
@@ -77,7 +77,7 @@ class CurrentYuniKornScheduler:
 def _changes(step: Step) -> Iterator[Change]:
     name, pod = step.application, step.pod
     fields = {"application": name, "key": int(pod.key) if pod else 0, "reason": step.reason}
-    yield Said(step.kind.value, {key: value for key, value in fields.items() if value})
+    yield SchedulerEvent(step.kind.value, {key: value for key, value in fields.items() if value})
     match step.kind:
         case StepKind.ALLOCATION if pod:
             yield Bound(name, pod.task_group, int(pod.key), pod.node, pod.placeholder)

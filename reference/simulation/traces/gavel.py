@@ -12,9 +12,9 @@ from decimal import Decimal
 
 from reference.cluster import Application, Cluster, Resources, TaskGroup
 from reference.errors import InputError
+from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.parsing.document import Field, row_field
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.fragmentation import DEVICE, gpu_resource
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.workload import Job, Workload
 

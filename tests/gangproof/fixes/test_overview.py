@@ -8,7 +8,7 @@ from gangproof.review import review
 from gangproof.review.actions import actions
 from gangproof.review.overview import pools, queue_bars
 from gangproof.review.summary import review_text
-from reference.schedulers.amounts import exact, show
+from reference.cluster.amounts import exact, show
 
 STUCK = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"
 

@@ -21,10 +21,10 @@ from dataclasses import dataclass, field, replace
 from fractions import Fraction
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, TaskGroup
+from reference.cluster.resources import dominant_share
+from reference.framework.online import Bound, Change, Closed, Ending, Released
 from reference.framework.quotas import Quotas
-from reference.simulation.metrics import dominant_share
-from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
-from reference.simulation.schedulers.room import NodeRule, Room, why_no_room
+from reference.schedulers.packing.room import NodeRule, Room, why_no_room
 
 
 class Order(enum.Enum):

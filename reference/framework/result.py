@@ -1,0 +1,25 @@
+"""The result type of the reference schedulers."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Protocol
+
+from reference.cluster import Caveat, Placement
+
+
+class LogEntry(Protocol):
+    """One step of a scheduler. Each has its own type, and ``str`` gives one line."""
+
+    def __str__(self) -> str: ...
+
+
+@dataclass(frozen=True, slots=True)
+class ScheduleResult:
+    """The placement of ``policy``, and its steps in order."""
+
+    policy: str
+    placement: Placement
+    log: tuple[LogEntry, ...] = ()
+    caveats: tuple[Caveat, ...] = ()
+    """Assumptions and unmodelled settings that could change this answer."""

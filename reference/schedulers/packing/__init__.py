@@ -1,0 +1,1 @@
+"""Bin-packing heuristics that place whole gangs as they arrive."""

@@ -1,0 +1,174 @@
+"""Simulates the transition model: the clock chooses one order of its events. Any policy can be run this way."""
+
+from __future__ import annotations
+
+import itertools
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+
+from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, RunningPod
+from reference.cluster.features import Feature
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
+from reference.dynamics.pods import refreshed
+from reference.framework import Policy
+from reference.simulation.clock import MS_PER_SECOND
+from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
+
+Members = Mapping[str, tuple[str, Mapping[str, str]]]
+"""For each job that the snapshot has already: its workload, and the task group of each bound pod."""
+
+
+def group_name(workload_gangs: int, gang: str, group: str) -> str:
+    """Return the name of a gang's task group in the job of its workload."""
+    return group if workload_gangs == 1 else f"{gang}/{group}"
+
+
+def without_work(cluster: Cluster, policy: Policy, options: Mapping[str, object]) -> Model:
+    """Return the model of a cluster whose gangs are not submitted, and whose running pods stay."""
+    running = tuple(replace(pod, lifetime=Lifetime.SERVICE, is_terminating=False) for pod in cluster.running)
+    return Model(replace(cluster, applications=(), statuses=(), running=running), Scheduler(policy, options))
+
+
+class DynamicsScheduler:
+    """An ``OnlineScheduler``. The workloads in ``ends`` are no jobs of the simulation, and end at the given times."""
+
+    def __init__(self, model: Model, members: Members | None = None, ends: Mapping[str, int] | None = None) -> None:
+        policy = model.scheduler.policy
+        self.name, self.knows = policy.name, policy.supported(model.scheduler.options) - {Feature.COMPOSITE}
+        self._model, self._state = model, model.initial
+        self._members, self._ends = dict(members or {}), dict(ends or {})
+        self._workloads: dict[str, str] = {}
+        """The workload of each job that the simulation has submitted."""
+        self._open: dict[str, set[str]] = {}
+        self._reported: dict[tuple[str, str, bool], tuple[str, int]] = {}
+        """The job and the number of each pod, by its name, its node and whether it is a placeholder."""
+        self._numbers, self._withdrawn = itertools.count(1), set[str]()
+        self._deadlines: dict[str, int] = {}
+        self._cycles: Iterator[State] | None = None
+
+    def _change(self, state: State) -> None:
+        # Nothing reads the history, which would grow with every event.
+        self._state, self._cycles = replace(state, steps=(), evictions=()), None
+
+    def add_node(self, node: Node, now: int) -> None:
+        if all(each.name != node.name for each in self._state.base.nodes):
+            self._change(self._model.join(self._state, node))
+
+    def remove_node(self, node: str, now: int) -> None:
+        self._change(self._model.leave(self._state, node))
+
+    def submit(self, application: Application, now: int) -> None:
+        name = application.name
+        self._open[name] = {group.name for group in application.task_groups}
+        if name in self._withdrawn and self._workloads[name] in self._state.members:
+            self._withdrawn.remove(name)  # its controller has created the pods again
+        elif name in self._members:
+            self._withdrawn.discard(name)
+            self._workloads[name] = self._members[name][0]
+        else:
+            self._withdrawn.discard(name)
+            state, self._workloads[name] = self._model.add(self._state, application)
+            self._change(state)
+
+    def withdraw(self, application: str, now: int) -> None:
+        self._withdrawn.add(application)
+        self._reported = {key: each for key, each in self._reported.items() if each[0] != application}
+        pods = {pod.name for pod in self._state.pods_of(self._workloads[application])}
+        self._change(self._model.lose(self._state, pods, Reason("it has lost a pod")))
+
+    def pod_ended(self, application: str, pod: int, now: int) -> None:
+        """``group_ended`` follows, and removes the pod."""
+        self._reported = {key: each for key, each in self._reported.items() if each != (application, pod)}
+
+    def group_ended(self, application: str, task_group: str, now: int) -> None:
+        state, workload = self._state, self._workloads[application]
+        self._open[application].discard(task_group)
+        if not self._open[application] and workload in state.members:
+            del self._workloads[application]
+            self._change(self._model.next_state(state, Action(Event.FINISH, (workload,))))
+            return
+        gangs, others = state.members.get(workload, ([], []))
+        state = state.without_pods({p.name for p in others if self._group(application, "", p) == task_group})
+        for gang in gangs:
+            names = {
+                g.name for g in gang.definition.task_groups if group_name(len(gangs), gang.name, g.name) == task_group
+            }
+            pods = tuple(pod for pod in gang.pods if self._group(application, gang.name, pod) != task_group)
+            status = replace(gang.status, succeeded=gang.status.succeeded + len(gang.pods) - len(pods))
+            waiting, uncreated = (
+                {n: k for n, k in own.items() if n not in names} for own in (gang.waiting, gang.uncreated)
+            )
+            gang = replace(gang, status=status, pods=pods, waiting=waiting, uncreated=uncreated)
+            state = state.with_gangs([refreshed(gang, self._model.labels)])
+        self._change(state.changed())
+
+    def next_timer(self) -> int | None:
+        return min((*self._deadlines.values(), *self._ends.values()), default=None)
+
+    def cycle(self, now: int) -> Sequence[Change]:
+        """Report one step at a time, because the simulation restarts a job as soon as it loses a pod."""
+        if self._withdrawn:
+            gone = [self._workloads.pop(name) for name in self._withdrawn]
+            self._withdrawn.clear()
+            self._change(self._state.without_workloads(gone).changed())
+        while not (changes := list(self._differences())):
+            if ended := [name for name, time in self._ends.items() if time <= now]:
+                self._ends = {name: time for name, time in self._ends.items() if time > now}
+                self._change(self._state.without_workloads(ended).changed())
+            elif not self._state.is_idle:
+                self._advance()
+            elif timer := self._due(now):
+                self._change(self._model.scheduler.expire(self._state, timer))
+            else:
+                break
+        return changes
+
+    def _advance(self) -> None:
+        if names := self._model.controllers.competing(self._state):
+            self._change(self._model.next_state(self._state, Action(Event.CREATE, (names[0],))))
+        else:
+            self._cycles = self._cycles or self._model.cycles(self._state)
+            self._state = next(self._cycles)
+
+    def _due(self, now: int) -> Timer | None:
+        timers = {each.gang: each for each in self._model.scheduler.timers(self._state)}
+        self._deadlines = {n: self._deadlines.get(n, now + t.remaining * MS_PER_SECOND) for n, t in timers.items()}
+        return next((timers[name] for name, time in sorted(self._deadlines.items()) if time <= now), None)
+
+    def _group(self, job: str, gang: str, pod: RunningPod) -> str:
+        known = self._members[job][1] if job in self._members else {}
+        gangs = len(self._model.workloads[self._workloads[job]].gangs)
+        return (
+            known.get(pod.name)
+            or known.get(gang.removesuffix(" (recreated)"))
+            or group_name(gangs, gang, pod.task_group)
+        )
+
+    def _differences(self) -> Iterator[Change]:
+        state, present = self._state, dict[tuple[str, str, bool], tuple[str, str]]()
+        for job, workload in self._workloads.items():
+            gangs, others = state.members.get(workload, ([], []))
+            pods = [*(("", pod) for pod in others), *((gang.name, pod) for gang in gangs for pod in gang.pods)]
+            for gang, pod in pods:
+                if (group := self._group(job, gang, pod)) in self._open[job]:
+                    present[pod.name, pod.node, pod.is_placeholder] = job, group
+        lost: Counter[str] = Counter()
+        for key in [key for key in self._reported if key not in present]:
+            job, number = self._reported.pop(key)
+            lost[job] += not key[2]
+            is_removed = all(node.name != key[1] for node in state.base.nodes)
+            yield Released(job, number, "its node was removed" if is_removed else "released" if key[2] else "evicted")
+        for key, (job, group) in present.items():
+            if key not in self._reported and not lost[job]:
+                self._reported[key] = job, (number := next(self._numbers))
+                yield Bound(job, group, number, key[1], key[2])
+        for job in [
+            job for job, workload in self._workloads.items() if workload not in state.members and not lost[job]
+        ]:
+            names = self._model.workloads[self._workloads.pop(job)].gangs
+            reason = next(
+                (state.failed[name] for name in names if name in state.failed), Reason("its controller gave it up")
+            )
+            yield Closed(job, Ending.REJECTED if reason.code is ReasonCode.REJECTED else Ending.KILLED, str(reason))

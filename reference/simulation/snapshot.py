@@ -1,0 +1,106 @@
+"""Turns the work of a snapshot into the jobs of a simulation. All of it is there at time 0."""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import dataclass, replace
+
+from reference.cluster import PODS, Application, Cluster, Resources, RunningPod, TaskGroup
+from reference.cluster.controller import Needs
+from reference.cluster.edits import without_pods
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model, Workload
+from reference.dynamics.pods import is_transient
+from reference.dynamics.workloads import is_spare
+from reference.simulation.chance import exponential_ms, stream
+from reference.simulation.schedulers.dynamics import DynamicsScheduler, group_name
+from reference.simulation.workload import Job
+
+_TERMINATION_MS = 30_000
+"""The default terminationGracePeriodSeconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class SnapshotRun:
+    """The arguments of ``simulate``. The jobs are those of the snapshot, and a trace may be added to them."""
+
+    cluster: Cluster
+    jobs: tuple[Job, ...]
+    scheduler: DynamicsScheduler
+    staying: tuple[str, ...]
+    """The workloads that are taken never to end."""
+
+
+def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool) -> SnapshotRun:
+    """Draw the remaining duration of each batch workload around ``duration_ms``.
+
+    The room of services is no part of the capacity, unless the scheduler ``may_evict`` them and give it to a job.
+    """
+    state, work = model.initial, stream(seed, "durations")
+    jobs, members, ends, staying = list[Job](), {}, dict[str, int](), list[str]()
+    leaves = {queue.name for queue in model.cluster.queues.leaves()}
+    for name, (gangs, _) in state.members.items():
+        workload, pods = model.workloads[name], state.pods_of(name)
+        if workload.lifetime is not Lifetime.BATCH:
+            staying.append(name)
+            continue
+        duration = exponential_ms(work, duration_ms)
+        app, groups = _as_job(model, workload)
+        is_held = any(g.status.hold is not None and not is_transient(g.status.hold) for g in gangs)
+        if app is not None and app.queue in leaves and not is_held and not any(pod.is_terminating for pod in pods):
+            members[name] = name, groups
+            jobs.append(Job(app, 0, (duration,) * len(app.task_groups)))
+        elif name in state.running:
+            ends[name] = _TERMINATION_MS if pods and all(pod.is_terminating for pod in pods) else duration
+    cluster, fixed = model.cluster, {pod.name for name in staying for pod in state.pods_of(name) if not is_spare(pod)}
+    fixed |= {pod.name for pod in cluster.foreign if pod.name not in state.others}
+    moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}
+    cluster = replace(without_pods(cluster, moving), applications=(), statuses=())
+    return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends), tuple(staying))
+
+
+def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[str, str]]:
+    """Return the workload as one gang that starts when it has what it needs, and the task group of each bound pod."""
+    state, names, groups = model.initial, dict[str, str](), list[TaskGroup]()
+    gangs, others = state.members[workload.name]
+    runs, loose = workload.name in state.running, [pod for pod in others if not is_spare(pod)]
+    for gang in gangs:
+        defined = {group.name: group for group in gang.definition.task_groups}
+        loose += [pod for pod in gang.pods if pod.task_group not in defined]
+        bound = Counter(pod.task_group for pod in gang.pods)
+        for name, group in defined.items():
+            if size := bound[name] + gang.waiting.get(name, 0) + gang.uncreated.get(name, 0):
+                least = size if workload.may_need is Needs.ALL_PODS else min(group.min_member, size)
+                least = min(least, bound[name]) if runs else least
+                label = group_name(len(gangs), gang.name, name)
+                groups.append(replace(group, name=label, min_member=least, size=None if least == size else size))
+    alike: dict[Resources, list[RunningPod]] = {}
+    for pod in loose:
+        alike.setdefault(Resources({n: a for n, a in pod.resources.items() if n != PODS}), []).append(pod)
+    for i, (request, pods) in enumerate(alike.items()):
+        groups.append(TaskGroup(f"running-{i}", len(pods), request))
+        names.update(dict.fromkeys((pod.name for pod in pods), groups[-1].name))
+    if not groups:
+        return None, names
+    if gangs:
+        first = gangs[0].definition
+    else:
+        first = Application("", loose[0].queue, (), priority=loose[0].priority, namespace=loose[0].namespace)
+    total = sum(group.min_member for group in groups)
+    minimum = min(max(total if runs else first.min_members or 0, total, 1), sum(group.max_pods for group in groups))
+    if workload.kind and not runs:  # the first pods and one essential pod
+        groups = [
+            _needed(workload, group, is_first=i == 0)
+            for is_essential in (False, True)
+            for i, group in enumerate(g for g in groups if workload.is_essential(g) is is_essential)
+        ]
+        minimum = sum(group.min_member for group in groups)
+    elif workload.may_need is Needs.ANY_POD and not runs:
+        groups, minimum = [replace(group, min_member=0, size=group.max_pods) for group in groups], 1
+    extra = minimum if minimum > sum(group.min_member for group in groups) else None
+    return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names
+
+
+def _needed(workload: Workload, group: TaskGroup, *, is_first: bool) -> TaskGroup:
+    least = int(is_first) if workload.is_essential(group) else group.max_pods
+    return replace(group, min_member=least, size=None if least == group.max_pods else group.max_pods)
