@@ -11,7 +11,7 @@ from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano
 from gangproof.systems.profile import Profile
 from reference.cluster import Caveat, Cluster
 from reference.cluster.controller import PodLoss
-from reference.framework import PolicyRun, get_policy
+from reference.framework import PolicyRun, get_policy, registry
 
 if TYPE_CHECKING:
     from reference.dynamics import Scheduler
@@ -25,6 +25,8 @@ STAND_INS: Final[dict[str, str]] = {}
 
 def register(profile: Profile) -> None:
     """Add a system."""
+    if profile.policy_location:
+        registry.register(profile.policy, profile.policy_location)
     PROFILES[profile.name] = profile
     (STAND_INS if profile.is_stand_in else DEFAULT_POLICIES)[profile.name] = profile.policy
 

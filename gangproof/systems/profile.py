@@ -25,3 +25,5 @@ class Profile:
     """A subclass of ``Scheduler``: its admission step, timers and state in the transition model."""
     races: str = ""
     """A class like ``Races``, if the system has a search of its own."""
+    policy_location: str = ""
+    """Its ``Policy``, unless ``policy`` is registered already."""

@@ -6,7 +6,7 @@ import pkgutil
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import replace
-from typing import Final, TypeVar
+from typing import Any, Final, TypeVar, cast
 
 from reference.errors import InputError
 from reference.framework.options import unknown_name
@@ -29,6 +29,9 @@ _LOCATIONS: dict[str, str] = {
     **dict.fromkeys(_HEURISTICS, "reference.schedulers.heuristics:policy"),
     **dict.fromkeys(_GPU_RULES, "reference.schedulers.gpu_sharing:policy"),
 }
+# Like a policy, the code for a user's scheduler is looked up by name: it depends on the readers and the validator.
+_LOADER: Final = "reference.external.loading"
+_GUARD: Final = "reference.external.guard:Guard"
 _BUNDLED: Final = frozenset(_LOCATIONS)
 
 
@@ -66,29 +69,24 @@ def get_policy(name: PolicyLike) -> Policy:
         policy = found if isinstance(found, Policy) else found(name)
         if name in _BUNDLED:
             return policy
-        from reference.external.guard import Guard
-
-        return replace(policy, schedule=Guard(name, policy.schedule, is_registered=True))
-    from reference.external.loading import guarded, load
-
+        return replace(policy, schedule=pkgutil.resolve_name(_GUARD)(name, policy.schedule, is_registered=True))
     if isinstance(name, Policy) or callable(name):
         label = name.name if isinstance(name, Policy) else getattr(name, "__name__", type(name).__name__)
         # Callers recognise bundled policies by name.
-        return guarded(f"{label} (custom)" if label in (*_LOCATIONS, "ray", "all", "optimal") else label, name)
-    if not is_external(str(name)):
-        raise unknown_policy(name)
-    return load(str(name))
+        label = f"{label} (custom)" if label in (*_LOCATIONS, "ray", "all", "optimal") else label
+        return cast(Policy, pkgutil.resolve_name(f"{_LOADER}:guarded")(label, name))
+    if is_external(str(name)):
+        return cast(Policy, pkgutil.resolve_name(f"{_LOADER}:load")(str(name)))
+    raise unknown_policy(name)
 
 
 def without_validation(name: str) -> str:
     """Return a name for the same policy that returns an invalid placement, for a caller that validates it itself."""
     if not isinstance(name, PolicyName) and name in _BUNDLED:
         return name
-    from reference.external.guard import Guard
-
     policy, lenient = get_policy(name), PolicyName(name)
-    assert isinstance(policy.schedule, Guard)
-    lenient.policy = replace(policy, schedule=replace(policy.schedule, validates=False))
+    guard: Any = policy.schedule
+    lenient.policy = replace(policy, schedule=replace(guard, validates=False))
     return lenient
 
 
