@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from gangproof.render.answers import to_json
     from gangproof.review.api import review_cluster
     from gangproof.sweeps.api import sweep
+    from gangproof.whatif.api import what_if
     from model.verdict import Outcome
     from reference.cluster import (
         Application,
@@ -75,6 +76,7 @@ __all__ = [
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
+    "what_if",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -104,6 +106,7 @@ _MODULES: Final = {
     "gangproof.api.snapshot_ray": ("snapshot_ray",),
     "gangproof.api.take_snapshot": ("snapshot",),
     "gangproof.render.answers": ("to_json",),
+    "gangproof.whatif.api": ("what_if",),
     "model.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",

@@ -42,6 +42,10 @@ _SECTIONS = {
         "snapshot": _Help("Collect a live cluster into one file with kubectl", ["-o cluster.json"]),
         "review": _Help("Verify a cluster and write an HTML report", ["cluster.json -o report.html"]),
         "explain-pending": _Help("Explain why gangs are pending", ["cluster.json"]),
+        "what-if": _Help(
+            "Try a manifest, a patch or other nodes on a snapshot",
+            ["cluster.json --submit job.yaml", "cluster.json --drain node-7", "cluster.json --gang train --moves"],
+        ),
         "lint": _Help("Find gangs that cannot be admitted or can deadlock", ["cluster.json"]),
     },
     "Predict and compare placements": {

@@ -36,6 +36,7 @@ CHAPTERS = {
         "docs/comparing-how-to",
         "docs/own-scheduler",
         "docs/reviewing",
+        "docs/what-if",
         "docs/notebooks",
     ],
     "Reference": ["docs/language", "docs/*"],

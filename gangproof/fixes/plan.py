@@ -77,7 +77,7 @@ class Plan:
     def is_patched(self, change: Change) -> bool:
         """Return whether patches alone make this change."""
         objects = list(map(self._source.object_of, change.edits))
-        is_other = change.steps or change.additions or change.resubmits
+        is_other = change.steps or change.resubmits
         return not is_other and bool(self.patches) and all(each and each.number not in self._owners for each in objects)
 
     def steps(self) -> tuple[Step, ...]:

@@ -11,6 +11,7 @@ import itertools
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 from typing import Final
 
@@ -31,10 +32,12 @@ _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
 _MAX_CAUSES: Final = 5
 """How many causes in a row one fix may remove."""
+_FEW_STEPS: Final = 3
 _MAX_CONTINUED: Final = 12
 _PROBES_IF_LARGE: Final = 2
 """In a large cluster, how many smaller variants of a fix are tried."""
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
+_SERIOUS: Final = frozenset(_SERIOUS_FIRST[:2])
 _ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 
 _Values = tuple[tuple[Setting, int], ...]
@@ -83,23 +86,22 @@ def fixes_of(
 
 def _goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal]:
     """Yield the problems, most serious first."""
-    gangs = before.cluster.gangs()
+    gangs, named = before.cluster.gangs(), set[str]()
     for name in asked:
-        matches = [each for each in gangs if name in (each, each.partition("/")[2])]
-        if len(matches) != 1 and name not in gangs:
-            raise InputError(f"no gang is named {name!r}; choose one of {sample(matches or list(gangs))}", "")
-        if (prospect := before.prospect(name := name if name in gangs else matches[0])) is not Prospect.RUNS:
+        if len(matches := [each for each in before.cluster.gangs_named(name) if each in gangs]) != 1:
+            raise InputError(f"no single gang is named {name!r}; choose one of {sample(matches or list(gangs))}", "")
+        named.add(name := matches[0])
+        if (prospect := before.prospect(name)) is not Prospect.RUNS:
             yield Goal((), name, Prospect.RUNS if prospect is Prospect.WAITS else Prospect.WAITS, (name,))
     for result in map(before.result, _SERIOUS_FIRST):
         if result.verdict is Verdict.VIOLATED:
             yield Goal((result.question,), to_start=result.gangs if result.question is Question.NEVER_STARTS else ())
     if not quick:
-        others = (
+        blocked = [
             each
             for each in before.diagnoses.values()
-            if each.gang not in asked and each.gang.partition("/")[2] not in asked
-        )
-        blocked = [each for each in others if before.prospect(each.gang) is Prospect.BLOCKED]
+            if each.gang not in named and before.prospect(each.gang) is Prospect.BLOCKED
+        ]
         blocked.sort(key=lambda each: (each.reason.code in _ON_PURPOSE, -gangs[each.gang].definition.priority))
         yield from (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)
 
@@ -133,8 +135,9 @@ class _Search:
                     break
         except OutOfTime:
             is_complete = False
-        harmless = [each for each in found.values() if not each.worsens]
-        best = tuple(sorted(harmless or found.values(), key=_rank)[: self._wanted])
+        # A fix that stops other gangs for good is offered only if there is no other.
+        safe = [each for each in found.values() if _SERIOUS.isdisjoint(each.worsens)]
+        best = tuple(sorted(safe or found.values(), key=_rank)[: self._wanted])
         self._solutions += [(made[each.changes], set(scope.causes)) for each in best]
         nodes = scope.cluster.nodes
         short = trials.remedies(scope).short_groups if scope.is_about_starting else []
@@ -220,6 +223,9 @@ class _Search:
                 best, values = trial, smaller
             return is_accepted
 
+        def accepts_step(position: int, step: int) -> bool:
+            return accepts({position: step})
+
         def drop(positions: Sequence[int]) -> None:
             if positions and not accepts(dict.fromkeys(positions, 0)) and len(positions) > 1:
                 drop(positions[: len(positions) // 2])
@@ -231,8 +237,10 @@ class _Search:
         try:
             drop(sorted(used(), key=lambda i: -values[i][0].at(values[i][1]).risk.level))
             for i in used():
-                if not accepts({i: 0}):
-                    bisect.bisect_left(range(1, values[i][1]), True, key=lambda step, i=i: accepts({i: step}))  # type: ignore[misc]
+                if values[i][1] <= _FEW_STEPS:  # alternatives, of which a later one need not include the earlier
+                    any(accepts({i: step}) for step in range(values[i][1]))
+                elif not accepts({i: 0}):
+                    bisect.bisect_left(range(1, values[i][1]), True, key=partial(accepts_step, i))
         except OutOfTime:
             pass  # what was accepted so far is verified, and the next trial ends the search
         return values, best
@@ -262,7 +270,19 @@ class _Search:
 
 
 def _rank(fix: Fix) -> tuple[object, ...]:
-    """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better."""
+    """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better.
+
+    A fix that makes another verdict worse counts as costly.
+    """
     tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
     returns = fix.lasting is not None and fix.lasting.verdict is Verdict.VIOLATED
-    return len(fix.worsens), tier, returns, len(fix.loses), fix.risk.level, len(fix.changes)
+    tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
+    return (
+        len(_SERIOUS.intersection(fix.worsens)),
+        tier,
+        len(fix.worsens),
+        returns,
+        len(fix.loses),
+        fix.risk.level,
+        len(fix.changes),
+    )

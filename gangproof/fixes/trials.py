@@ -21,7 +21,7 @@ from gangproof.remedies.base import Remedies
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change
 from gangproof.systems import PROFILES
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Cluster, Reason, ReasonCode
 from reference.errors import InputError, sample
 
 _MAX_CACHED: Final = 50_000
@@ -74,6 +74,13 @@ class Trial:
     """``described`` for each problem, with whether it lasts."""
 
 
+def remedies_of(cluster: Cluster) -> type[Remedies]:
+    """Return the remedies of a cluster's system."""
+    profile = PROFILES.get(cluster.system or "yunikorn")
+    found: type[Remedies] = pkgutil.resolve_name(profile.remedies) if profile and profile.remedies else Remedies
+    return found
+
+
 def _violation(forecast: Forecast, result: Result) -> Obstacle:
     causes = {name: Reason.of(why) for each in result.violations for name, why in each.reasons.items()}
     return Obstacle(result.summary, Scope(forecast.source, result.question, causes, result.queues, result.resources))
@@ -85,10 +92,7 @@ class Trials:
     def __init__(self, before: Forecast, seconds: float) -> None:
         self.before, self._seconds, self.deadline = before, seconds, 0.0
         cluster = before.cluster
-        profile = PROFILES.get(cluster.system or "yunikorn")
-        self.remedies: type[Remedies] = (
-            pkgutil.resolve_name(profile.remedies) if profile and profile.remedies else Remedies
-        )
+        self.remedies = remedies_of(cluster)
         self.size = len(cluster.nodes) + len(cluster.running) + len(cluster.foreign) + len(cluster.applications)
         self.base = base_directory([root.document.file for root in before.source.collection.documents])
         self._tried: dict[tuple[str, ...], Trial | str] = {}

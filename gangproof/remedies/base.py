@@ -38,6 +38,7 @@ class Remedies:
         if scope.is_about_starting:
             for propose in (workloads.leaked_groups, workloads.references, workloads.releases, workloads.lower_minimum):
                 yield list(propose(scope))
+            yield list(workloads.rollouts(scope))
             yield list(nodes.labels(scope, groups))
             yield list(pods.selectors(scope, short))
             yield list(pods.tolerations(scope, short))

@@ -46,6 +46,7 @@ class Change:
     edits: tuple[Edit, ...] = ()
     """What the operator changes. These become patches, unless their object is resubmitted."""
     additions: tuple[Addition, ...] = ()
+    """The objects that exist afterwards, through a step or a controller."""
     steps: tuple[Step, ...] = ()
     """What else the operator must do."""
     effects: tuple[Edit, ...] = ()

@@ -135,6 +135,20 @@ def lower_minimum(scope: Scope) -> Iterator[Setting]:
                 yield one_of(with_minimum(scope, work, risk, text, most))
 
 
+def rollouts(scope: Scope) -> Iterator[Setting]:
+    """Yield a surge that lets a Deployment create all pods of its new revision, which must start together."""
+    for gang, _ in scope.with_cause(ReasonCode.SHORT_OF_PODS):
+        work, missing = scope.work(gang.name), scope.statuses[gang.name].minimum
+        pods = [pod for pod in work.pods if pod.is_waiting and pod.is_rolling_out]
+        if len(work.owners) == 1 and work.owners[0].kind == "Deployment" and pods and len(pods) == len(work.pods):
+            model: Any = pods[0].source.value
+            names = (f"{pods[0].name}-surge-{i}" for i in range(missing - len(pods)))
+            copies = ({**model, "metadata": {**model["metadata"], "name": each, "uid": each}} for each in names)
+            edit = assign(work.owners[0].spec, ("strategy", "rollingUpdate", "maxSurge"), "100%")
+            additions = tuple(scope.source.addition({"apiVersion": "v1", "kind": "Pod", **each}) for each in copies)
+            yield one_of(Change(f"set maxSurge of {work.title} to 100%", Risk.CAUSE, (edit,), additions))
+
+
 def whole_gangs(scope: Scope) -> Iterator[Setting]:
     """Yield a minimum that covers all pods, for each gang that may start with a part of them."""
     for gang in scope.with_rivals:

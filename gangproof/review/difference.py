@@ -77,9 +77,11 @@ def _gangs(before: Review, after: Review) -> Iterator[Change]:
     """Yield the gangs that are admitted, evicted or permanently blocked on one side only."""
     placements = (before.placed.greedy, after.placed.greedy)
     states = [dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements]
+    running = before.placed.cluster.pods_by_gang().keys() & before.placed.cluster.gangs().keys()
     for name, old, new in sorted(_differing(*states)):
         why = after.placed.greedy.pending.get(name, "")
-        yield Change("gang", name, old, new, why, (old, new) == ("admitted", "pending"))
+        old = "running" if old == ABSENT and name in running else old
+        yield Change("gang", name, old, new, why, old in ("admitted", "running") and new == "pending")
     old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
     for name in sorted(old_outlooks.keys() & new_outlooks.keys()):
         if (is_blocked := new_outlooks[name].outlook in _PERMANENT) != (old_outlooks[name].outlook in _PERMANENT):

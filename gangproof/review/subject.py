@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof.api.inputs import is_ray_input
+from gangproof.editing.source import Source
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
@@ -78,6 +79,23 @@ def read(paths: Sequence[str], system: System | None = None, gang_seed: int = 1)
     places = _GangPlaces(result)
     return Subject(
         result.cluster, title, system, tuple(paths), warnings, findings, files=result.sources, gang_places=places
+    )
+
+
+def subject_of(source: Source) -> Subject:
+    """Return the subject of an input that is read already."""
+    notices, paths = source.collection.notices, [str(each) for each in source.paths]
+    result = LoadResult(
+        source.cluster, notices.result(), (), notices.places(), source.system, notices.result(findings_only=True)
+    )
+    title, findings = ", ".join(each.name for each in source.paths), cluster_findings(result, paths[0])
+    return Subject(
+        source.cluster,
+        title,
+        source.system or System.YUNIKORN,
+        tuple(paths),
+        tuple(map(str, result.warnings)),
+        findings,
     )
 
 

@@ -170,7 +170,12 @@ def changes_text(changed: Changes) -> str:
     """Return the changed settings and their effects."""
     parts = [f"{counted(len(changed.settings), 'difference')} in the input"]
     parts += _first_lines([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
-    parts.append(f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}")
+    return "\n".join([*parts, effects_text(changed)])
+
+
+def effects_text(changed: Changes) -> str:
+    """Return the effects of a change, and what may hide others."""
+    parts = [f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}"]
     parts += _first_lines(
         [
             f"{'!' if c.regression else '-'} {c.kind} {c.name}: {c.before} -> {c.after}"

@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from gangproof.api.simulate import Simulated
     from gangproof.api.snapshot.collect import Snapshot
     from gangproof.linting import Linted
+    from gangproof.whatif.api import WhatIf
     from reference.cluster import Cluster
     from reference.manifests import LoadResult
 
@@ -98,3 +99,10 @@ def simulation(result: Simulated) -> Iterator[Block]:
     yield from figure(description, lambda: figures.timeline(result.run.log, result.cluster.system))
     yield report(metrics)
     yield from caveats((), result.warnings)
+
+
+def what_if(result: WhatIf) -> Iterator[Block]:
+    """Yield the answer as the command prints it."""
+    from gangproof.whatif.text import what_if_text
+
+    yield report(what_if_text(result))

@@ -57,6 +57,10 @@ class KueueRemedies(Remedies):
         yield from map(list, (self._namespace_selectors(), self._uncovered(), self._topologies()))
         yield self.with_restarts(list(self._flavor_tolerations()))
         yield self.with_restarts(list(self._flavor_labels()))
+        yield list(self._job_tolerations())
+        if not any(scope.with_cause(ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)):
+            return
+        yield list(self._borrowed_flavors())
         for path, default, value, risk in (
             ("queueingStrategy", "BestEffortFIFO", "BestEffortFIFO", Risk.LIMIT),
             ("preemption.reclaimWithinCohort", "Never", "Any", Risk.EVICTION),
@@ -128,21 +132,16 @@ class KueueRemedies(Remedies):
                         yield from self.scope.raised(what, each, field, base_name(key), amount_of(stated, key))
 
     def _lending_limits(self) -> Iterator[Setting]:
-        cohorts = {text_at(q.spec, key) for q in self._cluster_queues for key in ("cohortName", "cohort")} - {""}
-        for queue in self.scope.index.of(GROUP, "ClusterQueue"):
-            if (
-                queue not in self._cluster_queues
-                and {text_at(queue.spec, k) for k in ("cohortName", "cohort")} & cohorts
-            ):
-                for flavor, each in _quotas(queue):
-                    key, lent, nominal = text_at(each, "name"), each.get("lendingLimit"), each.get("nominalQuota")
-                    if lent and nominal:
-                        what, most = (
-                            f"the lendingLimit for {key} in flavor {flavor} of ClusterQueue {queue.name}",
-                            amount_of(nominal, key),
-                        )
-                        write = quantity(each, "lendingLimit", base_name(key), Risk.GUARANTEE)
-                        yield from number(what, amount_of(lent, key), most, most, write, base_name(key))
+        for queue in {each.name: each for own in self._cluster_queues for each in self._cohort(own)}.values():
+            for flavor, each in _quotas(queue):
+                key, lent, nominal = text_at(each, "name"), each.get("lendingLimit"), each.get("nominalQuota")
+                if lent and nominal:
+                    what = f"the lendingLimit for {key} in flavor {flavor} of ClusterQueue {queue.name}"
+                    most, write = (
+                        amount_of(nominal, key),
+                        quantity(each, "lendingLimit", base_name(key), Risk.GUARANTEE),
+                    )
+                    yield from number(what, amount_of(lent, key), most, most, write, base_name(key))
 
     def _quotas_within_nodes(self) -> Iterator[Setting]:
         """Kueue admits by quota alone, so a quota above the nodes admits more than can run."""
@@ -392,13 +391,47 @@ class KueueRemedies(Remedies):
         if obj is not None and not text_at(obj.spec, "topologyName"):
             yield switch(text, Risk.CAUSE, *(assign(obj.spec, keys, value) for keys, value in edits))
 
+    def _job_tolerations(self) -> Iterator[Setting]:
+        """The taints of a flavor are there to be tolerated by the workloads that it is meant for."""
+        for gang, _ in self.scope.with_cause(ReasonCode.REJECTED, ReasonCode.QUOTA):
+            work, own = self.scope.work(gang.name), [t for g in gang.task_groups for t in g.constraints.tolerations]
+            for taint in dict.fromkeys(taint for flavor in self._flavors(gang) for taint in flavor.node_taints):
+                edits = [assign(each.spec, ("tolerations", END), toleration(taint)) for each in work.templates()]
+                if edits and not any(each.tolerates(taint) for each in own):
+                    yield one_of(
+                        self.scope.resubmit(work, f"let {work.title} tolerate the taint {taint.key}", Risk.CAUSE, edits)
+                    )
+
+    def _cohort(self, queue: Object) -> list[Object]:
+        """Return the other ClusterQueues of a queue's cohort."""
+
+        def cohort(each: Object) -> str:
+            return text_at(each.spec, "cohortName") or text_at(each.spec, "cohort")
+
+        others = self.scope.index.of(GROUP, "ClusterQueue") if cohort(queue) else []
+        return [each for each in others if each is not queue and cohort(each) == cohort(queue)]
+
+    def _borrowed_flavors(self) -> Iterator[Setting]:
+        """A ClusterQueue can borrow only the flavors that it lists."""
+        for queue in self._cluster_queues:
+            own = {flavor for flavor, _ in _quotas(queue)}
+            lent = {(flavor, text_at(each, "name")) for other in self._cohort(queue) for flavor, each in _quotas(other)}
+            for group in queue.spec.list_of("resourceGroups"):
+                names = [each.string() for each in group.list_of("coveredResources")]
+                for flavor in sorted({f for f, _ in lent if all((f, name) in lent for name in names)} - own):
+                    entry = {"name": flavor, "resources": [{"name": name, "nominalQuota": "0"} for name in names]}
+                    text = (
+                        f"add flavor {flavor} to ClusterQueue {queue.name} with a quota of 0, so that it can borrow it"
+                    )
+                    yield switch(text, Risk.LIMIT, assign(group, ("flavors", END), entry))
+
     def _flavor_tolerations(self) -> Iterator[Setting]:
         nodes = self.scope.cluster.nodes
         found = {
             (flavor.name, taint): None
             for gang, group in self.short_groups
             for flavor in self._flavors(gang)
-            for taint in (*blocking_taints([n for n in nodes if _is_of(n, flavor)], group), *flavor.node_taints)
+            for taint in blocking_taints([n for n in nodes if _is_of(n, flavor)], group)
         }
         for name, taint in found:
             text = f"let ResourceFlavor {name} tolerate the taint {taint.key}"

@@ -75,6 +75,12 @@ class Configuration:
             yield one_of(*changes)
         yield from self.with_plugin("gang", Risk.CAUSE)
 
+    def no_gang_protection(self) -> Iterator[Setting]:
+        """Yield the setting under which preempt may take a gang below its minimum."""
+        if (gang := self.plugins.get("gang")) and gang.mapping().get("enablePreemptable") is not False:
+            text, edit = "set enablePreemptable of the gang plugin to false", assign(gang, "enablePreemptable", False)
+            yield one_of(self.change(text, Risk.EVICTION, edit))
+
     def capacity(self) -> Iterator[Setting]:
         """Yield the plugin under which a queue may use more than its share."""
         if "proportion" in self.plugins and "capacity" not in self.plugins:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Final
 
@@ -59,18 +60,25 @@ class VolcanoRemedies(Remedies):
         yield list(self._missing_objects())
         yield list(self._min_resources())
         yield list(self._topologies())
-        yield list(conf.with_actions((("allocate",), ()), (("backfill",), ())))
+        yield list(conf.with_actions((("allocate",), ())))
+        if any(not group.min_resource for gang in scope.gangs for group in gang.task_groups):
+            yield list(conf.with_actions((("backfill",), ())))
         yield list(conf.no_predicate_cache()) if any(scope.with_cause(ReasonCode.PREDICATE_CACHE)) else []
-        if "proportion" in conf.plugins:
+        if "proportion" in conf.plugins and len({each.definition.queue for each in scope.statuses.values()}) > 1:
             yield list(self._weights())
             yield list(conf.capacity())
-        yield list(conf.with_actions(((), ("enqueue",))))
+        if any(not scope.statuses[gang.name].holds_quota for gang in scope.gangs):
+            yield list(conf.with_actions(((), ("enqueue",))))
         if any(scope.with_cause(ReasonCode.PREEMPTED, ReasonCode.NODE_RESERVED)):
             yield list(conf.with_actions(((), ("preempt",)), ((), ("reclaim",)), ((), ("preempt", "reclaim"))))
-        for action in ("reclaim", "preempt") if scope.cluster.running else ():
+        if scope.question is not Question.DEADLOCK and scope.cluster.running:
             # A full cluster enqueues nothing, and only an enqueued job may evict.
-            if action not in conf.actions:
-                yield list(conf.with_actions(((action,), ()), ((action,), ("enqueue",))))
+            helpers = [*conf.with_actions(((), ("enqueue",))), *conf.no_gang_protection()]
+            for action in ("reclaim", "preempt"):
+                if action not in conf.actions:
+                    steps = conf.with_actions(((), ("enqueue",)), ((action,), ()), ((action,), ("enqueue",)))
+                    yield [replace(each, guess=min(each.steps, 2)) for each in steps]
+            yield helpers[::-1] if {"reclaim", "preempt"} & set(conf.actions) else []
         own = {each.name for each in self._queues()}
         yield list(self._guarantees([each for each in scope.index.of(GROUP, "Queue") if each.name not in own]))
 
@@ -195,9 +203,16 @@ class VolcanoRemedies(Remedies):
                     yield one_of(quantity(stated, key, name, Risk.CAUSE)(text, amount))
 
     def _annotated_minimum(self) -> Iterator[Setting]:
-        """Without an annotation, the PodGroup of a plain Job needs one pod."""
+        """Without an annotation, the PodGroup of a plain Job needs one pod. Spark's reserves room for the executors."""
         for gang in self.scope.gangs:
             work, size = self.scope.work(gang.name), sum(group.most for group in gang.task_groups)
+            for spark in (each for each in work.owners if each.kind == "SparkApplication"):
+                if not text_at(spark.spec, "batchScheduler"):
+                    text, edit = (
+                        f"set batchScheduler of {work.title} to volcano",
+                        assign(spark.spec, "batchScheduler", "volcano"),
+                    )
+                    yield one_of(self.scope.resubmit(work, text, Risk.CAUSE, [edit]))
             is_plain = len(work.owners) == 1 and work.owners[0].group in ("batch", "apps")
             if is_plain and self.scope.statuses[gang.name].minimum < size and not minimum_fields(work)[1]:
                 edit = assign(work.owners[0].metadata, ("annotations", MIN_MEMBER), str(size))

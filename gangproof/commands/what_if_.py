@@ -1,0 +1,70 @@
+"""The command ``gangproof what-if``."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import click
+
+import gangproof
+from gangproof.commands.options import Seconds, cluster_input, system_option
+from gangproof.commands.terminal import print_answer, warn
+
+UNKNOWN = 3
+
+
+@click.command("what-if")
+@cluster_input
+@click.option("--submit", multiple=True, metavar="FILE", help="Manifests of new workloads; may be repeated.")
+@click.option(
+    "--patch",
+    "patches",
+    multiple=True,
+    metavar="[KIND/NAME=]FILE",
+    help="Changed objects, a merge patch or a JSON patch; may be repeated.",
+)
+@click.option(
+    "--add-nodes",
+    type=(click.IntRange(1), str),
+    multiple=True,
+    metavar="COUNT NODE",
+    help="Add copies of a node, given by name or as KEY=VALUE.",
+)
+@click.option("--drain", multiple=True, metavar="NODE", help="Remove a node, or all with the label KEY=VALUE.")
+@click.option("--gang", "gangs", multiple=True, metavar="NAME", help="Say when this gang starts, and after which work.")
+@click.option("--durations", metavar="FILE", help="YAML that maps names or patterns to durations, such as 'etl-*: 2h'.")
+@click.option("--moves", is_flag=True, help="Find the fewest running pods to move for a gang that does not start.")
+@click.option("--may-wait", is_flag=True, help="Exit with 0 also if a gang only has to wait.")
+@click.option("--no-evictions", is_flag=True, help="Exit with 1 if a gang starts by evicting others.")
+@click.option(
+    "-o", "--output", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that compares both."
+)
+@system_option
+@click.option("--time-limit", type=Seconds(), default=30.0, show_default=True, help="Seconds for each search.")
+@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+def command(
+    paths: tuple[str, ...],
+    add_nodes: tuple[tuple[int, str], ...],
+    may_wait: bool,
+    no_evictions: bool,
+    as_json: bool,
+    **options: Any,
+) -> int:
+    """Say what happens if you submit a manifest, apply a patch, or add or drain nodes, and when a gang starts.
+
+    INPUT is a snapshot, or files or directories of manifests. Nothing is applied to a cluster.
+
+    Exit status: 0 the gangs start now and no change makes anything worse; 1 otherwise; 2 bad input; 3 unknown.
+    """
+    from gangproof.whatif.text import what_if_text
+
+    counts = {name: sum(count for count, own in add_nodes if own == name) for _, name in add_nodes}
+    result = gangproof.what_if(*paths, add_nodes=counts, **options)
+    warn(result.warnings, result.caveats)
+    if as_json:
+        print_answer(result)
+    else:
+        click.echo(what_if_text(result))
+    is_acceptable = result.is_acceptable(may_wait=may_wait, may_evict=not no_evictions)
+    return UNKNOWN if is_acceptable is None else int(not is_acceptable)

@@ -1,0 +1,61 @@
+"""The JSON of ``what-if``."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from gangproof.render.answers.views import At, View, each
+from gangproof.review.difference import Change
+from gangproof.whatif.api import GangAnswer, WhatIf
+from gangproof.whatif.timing import StartTime
+from reference.cluster import ReasonCode
+
+
+@dataclass(frozen=True, slots=True)
+class UsedDuration:
+    """The seconds that a workload takes in all. source is file, finished_jobs or deadline."""
+
+    workload: str
+    shortest: int
+    longest: int
+    source: str
+
+
+def _durations(time: StartTime) -> list[UsedDuration]:
+    return [UsedDuration(name, own.shortest, own.longest, own.source) for name, own in time.durations]
+
+
+def _code(answer: GangAnswer) -> ReasonCode | None:
+    return answer.diagnosis.reason.code if answer.diagnosis else None
+
+
+def _changes(result: WhatIf) -> Sequence[Change]:
+    return (*result.comparison.effects, *result.comparison.settings) if result.comparison else ()
+
+
+_PENDING = View("Pending", "Why a gang does not start now.", "reason outlook advice depends_on_order after_timeouts")
+_START = View(
+    "StartTime",
+    "Seconds after the snapshot, if all work takes its shortest or its longest duration and no new gang arrives.",
+    "earliest latest assumed_running",
+    durations=_durations,
+)
+_MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", "to": "target"})
+_MOVES = View("Moves", "The fewest pods to move so that the gang fits.", "fits is_proved", moves=each("moves", _MOVE))
+_GANG = View(
+    "GangAnswer",
+    "A submitted or named gang. starts means that it runs, or starts with nothing else happening.",
+    "gang starts nodes evicts waits_for",
+    code=_code,
+    pending=At("diagnosis", _PENDING),
+    start_time=At("start_time", _START),
+    moves=At("moves", _MOVES),
+)
+WHAT_IF = View(
+    "WhatIfAnswer",
+    "What follows from the supposed changes. changes compares the reviews before and after, if the cluster changes.",
+    "supposed policy delays requeued lost caveats warnings",
+    gangs=each("gangs", _GANG),
+    changes=_changes,
+)

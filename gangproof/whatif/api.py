@@ -1,0 +1,232 @@
+"""Answers a question about a changed snapshot."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from gangproof._notebook import Viewed
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.verification import Verdict
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
+from gangproof.api.arguments import StrPath, with_checked_limits
+from gangproof.api.inputs import check_system, paths_of
+from gangproof.editing.source import Source
+from gangproof.errors import UsageError
+from gangproof.files import check_file, write_text
+from gangproof.systems import default_policy
+from gangproof.whatif.changes import Changed, changed
+from gangproof.whatif.durations import Durations
+from gangproof.whatif.timing import Prerequisites, StartTime, Timing
+from reference.cluster import Caveat, Cluster, Move, Placement
+from reference.errors import InputError, sample
+from reference.manifests import System
+from reference.parsing.pipes import pipes_read_once
+
+if TYPE_CHECKING:
+    from gangproof.review import Changes
+
+
+@dataclass(frozen=True, slots=True)
+class Victim:
+    """A gang, or a pod outside the gangs, that loses ``pods`` of its ``running`` pods."""
+
+    name: str
+    pods: int
+    running: int
+
+
+@dataclass(frozen=True, slots=True)
+class Moves:
+    """The fewest running pods to move so that a gang fits, whatever the scheduler then does."""
+
+    fits: bool
+    moves: tuple[Move, ...]
+    is_proved: bool
+    """Whether no plan has fewer moves, or none exists if it does not fit."""
+
+
+@dataclass(frozen=True, slots=True)
+class GangAnswer:
+    """A submitted or named gang. ``diagnosis`` is None if it runs, or starts with nothing else happening."""
+
+    gang: str
+    diagnosis: Diagnosis | None
+    nodes: tuple[str, ...] = ()
+    evicts: tuple[Victim, ...] = ()
+    waits_for: Prerequisites | None = None
+    start_time: StartTime | None = None
+    moves: Moves | None = None
+
+    @property
+    def starts(self) -> bool:
+        """Whether it runs or starts now."""
+        return self.diagnosis is None
+
+
+@dataclass(frozen=True, slots=True)
+class WhatIf(Viewed):
+    """``supposed`` are the changes that were made. ``comparison`` is set if nodes or settings change, or for a page."""
+
+    supposed: tuple[str, ...]
+    policy: str
+    gangs: tuple[GangAnswer, ...]
+    delays: tuple[str, ...]
+    """Other gangs that start now only without the submitted ones."""
+    requeued: tuple[str, ...]
+    lost: tuple[str, ...]
+    """The work on drained nodes whose pods are created again, and the work whose pods are not."""
+    comparison: Changes | None
+    caveats: tuple[Caveat, ...]
+    warnings: tuple[str, ...]
+
+    def is_acceptable(self, *, may_wait: bool = False, may_evict: bool = True) -> bool | None:
+        """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
+        outlooks = {each.diagnosis.outlook for each in self.gangs if each.diagnosis}
+        is_worse = self.lost or (self.comparison and self.comparison.regressions and self._changes_cluster)
+        if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * may_wait} or is_worse:
+            return False
+        if not may_evict and any(each.evicts for each in self.gangs):
+            return False
+        checks = self.comparison.after.checks if self.comparison and self._changes_cluster else ()
+        is_open = any(each.result.verdict is Verdict.UNKNOWN for each in checks)
+        return None if Outlook.UNKNOWN in outlooks or is_open else True
+
+    @property
+    def _changes_cluster(self) -> bool:
+        return any(not each.startswith("submit ") for each in self.supposed)
+
+
+@with_checked_limits
+@pipes_read_once()
+def what_if(
+    *paths: StrPath,
+    submit: Sequence[StrPath] = (),
+    patches: Sequence[StrPath] = (),
+    add_nodes: Mapping[str, int] | None = None,
+    drain: Sequence[str] = (),
+    gangs: Sequence[str] = (),
+    durations: StrPath | None = None,
+    moves: bool = False,
+    output: StrPath | None = None,
+    time_limit: float = 30.0,
+    system: str | None = None,
+) -> WhatIf:
+    """Say what happens to a snapshot if manifests are submitted, objects are patched, or nodes are added or drained.
+
+    ``add_nodes`` gives the number of copies of each node, and ``drain`` the nodes to remove, by name or ``key=value``.
+    A patch is ``FILE`` or ``KIND/NAME=FILE``. The ``gangs`` also get the work that they wait for, and a start time if
+    ``durations`` or the snapshot tell it. With ``moves``, a gang that does not start gets the fewest pods to move.
+    """
+    check_system(system)
+    inputs, manifests, files, drained, asked = paths_of(paths), *map(_texts, (submit, patches, drain, gangs))
+    if not (manifests or files or add_nodes or drained or asked):
+        raise UsageError("nothing is asked: give `submit`, `patches`, `add_nodes`, `drain` or `gangs`")
+    if (moves or durations) and not (manifests or asked):
+        raise UsageError("`moves` and `durations` are about a gang: give `gangs` or `submit`")
+    if output is not None:
+        check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
+    source = Source.read(inputs, System(system) if system else None)
+    if not source.has_settings or not source.cluster.nodes:
+        raise InputError(
+            "the input must be a snapshot or manifests with nodes; `gangproof snapshot` makes one", "", inputs[0]
+        )
+    found = changed(source, manifests, files, add_nodes or {}, drained, system is None)
+    cluster, known = found.cluster, Durations(found.after, None if durations is None else os.fspath(durations))
+    named = [_one_gang(cluster, name) for name in asked]
+    names = list(dict.fromkeys([*found.submitted, *named]))
+    analysis = Analysis(cluster, policy := default_policy(cluster))
+    answers, caveats, delays = list[GangAnswer](), cluster.caveats, tuple[str, ...]()
+    if names:
+        now = prospects(cluster, policy, gangs=names, time_limit=time_limit, analysis=analysis)
+        pending, caveats = {each.gang: each for each in now.pending}, now.caveats
+        answers = [_answer(cluster, name, pending.get(name), now.placement) for name in names]
+        delays = _delays(found, analysis, time_limit)
+    for position, each in enumerate(answers):
+        if each.diagnosis and (each.gang in named or durations):
+            answers[position] = each = _timed(each, each.diagnosis, analysis, known, time_limit)
+        if each.diagnosis and moves:
+            answers[position] = replace(each, moves=_moves(cluster, each.gang, time_limit))
+    comparison = _compared(found, time_limit) if output or files or add_nodes or drained else None
+    if comparison is not None and output is not None:
+        from gangproof.review import render
+
+        write_text(Path(output), render(comparison.after, comparison))
+    own = tuple(each for each in caveats if not each.gang or each.gang in names)
+    warnings = tuple(map(str, found.after.collection.notices.result()))
+    return WhatIf(found.texts, policy, tuple(answers), delays, found.requeued, found.lost, comparison, own, warnings)
+
+
+def _texts(given: Sequence[StrPath] | StrPath) -> list[str]:
+    return [os.fspath(each) for each in ([given] if isinstance(given, str | os.PathLike) else given)]
+
+
+def _one_gang(cluster: Cluster, name: str) -> str:
+    if len(found := [each for each in cluster.gangs_named(name) if each in cluster.gangs()]) == 1:
+        return found[0]
+    choices = sample(found or [app.name for app in cluster.applications] or list(cluster.gangs()))
+    raise InputError(f"{'several gangs are' if found else 'no gang is'} named {name!r}; choose one of {choices}", "")
+
+
+def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement) -> GangAnswer:
+    pods = {pod.name: pod.application or pod.name for pod in (*cluster.running, *cluster.foreign)}
+    lost = Counter(pods[each.victim] for each in placement.evictions if each.preemptor == name and each.victim in pods)
+    running = Counter(pods.values())
+    nodes = dict.fromkeys(each.node for each in placement.assignments if each.application == name)
+    return GangAnswer(name, diagnosis, tuple(nodes), tuple(Victim(n, lost[n], running[n]) for n in sorted(lost)))
+
+
+def _delays(found: Changed, after: Analysis, seconds: float) -> tuple[str, ...]:
+    """A new gang that takes no room and no quota delays nobody now, which saves a run of the scheduler."""
+    state = after.present(Budget(seconds, sys.maxsize))
+    new = (state.gangs[name] for name in found.submitted if name in state.gangs)
+    if not any(each.pods or each.status.holds_quota for each in new):
+        return ()
+    cluster = found.before.cluster
+    before = Analysis(cluster, after.policy).present(Budget(seconds, sys.maxsize))
+    waiting = (app.name for app in cluster.applications if app.name in state.gangs)
+    return tuple(sorted(name for name in waiting if before.has_started(name) and not state.has_started(name)))
+
+
+def _timed(
+    answer: GangAnswer, found: Diagnosis, analysis: Analysis, durations: Durations, seconds: float
+) -> GangAnswer:
+    """Only a gang that starts in every order gets a time. One that may start gets the work that would let it."""
+    if found.outlook is not Outlook.WAIT and not found.depends_on_order:
+        return answer
+    likely = [each.workload for each in found.holders]
+    answer = replace(
+        answer, waits_for=Timing(analysis, Budget(seconds / 2, sys.maxsize)).prerequisites(answer.gang, likely)
+    )
+    if found.outlook is not Outlook.WAIT:
+        return answer
+    return replace(answer, start_time=Timing(analysis, Budget(seconds, sys.maxsize)).start_time(answer.gang, durations))
+
+
+def _moves(cluster: Cluster, gang: str, seconds: float) -> Moves:
+    from gangproof.api.place import place
+
+    if all(app.name != gang for app in cluster.applications):
+        return Moves(False, (), True)  # on hold, wherever the other pods are
+    found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
+    return Moves(gang in found.placement.admitted, found.placement.moves, all(each.proven for each in found.phases))
+
+
+def _compared(found: Changed, seconds: float) -> Changes:
+    from gangproof.review import Budget as ReviewBudget
+    from gangproof.review import changes
+    from gangproof.review.build import build
+    from gangproof.review.subject import subject_of
+
+    before = subject_of(found.before)
+    after = replace(
+        subject_of(found.after), question=found.cluster, title=f"if you {' and '.join(found.texts) or 'wait'}"
+    )
+    budget = ReviewBudget(check_seconds=seconds, place_seconds=seconds)
+    return changes(build(before, budget=budget), build(after, budget=budget))

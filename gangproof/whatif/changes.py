@@ -1,0 +1,222 @@
+"""Applies the user's supposed changes to a snapshot."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import jsonpatch
+
+from gangproof.editing.edits import Addition, Edit, assign, edited
+from gangproof.editing.source import Source
+from gangproof.errors import UsageError
+from gangproof.fixes.forecast import as_changed
+from gangproof.fixes.trials import remedies_of
+from gangproof.remedies.nodes import added_nodes
+from gangproof.remedies.scope import Scope
+from gangproof.systems import default_policy, scheduler_of
+from reference.cluster import Cluster, Node
+from reference.dynamics import Model
+from reference.errors import InputError, sample
+from reference.manifests import PlaceOf, System
+from reference.manifests.core.objects import Object
+from reference.manifests.core.templates import text_at
+from reference.parsing.document import Field
+from reference.parsing.files import find_files, read_bytes
+from reference.parsing.reading import read_documents
+
+MAX_NEW_NODES = 10_000
+
+
+@dataclass(frozen=True, slots=True)
+class Changed:
+    """A snapshot before and after. ``cluster`` is that of ``after`` without the drained nodes."""
+
+    before: Source
+    after: Source
+    cluster: Cluster
+    texts: tuple[str, ...]
+    submitted: tuple[str, ...]
+    """The gangs of the submitted manifests."""
+    requeued: tuple[str, ...] = ()
+    """The gangs that lose pods with a node, and whose controllers create them again."""
+    lost: tuple[str, ...] = ()
+    """The gangs and pods that lose pods with a node, and do not get them back."""
+
+
+def changed(
+    source: Source,
+    submit: Sequence[str],
+    patches: Sequence[str],
+    add_nodes: Mapping[str, int],
+    drain: Sequence[str],
+    may_choose_system: bool,
+) -> Changed:
+    """Apply all changes at once. Raises InputError and UsageError."""
+    edits, additions, more, texts = list[Edit](), list[Addition](), list[Field](), list[str]()
+    for each in patches:
+        texts += _patch(source, each, edits, more)
+    scope = Scope(source, None, {})
+    for like, count in add_nodes.items():
+        if not 1 <= count <= MAX_NEW_NODES:
+            raise UsageError(f"`add_nodes` takes 1 to {MAX_NEW_NODES:,} nodes like {like}, not {count}")
+        change = added_nodes(scope, _nodes(source.cluster, like)[0], remedies_of(source.cluster)(scope).join, count)
+        edits, additions, texts = [*edits, *change.edits], [*additions, *change.additions], [*texts, change.text]
+    is_reconfigured = bool(edits or additions or more or drain)
+    manifests = _documents(submit)
+    _refuse_existing(source, manifests)
+    after = source.changed(edits, additions, [*more, *manifests]) if is_reconfigured or manifests else source
+    submitted = _gangs_of(after, manifests)
+    for system in System if manifests and not submitted and may_choose_system else ():
+        with contextlib.suppress(InputError):  # the cluster runs several schedulers, and the manifest is for another
+            other = replace(source, cluster=replace(source.cluster, system=system.value))
+            if system is not System.RAY and (
+                submitted := _gangs_of(found := other.changed(edits, additions, [*more, *manifests]), manifests)
+            ):
+                source, after = other.changed(()), found
+                break
+    if manifests and not submitted:
+        raise InputError(
+            f"there is no workload for {after.cluster.system or 'a known scheduler'} to submit", "", submit[0]
+        )
+    texts += [f"submit {sample(submitted)}"] * bool(submitted)
+    if is_reconfigured:
+        after = replace(after, cluster=as_changed(after.cluster))
+    result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted))
+    names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
+    return _drained(result, names) if names else result
+
+
+def _documents(paths: Sequence[str]) -> list[Field]:
+    return [root for path, _ in (find_files(paths) if paths else ()) for root in read_documents(path, read_bytes(path))]
+
+
+def _objects(root: Field) -> list[Field]:
+    is_list = isinstance(root.value, dict) and str(root.value.get("kind")).endswith("List")
+    return root.list_of("items") if is_list else [root]
+
+
+def _existing(source: Source, kind: str, name: str, namespace: str | None) -> list[Object]:
+    """``kind`` is written as for kubectl, such as ``job`` or ``queue.scheduling.volcano.sh``."""
+    own = (
+        o
+        for o in source.objects()
+        if o.name == name and kind.lower() in (o.kind.lower(), f"{o.kind.lower()}.{o.group}")
+    )
+    return [each for each in own if namespace is None or each.namespace == namespace or each.display_name == each.name]
+
+
+def _named(source: Source, manifest: Field, namespace: str | None) -> list[Object]:
+    if not isinstance(manifest.value, dict) or "kind" not in manifest.value:
+        return []
+    group = text_at(manifest, "apiVersion").rpartition("/")[0]
+    kind = text_at(manifest, "kind") + f".{group}" * bool(group)
+    return _existing(
+        source, kind, text_at(manifest, "metadata", "name"), text_at(manifest, "metadata", "namespace") or namespace
+    )
+
+
+def _refuse_existing(source: Source, manifests: Sequence[Field]) -> None:
+    for manifest in (each for root in manifests for each in _objects(root)):
+        for each in _named(source, manifest, "default"):
+            if each.kind not in ("Namespace", "PriorityClass", "ConfigMap"):
+                raise manifest.invalid(f"{each.kind} {each.display_name} already exists: rename it, or use --patch")
+
+
+def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
+    documents, collection = {root.document for root in manifests}, source.collection
+
+    def is_new(gang: str) -> bool:
+        fields = (
+            collection.notices.source(PlaceOf.GANG, gang),
+            *(pod.source for pod in collection.members.get(gang, ())),
+        )
+        return any(each is not None and each.document in documents for each in fields)
+
+    return list(filter(is_new, source.cluster.gangs())) if manifests else []
+
+
+def _patch(source: Source, argument: str, edits: list[Edit], more: list[Field]) -> Iterator[str]:
+    """Add what ``[KIND/NAME=]FILE`` changes to ``edits``, and the objects that it creates to ``more``."""
+    named, _, file = ("", "", argument) if Path(argument).exists() else argument.partition("=")
+    if (file := file or named).endswith((".diff", ".patch")):
+        raise UsageError(f"`patches` takes no diff: apply {file} to a copy, and run `gangproof review BEFORE AFTER`")
+    for patch in (each for root in _documents([file]) for each in _objects(root)):
+        found = _named(source, patch, None)
+        if named and named != file:
+            kind, *namespace, name = named.split("/") if "/" in named else ("", named)
+            if not (found := _existing(source, kind, name, namespace[0] if namespace else None)):
+                raise InputError(f"the input has no object {named}; write it as KIND/NAME or KIND/NAMESPACE/NAME", "")
+        if found[1:]:
+            raise patch.invalid(f"the patch matches {sample([each.full_name for each in found])}: name the namespace")
+        if found:
+            old = edited(source.collection.documents, edits)
+            edits.append(assign(found[0].field, (), _patched(_value_in(old, source, found[0]), patch)))
+            yield f"patch {found[0].kind} {found[0].display_name}"
+        elif isinstance(patch.value, list):
+            raise patch.invalid(f"a JSON patch does not name its object: write KIND/NAME={file}")
+        else:
+            more.append(patch)
+            yield (
+                f"apply {text_at(patch, 'kind')} {text_at(patch, 'metadata', 'name')}"
+                if patch.get("kind")
+                else f"apply {file}"
+            )
+
+
+def _value_in(documents: Sequence[Field], source: Source, obj: Object) -> Any:
+    position = next(i for i, root in enumerate(source.collection.documents) if root.document is obj.field.document)
+    value: Any = documents[position].value
+    for step in obj.field.path:
+        value = value[step]
+    return value
+
+
+def _patched(value: Any, patch: Field) -> Any:
+    if not isinstance(patch.value, list):
+        return _merged(value, patch.mapping("a JSON patch or a mapping"))
+    try:
+        return jsonpatch.apply_patch(value, patch.value)
+    except (jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, TypeError) as error:
+        raise patch.invalid(f"the JSON patch does not apply: {str(error)[:120]}") from None
+
+
+def _merged(value: Any, patch: Any) -> Any:
+    """Apply a merge patch (RFC 7386)."""
+    if not isinstance(patch, dict):
+        return patch
+    old = value if isinstance(value, dict) else {}
+    result = old | {key: _merged(old.get(key), each) for key, each in patch.items()}
+    return {key: each for key, each in result.items() if each is not None or key not in patch}
+
+
+def _nodes(cluster: Cluster, name: str) -> list[Node]:
+    """Return the node of this name, or the nodes with the label ``key=value``."""
+    key, _, value = name.partition("=")
+    if found := [node for node in cluster.nodes if node.name == name or (value and node.labels.get(key) == value)]:
+        return found
+    raise InputError(
+        f"no node is named or labelled {name!r}; choose one of {sample([n.name for n in cluster.nodes])}", ""
+    )
+
+
+def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
+    """Let the controllers react to the loss of the nodes. DaemonSet pods go with their node."""
+    cluster, daemons = result.cluster, result.after.daemons
+    model = Model(cluster, scheduler_of(default_policy(cluster), None))
+    state = model.snapshot
+    for name in nodes:
+        state = model.leave(state, name)
+    gone = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in nodes and not pod.is_terminating]
+    state = state.without_workloads({f"pod {name}" for name in daemons}.intersection(state.members))
+    after = replace(model.cluster_of(model.controllers.create(state)), caveats=cluster.caveats)
+    waiting, gangs = {app.name for app in after.applications}, cluster.gangs()
+    owners = {pod.application if pod.application in gangs else pod.name for pod in gone if pod.name not in daemons}
+    requeued = {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
+    texts = (*result.texts, f"drain {sample(list(nodes))}")
+    return replace(
+        result, cluster=after, texts=texts, requeued=tuple(sorted(requeued)), lost=tuple(sorted(owners - requeued))
+    )

@@ -1,0 +1,104 @@
+"""How long workloads take, from a file, from finished jobs in the snapshot, or from their deadlines."""
+
+from __future__ import annotations
+
+import fnmatch
+import re
+from collections.abc import Iterable
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path
+from typing import Final
+
+from gangproof.editing.source import Source
+from gangproof.editing.work import mappings, work_of
+from reference.manifests.core.objects import Object, timestamp
+from reference.manifests.yunikorn.queue_parts import duration_ms
+from reference.parsing.document import Field
+from reference.parsing.files import read_bytes
+from reference.parsing.reading import read_documents
+
+_MICROSECONDS: Final = 10**6
+_MAX_SECONDS: Final = 10**9
+_RUN_SUFFIX: Final = re.compile(r"-(\d+|(?=[a-z]*\d)[a-z0-9]{5,10})$")
+"""What tells the runs of one job apart: a number, a date or a hash."""
+
+
+@dataclass(frozen=True, slots=True)
+class Duration:
+    """A workload takes ``shortest`` to ``longest`` seconds in all. ``source`` is file, finished_jobs or deadline."""
+
+    shortest: int
+    longest: int
+    source: str
+
+
+class Durations:
+    """The known durations of a snapshot's gangs. Raises InputError for a bad file."""
+
+    def __init__(self, source: Source, file: str | None) -> None:
+        self._source, self._stated = source, _read(Path(file)) if file else {}
+
+    def of(self, name: str, gangs: Iterable[str]) -> Duration | None:
+        """Return the duration of a workload with these gangs. A deadline cuts any other."""
+        owners = [each for gang in gangs for each in work_of(self._source, gang).owners]
+        names = [name, *gangs, *(each.full_name for each in owners)]
+        names += [each.partition("/")[2] for each in names]
+        stated = next((own for pattern, own in self._stated.items() if fnmatch.filter(names, pattern)), None)
+        past = next(filter(None, (self._finished.get(_series(each)) for each in owners)), None)
+        known = stated or (Duration(min(past), max(past), "finished_jobs") if past else None)
+        if (deadline := _deadline(owners)) is None or (known and known.longest <= deadline):
+            return known
+        return Duration(min(known.shortest if known else 0, deadline), deadline, "deadline")
+
+    @cached_property
+    def now(self) -> int:
+        """The time of the snapshot, or else the latest time in it, in seconds since 1970."""
+        cluster = self._source.cluster
+        if cluster.taken_at:
+            return cluster.taken_at // _MICROSECONDS
+        times = [*(pod.started for pod in cluster.running), *(each.created or 0 for each in self._source.objects())]
+        return max(times, default=0) // _MICROSECONDS
+
+    @cached_property
+    def _finished(self) -> dict[tuple[str, ...], list[int]]:
+        found: dict[tuple[str, ...], list[int]] = {}
+        for each in self._source.objects():
+            status = each.status
+            began, ended = status.get("startTime"), status.get("completionTime") or status.get("endTime")
+            if each.kind != "Pod" and began and ended and not each.has_condition("Failed"):
+                seconds = ((timestamp(ended) or 0) - (timestamp(began) or 0)) // _MICROSECONDS
+                found.setdefault(_series(each), []).append(max(seconds, 0))
+        return found
+
+
+def _series(job: Object) -> tuple[str, ...]:
+    owner = next((name for _, name in job.owners()), "")
+    return job.namespace, job.kind, owner or _RUN_SUFFIX.sub("", job.name)
+
+
+def _deadline(owners: Iterable[Object]) -> int | None:
+    """The deadline of a pod template ends only one attempt of a pod, so it does not count."""
+    own = (m for each in owners for m in mappings(each.spec) if each.kind == "Pod" or "containers" not in m.mapping())
+    limits = [each.mapping().get("activeDeadlineSeconds") for each in own]
+    return max((each for each in limits if isinstance(each, int)), default=None)
+
+
+def _read(path: Path) -> dict[str, Duration]:
+    found = {}
+    for root in read_documents(path, read_bytes(path)):
+        for pattern, stated in root.members("a mapping from names to durations"):
+            ends = [_seconds(each) for each in (stated.elements() if isinstance(stated.value, list) else [stated])]
+            if not 1 <= len(ends) <= 2 or ends[0] > ends[-1]:
+                raise stated.error("a duration, or the shortest and the longest such as [1h, 90m]")
+            found[pattern] = Duration(ends[0], ends[-1], "file")
+    return found
+
+
+def _seconds(field: Field) -> int:
+    expected = "seconds, or a duration such as 90m or 1h30m"
+    if not isinstance(field.value, str):
+        return field.integer(0, _MAX_SECONDS, expected)
+    if not 0 < (milliseconds := duration_ms(field.value)) <= 1000 * _MAX_SECONDS:
+        raise field.error(expected)
+    return -(-milliseconds // 1000)

@@ -1,0 +1,147 @@
+"""Questions about a changed snapshot, through the command line."""
+
+import json
+
+import pytest
+from fix_objects import job, node, obj, pods_of, saved, stored, volcano_conf, volcano_job, volcano_queue
+
+from gangproof.cli import run
+
+NOON = "2026-03-02T12:00:00Z"
+MIN_MEMBER = "scheduling.volcano.sh/group-min-member"
+
+
+def running(name, nodes, started="2026-03-02T11:30:00Z", **spec):
+    one = stored(
+        job(name, len(nodes), metadata={"annotations": {MIN_MEMBER: str(len(nodes))}}, schedulerName="volcano")
+    )
+    one["spec"] |= spec
+    pods = pods_of(one, nodes, creationTimestamp=started if nodes[0] else NOON)
+    return [one, *pods]
+
+
+def finished(name, minutes):
+    status = {
+        "startTime": "2026-03-01T10:00:00Z",
+        "completionTime": f"2026-03-01T{10 + minutes // 60}:{minutes % 60:02}:00Z",
+        "conditions": [{"type": "Complete", "status": "True"}],
+    }
+    return stored(job(name, 1, schedulerName="volcano")) | {"status": status}
+
+
+NODES = [node(2), node(2, "n2"), volcano_queue("default")]
+
+
+@pytest.fixture
+def ask(tmp_path, capsys):
+    def ask(objects, *arguments, **files):
+        for name, content in files.items():
+            (tmp_path / f"{name}.json").write_text(json.dumps(content))
+        words = [each.replace("@", f"{tmp_path}/") for each in arguments]
+        status = run(["what-if", str(saved(tmp_path, objects)), *words, "--json"])
+        out, err = capsys.readouterr()
+        if status != 2:
+            assert run(["what-if", str(tmp_path / "cluster.json"), *words]) == status
+            assert max(map(len, capsys.readouterr().out.splitlines())) <= 80
+        return status, json.loads(out) if out else err
+
+    return ask
+
+
+@pytest.mark.parametrize(
+    ("pods", "flags", "status", "outlook"),
+    [(2, [], 0, None), (3, [], 1, "wait"), (3, ["--may-wait"], 0, "wait"), (5, ["--may-wait"], 1, "never")],
+)
+def test_the_exit_status_says_whether_a_manifest_starts(ask, pods, flags, status, outlook):
+    found, answer = ask(
+        [*NODES, *running("old", ["n1", "n1"])], "--submit", "@new.json", *flags, new=volcano_job("x", pods)
+    )
+    (gang,) = answer["gangs"]
+    assert (found, gang["gang"], gang["pending"] and gang["pending"]["outlook"]) == (status, "default/x", outlook)
+
+
+def test_a_manifest_names_its_victims(ask):
+    conf = volcano_conf("allocate, preempt", "priority", {"name": "gang", "enablePreemptable": False}, "predicates")
+    high = obj("scheduling.k8s.io/v1", "PriorityClass", "high", value=100)
+    objects = [*NODES, conf, high, *running("old", ["n1", "n1", "n2", "n2"])]
+    new = volcano_job("x", 1, job_spec={"priorityClassName": "high"})
+    status, answer = ask(objects, "--submit", "@new.json", "--no-evictions", new=new)
+    assert (status, answer["gangs"][0]["evicts"]) == (1, [{"name": "default/old", "pods": 1, "running": 4}])
+
+
+def test_the_work_of_a_drained_node_is_requeued(ask):
+    status, answer = ask([*NODES, *running("a", ["n1", "n1"]), *running("b", ["n2", "n2"])], "--drain", "n1")
+    worse = [(each["name"], each["before"], each["after"]) for each in answer["changes"] if each["regression"]]
+    assert (status, answer["requeued"], ("default/a", "running", "pending") in worse) == (1, ["default/a"], True)
+
+
+def test_new_nodes_start_a_gang_and_the_page_compares_both(ask, tmp_path):
+    status, answer = ask([*NODES, volcano_job("x", 6)], "--add-nodes", "1", "n1", "--gang", "x", "-o", "@page.html")
+    assert (status, "n1-new-1" in answer["gangs"][0]["nodes"]) == (0, True)
+    assert 'id="changes"' in (tmp_path / "page.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("argument", "patch"),
+    [
+        ("queue/team=@patch.json", [{"op": "add", "path": "/spec/capability/cpu", "value": "3"}]),
+        ("queue/team=@patch.json", {"spec": {"capability": None}}),
+        ("@patch.json", volcano_queue("team", capability={"cpu": "3"})),
+    ],
+)
+def test_a_patch_in_each_form(ask, argument, patch):
+    objects = [*NODES, volcano_queue("team", capability={"cpu": "2"}), volcano_job("x", 3, "team")]
+    status, answer = ask(objects, "--patch", argument, patch=patch)
+    assert (status, [(c["name"], c["after"]) for c in answer["changes"] if c["kind"] == "gang"]) == (
+        0,
+        [("default/x", "admitted")],
+    )
+
+
+BUSY = [*NODES, *running("etl-3", ["n1", "n1"]), *running("other", ["n2"]), *running("mine", ["", "", ""])]
+
+
+@pytest.mark.parametrize(
+    ("objects", "durations", "expected"),
+    [
+        (BUSY, None, None),
+        (BUSY, {"etl-*": ["45m", "1h"]}, (900, 1800, "file")),
+        (BUSY, {"etl-*": "10m"}, None),
+        ([*BUSY, finished("etl-1", 40), finished("etl-2", 90)], None, (600, 3600, "finished_jobs")),
+        ([*NODES, *running("etl-3", ["n1", "n1"], activeDeadlineSeconds=7200), *BUSY[6:]], None, (0, 5400, "deadline")),
+    ],
+)
+def test_a_time_is_given_only_from_known_durations(ask, objects, durations, expected):
+    _, answer = ask(objects, "--gang", "mine", *["--durations", "@d.json"] * bool(durations), d=durations)
+    (gang,) = answer["gangs"]
+    assert gang["waits_for"] == {"workloads": ["default/etl-3"], "is_minimal": True}
+    time = gang["start_time"]
+    assert (time and (time["earliest"], time["latest"], time["durations"][0]["source"])) == expected
+
+
+def test_the_fewest_moves_for_a_manifest(ask):
+    objects = [*NODES, *running("a", ["n1"]), *running("b", ["n2"])]
+    _, answer = ask(objects, "--submit", "@new.json", "--moves", new=volcano_job("x", 1, cpu=2))
+    moves = answer["gangs"][0]["moves"]
+    assert (moves["fits"], moves["is_proved"], len(moves["moves"])) == (True, True, 1)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "content"),
+    [
+        ([], None),
+        (["--gang", "nobody"], None),
+        (["--drain", "n9"], None),
+        (["--submit", "@f.json"], job("mine", 1)),
+        (["--submit", "@f.json"], volcano_queue("only-a-queue")),
+        (["--submit", "@missing.json"], None),
+        (["--patch", "@f.json"], [{"op": "remove", "path": "/spec"}]),
+        (["--patch", "queue/default=@f.json"], [{"op": "remove", "path": "/spec/nothing"}]),
+        (["--patch", "queue/default=@f.json"], [7]),
+        (["--patch", "queue/other=@f.json"], {"spec": {}}),
+        (["--gang", "mine", "--durations", "@f.json"], {"etl-*": "soon"}),
+    ],
+)
+def test_bad_input_gets_one_message(ask, arguments, content):
+    status, message = ask(BUSY, *arguments, f=content)
+    assert (status, "Traceback" in message) == (2, False)
