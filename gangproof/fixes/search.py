@@ -198,8 +198,10 @@ class _Search:
     def _attempt(self, goal: Goal, base: _Values, remedy: Remedy) -> tuple[_Values, Obstacle | None]:
         """Try a remedy at the size that the cause suggests, and then at its extreme."""
         sizes = [tuple(each.guess for each in remedy), tuple(each.steps for each in remedy)]
+        if not self._trials.is_small:  # one trial, at a size that is reasonable even if it is not taken back
+            sizes = [tuple(each.guess if each.guess and each.steps > _FEW_STEPS else each.steps for each in remedy)]
         values, obstacle = base, Obstacle("it changes nothing")
-        for steps in dict.fromkeys(each for each in (sizes if self._trials.is_small else sizes[1:]) if any(each)):
+        for steps in dict.fromkeys(each for each in sizes if any(each)):
             values = (*base, *zip(remedy, steps, strict=True))
             trial = self._trials.run(_changes(values))
             if (found := Obstacle(trial) if isinstance(trial, str) else self._trials.obstacle(goal, trial)) is None:

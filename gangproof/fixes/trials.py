@@ -18,7 +18,7 @@ from gangproof.fixes.patches import base_directory, patched_texts, unified_diff
 from gangproof.fixes.plan import Plan, Refused
 from gangproof.fixes.results import Fix
 from gangproof.remedies.base import Remedies
-from gangproof.remedies.scope import Scope
+from gangproof.remedies.scope import Scope, is_small, size_of
 from gangproof.remedies.setting import Change
 from gangproof.systems import PROFILES
 from reference.cluster import Cluster, Reason, ReasonCode
@@ -93,7 +93,7 @@ class Trials:
         self.before, self._seconds, self.deadline = before, seconds, 0.0
         cluster = before.cluster
         self.remedies = remedies_of(cluster)
-        self.size = len(cluster.nodes) + len(cluster.running) + len(cluster.foreign) + len(cluster.applications)
+        self.size, self.is_small = size_of(cluster), is_small(cluster)
         self.base = base_directory([root.document.file for root in before.source.collection.documents])
         self._tried: dict[tuple[str, ...], Trial | str] = {}
 
@@ -210,11 +210,6 @@ class Trials:
             tuple(sorted(name for name in better if new[name] is Prospect.WAITS)),
             max((each.risk for each in plan.changes), key=lambda risk: risk.level),
         )
-
-    @property
-    def is_small(self) -> bool:
-        """Whether trials are cheap enough to look for alternatives and for the exact smallest amounts."""
-        return self.size <= 200
 
     @cached_property
     def _with_pods(self) -> set[str]:

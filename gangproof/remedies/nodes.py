@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from gangproof.editing.edits import Addition, Edit, assign, remove
 from gangproof.editing.steps import Phase, Step
-from gangproof.remedies.scope import Scope
+from gangproof.remedies.scope import Scope, is_small
 from gangproof.remedies.setting import Change, Risk, Setting, one_of
 from reference.cluster import VCORE, Application, Node, Operator, Taint, TaintEffect, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name, show
@@ -161,6 +161,8 @@ def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterato
             models[largest.name], needed[largest.name] = largest, len(nodes)
     pods = sum(group.most for each in scope.statuses.values() for group in each.definition.task_groups)
     most = min(max(pods, 4 * len(nodes) * (not groups)), _MAX_NEW_NODES)
+    if models and not is_small(cluster):
+        most = min(most, max(len(nodes) // 4 // min(len(models), _MAX_NODE_TYPES), 1))
     for node in itertools.islice(models.values(), _MAX_NODE_TYPES):
         yield Setting(most, partial(added_nodes, scope, node, join), min(needed[node.name], most))
 

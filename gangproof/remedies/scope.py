@@ -20,6 +20,17 @@ from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
 
 _MAX_RIVALS: Final = 32
+_MAX_SMALL: Final = 200
+
+
+def size_of(cluster: Cluster) -> int:
+    """Return the number of nodes, bound pods and waiting gangs, which the cost of a trial follows."""
+    return len(cluster.nodes) + len(cluster.running) + len(cluster.foreign) + len(cluster.applications)
+
+
+def is_small(cluster: Cluster) -> bool:
+    """Return whether trials are cheap enough to look for alternatives and for the smallest amounts."""
+    return size_of(cluster) <= _MAX_SMALL
 
 
 @dataclass(frozen=True)

@@ -15,6 +15,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
 from gangproof.fixes import Fixes
 from gangproof.fixes.search import fixes_of
+from gangproof.remedies.scope import is_small
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
 from gangproof.review.placing import MAX_DETAILED_NODES, Placed, place
@@ -161,9 +162,7 @@ def with_fixes(review: Review, *, time_limit: float = 60.0, quick: bool = False,
     if not isinstance(subject.question, Cluster) or not subject.inputs:
         return replace(review, fixes=Fixes())
     if quick:
-        if len(subject.question.nodes) > MAX_DETAILED_NODES or not any(
-            each.result.violations for each in review.checks
-        ):
+        if not is_small(subject.question) or not any(each.result.violations for each in review.checks):
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
     try:

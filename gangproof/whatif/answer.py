@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.render.answers.views import At, View, each
 from gangproof.review.difference import Change
 from gangproof.whatif.api import GangAnswer, WhatIf
@@ -26,6 +27,10 @@ def _durations(time: StartTime) -> list[UsedDuration]:
     return [UsedDuration(name, own.shortest, own.longest, own.source) for name, own in time.durations]
 
 
+def _reason(diagnosis: Diagnosis) -> str:
+    return str(diagnosis.reason)
+
+
 def _code(answer: GangAnswer) -> ReasonCode | None:
     return answer.diagnosis.reason.code if answer.diagnosis else None
 
@@ -34,7 +39,9 @@ def _changes(result: WhatIf) -> Sequence[Change]:
     return (*result.comparison.effects, *result.comparison.settings) if result.comparison else ()
 
 
-_PENDING = View("Pending", "Why a gang does not start now.", "reason outlook advice depends_on_order after_timeouts")
+_PENDING = View(
+    "Pending", "Why a gang does not start now.", "outlook advice depends_on_order after_timeouts", reason=_reason
+)
 _START = View(
     "StartTime",
     "Seconds after the snapshot, if all work takes its shortest or its longest duration and no new gang arrives.",

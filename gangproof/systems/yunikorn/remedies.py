@@ -21,6 +21,7 @@ from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, n
 from gangproof.remedies.workloads import renamed
 from reference.cluster import NOBODY, Application, GangStyle, Queue, ReasonCode, Resources
 from reference.cluster.amounts import exact, resource_name
+from reference.cluster.status import Lifetime
 from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import Pod
@@ -40,6 +41,7 @@ from reference.parsing.document import Field, ManifestError, embedded_yaml
 _NAMESPACE_QUOTA: Final = DOMAIN + "namespace.quota"
 _NAMESPACE_APPLICATIONS: Final = DOMAIN + "namespace.maxApps"
 _GROUP_NAME: Final = DOMAIN + "task-group-name"
+_MAX_SERIALISED: Final = 12
 _PAUSE_IMAGE: Final = "registry.k8s.io/pause:3.7"
 """The image of YuniKorn's own placeholders."""
 
@@ -84,8 +86,11 @@ class YuniKornRemedies(Remedies):
         if top is not None and gangs:
             names = scope.cluster.running_applications(top.name) | {app.counts_as for app in scope.cluster.applications}
             most = min(len(names) + 1, top.max_applications or len(names) + 1)
-            if most > 1:
-                yield Setting(most - 1, partial(self._fewer_applications, top, most), most - 1)
+            # Services count too. A limit that stops much of what runs at once today is no fix.
+            inside = [pod for pod in scope.cluster.running if f"{pod.queue}.".startswith(f"{top.name}.")]
+            staying = len({pod.application for pod in inside if pod.lifetime in (Lifetime.SERVICE, Lifetime.UNCERTAIN)})
+            if most > staying + 1 and len({pod.application for pod in inside}) <= staying + _MAX_SERIALISED:
+                yield Setting(most - staying - 1, partial(self._fewer_applications, top, most), most - staying - 1)
 
     def _fewer_applications(self, top: Queue, most: int, step: int) -> Change:
         """YuniKorn requires a limit on every queue below one that has it."""
