@@ -12,11 +12,13 @@ from reference.errors import sample
 from reference.manifests import PlaceOf
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.templates import at, text_at
 from reference.manifests.yunikorn.labels import is_placeholder
-from reference.parsing.document import Field
+from reference.parsing.document import Field, ManifestError, embedded_json
 
 _GROUP_KINDS: Final = ("PodGroup", "CompositePodGroup", "Workload")
 _JOB_LABELS: Final = ("controller-uid", "batch.kubernetes.io/controller-uid")
+_USER_INFO: Final = "yunikorn.apache.org/user.info"
 _SPARK_ROLES: Final = ("driver", "executor")
 
 
@@ -114,6 +116,22 @@ def generated(obj: Object) -> list[Edit]:
         labels = (remove(obj.spec, "template", "metadata", "labels", key) for key in _JOB_LABELS)
         return [remove(obj.spec, "selector"), *labels]
     return []
+
+
+def submitter(obj: Object) -> tuple[list[str], list[Edit]]:
+    """Return kubectl's arguments to act as the user whom YuniKorn has recorded, and the removal of that record.
+
+    Its admission controller writes the record, and refuses an object that already has one.
+    """
+    records = list(filter(None, (at(each.metadata, "annotations", _USER_INFO) for each in _templates(obj))))
+    removals = [remove(each.metadata, "annotations", _USER_INFO) for each in _templates(obj)]
+    try:
+        user = embedded_json(records[0]) if records else None
+        name = text_at(user, "user") if user else ""
+        groups = [each.string() for each in user.list_of("groups")] if user and name else []
+    except ManifestError:
+        name, groups = "", []
+    return [*[f"--as={name}"] * bool(name), *(f"--as-group={each}" for each in groups)], removals
 
 
 def mappings(field: Field) -> Iterator[Field]:

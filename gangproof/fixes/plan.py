@@ -10,7 +10,7 @@ from gangproof.editing.edits import Addition, Edit, edited, value_at
 from gangproof.editing.source import Source
 from gangproof.editing.steps import FILE, INTO, Attachment, Phase, Step, kubectl, operations, target
 from gangproof.editing.text import as_json
-from gangproof.editing.work import Work, generated
+from gangproof.editing.work import Work, generated, submitter
 from gangproof.fixes.patches import ObjectPatch
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.setting import Change
@@ -105,12 +105,14 @@ class Plan:
             texts = "; ".join(each.text for each in self.changes if any(w.title == work.title for w in each.resubmits))
             yield Step(Phase.START, by_hand=texts)
             return
-        values = self._values([*self._own, *(edit for each in owners for edit in generated(each))])
+        values = self._values(
+            [*self._own, *(edit for each in owners for edit in (*generated(each), *submitter(each)[1]))]
+        )
         for each in owners:
             changes = list(operations(each.field.value, values[each.number][1])) if each.number in values else []
             file, saved = Attachment(".resubmit", as_json(changes, 2) + "\n", " ".join(target(each))), f"{FILE}.new"
             patch = ("patch", *target(each), "--type=json", f"--patch-file={FILE}", "--dry-run=client", "--output=json")
             yield kubectl(Phase.CREATE, *patch, INTO, saved, attachment=file)
             yield kubectl(Phase.STOP, "delete", *target(each), "--cascade=foreground")
-            yield kubectl(Phase.START, "create", "-f", saved, attachment=file)
+            yield kubectl(Phase.START, "create", "-f", saved, *submitter(each)[0], attachment=file)
         yield Step(Phase.WAIT, ("sleep", str(self._rules.seconds_to_forget)))

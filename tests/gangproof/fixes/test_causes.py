@@ -298,3 +298,12 @@ def test_a_completed_search_says_what_it_tried(tmp_path):
     problem = find_fixes(saved(tmp_path, objects)).problems[0]
     assert (problem.fixes, problem.complete, problem.unplaceable) == ((), True, ("default/x",))
     assert problem.rejected
+
+
+def test_yunikorn_gets_a_copy_without_its_record_of_the_user(tmp_path):
+    one = stored(yunikorn_job("x", 2, group={"minResource": {"cpu": "8"}}))
+    one["spec"]["template"]["metadata"]["annotations"][YK + "user.info"] = '{"user": "ann", "groups": ["ml"]}'
+    path = saved(tmp_path, [node(4), yunikorn_conf(A), one, *pods_of(one, ["", ""])])
+    assert commands(path, tmp_path / "fixes")[-1][-2:] == ["--as=ann", "--as-group=ml"]
+    (patch,) = (tmp_path / "fixes").glob("01a-*.resubmit")
+    assert [each["op"] for each in json.loads(patch.read_text()) if each["path"].endswith("user.info")] == ["remove"]
