@@ -61,7 +61,18 @@ class Arrivals:
         """Whether the shapes and the idle cluster are all that there will be."""
         gangs = self.cluster.gangs()
         services_wait = any(gangs[app.name].lifetime in _KEEPING for app in self.cluster.applications)
-        return not services_wait and all(map(_can_be_copied, self._batch))
+        has_quota = any(each.definition.namespace in self.cluster.quota_namespaces for each in self._batch)
+        return not services_wait and not has_quota and all(map(_can_be_copied, self._batch))
+
+    @property
+    def may_run_in_part(self) -> bool:
+        """Whether a shape may get some pods and wait for others, even if the scheduler binds its minimum at once."""
+        return any(
+            sum(group.max_pods for group in each.definition.task_groups) > each.minimum
+            or any("spark-role" in group.neighbours.label_map for group in each.definition.task_groups)
+            or (each.controller is not None and bool(each.controller.late))
+            for each in self._batch
+        )
 
     @cached_property
     def idle(self) -> Cluster:
@@ -73,7 +84,7 @@ class Arrivals:
         cluster = without_pods(cluster, ending)
         present = {pod.application for pod in cluster.running}
         statuses = tuple(each for each in cluster.statuses if each.name in present and each.state is GangState.RUNNING)
-        return replace(cluster, applications=(), statuses=statuses, taken_at=None)
+        return replace(cluster, applications=(), statuses=statuses, resource_quotas=(), taken_at=None)
 
     def with_copies(self, counts: Mapping[str, int]) -> Cluster:
         """Return the idle cluster with this many new gangs of each shape."""

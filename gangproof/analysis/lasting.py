@@ -24,6 +24,8 @@ from reference.errors import sample
 
 _MAX_SHAPES: Final = 4
 """How many shapes get copies in the search for a run."""
+_MAX_NODES: Final = 500
+_MAX_PROVED_SHAPES: Final = 24
 _MAX_COPIES: Final = 12
 _MAX_STATES: Final = 2_000
 
@@ -46,12 +48,14 @@ class _Prover:
 
     def answer(self, now: Result) -> Result:
         question = now.question
-        if now.by_design:
+        if now.by_design and not (question is Question.DEADLOCK and self._arrivals.may_run_in_part):
             return replace(now, caveats=())
         if not self._arrivals.shapes:
             return Result(question, Verdict.UNKNOWN, "the input has no batch gang whose shape could arrive again")
         if question is Question.QUOTA and self._enforces_maxima():
             return Result(question, Verdict.HOLDS, "the scheduler checks each pod against every maximum")
+        if len(self._arrivals.cluster.nodes) > _MAX_NODES:
+            return Result(question, Verdict.UNKNOWN, f"future gangs are not tried on more than {_MAX_NODES} nodes")
         if proof := self._proof(question):
             return Result(question, Verdict.HOLDS, proof)
         for copies in self._candidates():
@@ -66,6 +70,8 @@ class _Prover:
     def _proof(self, question: Question) -> str:
         """Each proof needs the oracle's HOLDS for some copies, so that what it does not model is not overlooked."""
         if question is Question.QUOTA or not self._arrivals.is_complete:
+            return ""
+        if question is Question.NEVER_STARTS and len(self._arrivals.shapes) > _MAX_PROVED_SHAPES:
             return ""
         reason = self._no_deadlock(lone_gangs_too=question is not Question.DEADLOCK)
         if question is Question.BELOW_MINIMUM and self._rules.evicts() and self._arrivals.may_evict():
@@ -84,7 +90,7 @@ class _Prover:
         return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
 
     def _no_deadlock(self, lone_gangs_too: bool) -> str:
-        if self._verified(Question.DEADLOCK, self._pairs).by_design:
+        if not self._arrivals.may_run_in_part and self._verified(Question.DEADLOCK, self._pairs).by_design:
             return "no gang is ever partly placed"
         # A single gang of equal pods that fits the idle cluster completes wherever its first pods are.
         is_mixed = any(len(each.definition.task_groups) > 1 for each in self._arrivals.shapes.values())

@@ -100,6 +100,8 @@ class Cluster(Viewed):
     taken_at: int | None = None
     """When ``gangproof snapshot`` collected the input, in microseconds since 1970. None for any other input."""
     resource_quotas: tuple[ResourceQuota, ...] = ()
+    quota_namespaces: tuple[str, ...] = ()
+    """The namespaces that have a ResourceQuota, even if it refuses no pod now."""
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

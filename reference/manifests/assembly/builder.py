@@ -262,6 +262,7 @@ class ClusterBuilder:
             caveats=tuple(sorted(self.notices.caveats)),
             system=self.system,
             resource_quotas=self.resource_quotas,
+            quota_namespaces=tuple(sorted({each.namespace for each in self.index.of("", "ResourceQuota")})),
             taken_at=self.collection.taken_at,
         )
 

@@ -3,7 +3,7 @@
 import itertools
 
 import pytest
-from fix_objects import node, saved, volcano_conf, volcano_job, volcano_queue, yunikorn_conf, yunikorn_job
+from fix_objects import node, obj, saved, volcano_conf, volcano_job, volcano_queue, yunikorn_conf, yunikorn_job
 
 import gangproof
 from gangproof.analysis.lasting import lasting
@@ -53,3 +53,9 @@ def test_starting_lasts_unless_shares_shrink(plugin, lasts, tmp_path):
     found = review(saved(tmp_path, [*objects, volcano_job("x", 3, "a"), volcano_job("y", 1, "b")]))
     (future,) = [each for each in found.lasting if each.question is Question.NEVER_STARTS]
     assert (future.verdict is Verdict.HOLDS) == lasts
+
+
+def test_a_resource_quota_that_more_gangs_would_reach_leaves_no_proof(tmp_path):
+    quota = obj("v1", "ResourceQuota", "q", spec={"hard": {"requests.cpu": "3"}})
+    found = review(saved(tmp_path, [node(9), quota, volcano_job("x", 2)]))
+    assert [each.verdict for each in found.lasting if each.question is Question.NEVER_STARTS] == [Verdict.UNKNOWN]
