@@ -70,7 +70,7 @@ def fixes_of(
     deadline, began = time.monotonic() + time_limit, time.monotonic()
     before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known)
     goals = list(_goals(before, quick, gangs))
-    trials = Trials(before, max(_TRIAL_SECONDS, 4 * (time.monotonic() - began)))
+    trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (time.monotonic() - began)))
     search, problems = _Search(trials, quick), []
     for position, goal in enumerate(goals):
         # A problem may take twice its even share, and what it leaves goes to the next ones.
@@ -128,7 +128,9 @@ class _Search:
         try:
             for variants in self._resolving(goal, first, rejected):
                 for trial in variants:
-                    if (fix := trials.fix(trial, question)) is not None:
+                    # The page shows a shared fix once, with whether it lasts for the first of its problems.
+                    shown = next(iter(trial.fixes.values()), None) if self._quick else None
+                    if (fix := shown or trials.fix(trial, question)) is not None:
                         found.setdefault(frozenset(fix.changes), fix)
                         made.setdefault(fix.changes, trial)
                 if sum(not each.worsens for each in found.values()) >= self._wanted:
