@@ -108,6 +108,9 @@ def measure(snapshot: Path, scratch: Path) -> str:
     fixing, answer = run("review", snapshot, "-o", page, "--fixes", tempfile.mkdtemp(dir=scratch), "--time-limit", 600)
     asking, _ = run("what-if", snapshot, "--submit", manifest)
     checks = [each for each in answer["fixes"] if each["check"]]
+    for each in answer["fixes"][:5]:
+        best = each["alternatives"][0]["changes"] if each["alternatives"] else each["why_none"]
+        print(f"  {each['check'] or each['gangs'][0]}: {str(best)[:300]}", file=sys.stderr)
     fixed = sum(bool(each["alternatives"]) for each in checks)
     explained = sum(each["complete"] and not each["alternatives"] for each in checks)
     return (
