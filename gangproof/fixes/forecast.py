@@ -32,7 +32,7 @@ def prospect_of(diagnosis: Diagnosis | None) -> Prospect:
     if diagnosis is None:
         return Prospect.RUNS
     if diagnosis.outlook is Outlook.WAIT and not diagnosis.after_timeouts:
-        return Prospect.WAITS
+        return Prospect.UNSURE if diagnosis.is_sampled else Prospect.WAITS
     return Prospect.UNSURE if diagnosis.outlook is Outlook.UNKNOWN else Prospect.BLOCKED
 
 

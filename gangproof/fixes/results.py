@@ -29,7 +29,7 @@ class Fix:
     steps: tuple[Step, ...] = ()
     """All that an operator does to the cluster, in order. The patches are among them."""
     unblocks: tuple[str, ...] = ()
-    """Gangs that were blocked, and now start in whatever order the running work finishes."""
+    """Gangs that are better off, and start at the latest when other work has finished, in whatever order."""
     risk: Risk = Risk.LIMIT
     """That of its riskiest part."""
     lasting: Result | None = None

@@ -95,7 +95,10 @@ def _goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal
             yield Goal((), name, Prospect.RUNS if prospect is Prospect.WAITS else Prospect.WAITS, (name,))
     for result in map(before.result, _SERIOUS_FIRST):
         if result.verdict is Verdict.VIOLATED:
-            yield Goal((result.question,), to_start=result.gangs if result.question is Question.NEVER_STARTS else ())
+            to_start = result.gangs if result.question is Question.NEVER_STARTS else ()
+            yield Goal(
+                (result.question,), to_start=to_start, deadlocked=result.gangs * (result.question is Question.DEADLOCK)
+            )
     if not quick:
         blocked = [
             each

@@ -22,6 +22,7 @@ from gangproof.remedies.scope import Scope, is_small, size_of
 from gangproof.remedies.setting import Change
 from gangproof.systems import PROFILES
 from reference.cluster import Cluster, Reason, ReasonCode
+from reference.cluster.progress import partly_placed
 from reference.errors import InputError, sample
 
 _MAX_CACHED: Final = 50_000
@@ -43,6 +44,8 @@ class Goal:
     gang: str = ""
     prospect: Prospect = Prospect.WAITS
     to_start: tuple[str, ...] = ()
+    deadlocked: tuple[str, ...] = ()
+    """These must not all stay blocked. One gang that holds the only slot for ever is no deadlock, but no fix either."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +82,18 @@ def remedies_of(cluster: Cluster) -> type[Remedies]:
     profile = PROFILES.get(cluster.system or "yunikorn")
     found: type[Remedies] = pkgutil.resolve_name(profile.remedies) if profile and profile.remedies else Remedies
     return found
+
+
+def _may_be_overtaken(trial: Trial) -> bool:
+    """Nodes and patches arrive one by one, so a gang that still waits at the end may take the first of the room."""
+    plan, after = trial.plan, trial.after
+    steps = len(plan.patches) + sum(each.value.get("kind") == "Node" for each in plan.additions)
+    absent = {
+        trial.names.get(name) for each in plan.changes for name in (*each.evicts, *(w.gang for w in each.resubmits))
+    }
+    return steps > 1 and any(
+        app.name in after.diagnoses and app.name not in absent for app in after.cluster.applications
+    )
 
 
 def _violation(forecast: Forecast, result: Result) -> Obstacle:
@@ -151,9 +166,16 @@ class Trials:
                 return _violation(after, result)
             if result.verdict is not Verdict.HOLDS:
                 return Obstacle(f"'{question.title}' is then unknown: {result.summary}")
+        if trial and (own := [trial.names[name] for name in goal.deadlocked if name in trial.names]):
+            if all(after.prospect(name) is Prospect.BLOCKED for name in own):
+                causes = {name: after.diagnoses[name].reason for name in own}
+                return Obstacle(f"{sample(own)} would still not start", Scope(after.source, None, causes))
         if trial and (names := {trial.names.get(name) for name in goal.to_start}):
             if not names.isdisjoint((result := after.result(Question.DEADLOCK)).gangs):
                 return _violation(after, result)
+            partial = {each.status.name for each in partly_placed(after.cluster)}
+            if result.verdict is Verdict.NOT_CHECKED and len(partial) > 1 and not names.isdisjoint(partial):
+                return Obstacle("several gangs stay partly placed, and whether they deadlock is not checked")
         return None
 
     def fix(self, trial: Trial, question: Question | None) -> Fix | None:
@@ -198,16 +220,20 @@ class Trials:
         loses |= {name for each in plan.changes for name in each.evicts if name in old and old[name] is Prospect.RUNS}
         loses |= {name for each in plan.changes for name in each.deletes if name in self._with_pods}
         regrouped = after.starting - old_names.keys() - doubtful
+        gains = {*(name for name in better if trial.names[name] in after.starting), *regrouped}
+        unblocks = {name for name in better if new[name] is Prospect.WAITS}
+        if _may_be_overtaken(trial):
+            gains, unblocks = set(), unblocks | gains
         return Fix(
             tuple(each.text for each in plan.changes),
-            tuple(sorted([*(name for name in better if trial.names[name] in after.starting), *regrouped])),
+            tuple(sorted(gains)),
             tuple(sorted(loses)),
             tuple(verdicts),
             unified_diff(texts, self.base),
             plan.patches,
             tuple(each.text for each in plan.changes if not plan.is_patched(each)),
             plan.steps(),
-            tuple(sorted(name for name in better if new[name] is Prospect.WAITS)),
+            tuple(sorted(unblocks)),
             max((each.risk for each in plan.changes), key=lambda risk: risk.level),
         )
 

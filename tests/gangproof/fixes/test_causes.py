@@ -307,3 +307,9 @@ def test_yunikorn_gets_a_copy_without_its_record_of_the_user(tmp_path):
     assert commands(path, tmp_path / "fixes")[-1][-2:] == ["--as=ann", "--as-group=ml"]
     (patch,) = (tmp_path / "fixes").glob("01a-*.resubmit")
     assert [each["op"] for each in json.loads(patch.read_text()) if each["path"].endswith("user.info")] == ["remove"]
+
+
+def test_no_start_is_promised_on_nodes_that_another_gang_may_take_first(tmp_path):
+    path = saved(tmp_path, [node(2), volcano_job("x", 6), volcano_job("y", 4)])
+    fix = find_fixes(path, quick=True).problems[0].fixes[0]
+    assert (fix.risk, fix.gains, fix.unblocks) == (Risk.NODES, (), ("default/x", "default/y"))
