@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster
@@ -25,17 +25,28 @@ def with_lasting_company(cluster: Cluster, run: Run) -> ScheduleResult:
     while True:
         result, given_up = run(cluster)
         placement = result.placement
-        admitted = (app for app in cluster.applications if app.name not in placement.pending)
-        needed: dict[Selector, set[str]] = {}
-        for app in admitted:
-            for selector in (each for group in app.task_groups for each in company(group.neighbours)):
-                needed.setdefault(selector, set()).add(app.name)
-        missed = [app.name for app in cluster.applications if app.name in given_up and _is_needed(app, needed)]
+        partial = {each.application for each in placement.partial}
+        by_admitted = _needs(app for app in cluster.applications if app.name not in placement.pending)
+        by_partial = _needs(app for app in cluster.applications if app.name in partial)
+        missed = [
+            app.name
+            for app in cluster.applications
+            if app.name in given_up
+            and (_is_needed(app, by_admitted) or (app.name not in partial and _is_needed(app, by_partial)))
+        ]
         if not missed:
             pending = dict(sorted({**placement.pending, **reasons}.items()))
             return replace(result, placement=replace(placement, pending=pending))
         reasons |= {name: given_up[name] for name in missed}
         cluster = replace(cluster, applications=tuple(app for app in cluster.applications if app.name not in reasons))
+
+
+def _needs(gangs: Iterable[Application]) -> dict[Selector, set[str]]:
+    needed: dict[Selector, set[str]] = {}
+    for app in gangs:
+        for selector in (each for group in app.task_groups for each in company(group.neighbours)):
+            needed.setdefault(selector, set()).add(app.name)
+    return needed
 
 
 def _is_needed(app: Application, needed: Mapping[Selector, set[str]]) -> bool:

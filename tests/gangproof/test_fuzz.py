@@ -4,6 +4,7 @@ import json
 import random
 import runpy
 import shlex
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -15,8 +16,10 @@ from gangproof.cli import run
 from reference.cluster import (
     GangState,
     GangStatus,
+    GangStyle,
     InterPodConstraints,
     Operator,
+    PodAffinityTerm,
     Requirement,
     RunningPod,
     SpreadConstraint,
@@ -140,6 +143,24 @@ def test_yunikorn_admits_the_rest_of_an_elastic_gang_only_with_the_pods_that_it_
     assert Feature.MIN_MEMBERS in features(cluster)
     assert validate(result.cluster, result.placement) == []
     assert [each.task_group for each in (*result.placement.assignments, *result.placement.partial)] == ["small"]
+
+
+def test_the_pod_of_a_partial_gang_does_not_rely_on_a_placeholder_that_timed_out():
+    near = InterPodConstraints(affinity=(PodAffinityTerm("host", (Requirement("app", Operator.EXISTS),)),))
+    target = TaskGroup("w", 2, CPU * 2, neighbours=InterPodConstraints((("app", "x"),)))
+    gangs = (
+        Application("target", "root.q", (target,), style=GangStyle.HARD),
+        Application("follower", "root.q", (TaskGroup("w", 2, CPU, neighbours=near),), 1, is_gang=False),
+    )
+    result = gangproof.schedule(Cluster((Node("n", CPU * 3, {"host": "n"}),), QUEUES, gangs), "yunikorn-current")
+    assert (result.placement.partial, result.refusals) == ((), ())
+
+
+def test_kueue_charges_a_terminating_pod_to_the_queue_of_another_system():
+    queues = QueueTree(Queue("root", CPU, children=(Queue("root.q"),)))
+    gang, pod = Application("g", "root.q", (TaskGroup("w", 1, CPU),)), RunningPod("p", "n", "root.q", POD)
+    cluster = Cluster((Node("n", CPU * 2),), queues, (gang,), (replace(pod, is_terminating=True),))
+    assert gangproof.schedule(cluster, "kueue").placement.admitted == ()
 
 
 @pytest.mark.slow
