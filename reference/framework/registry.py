@@ -69,7 +69,10 @@ def get_policy(name: PolicyLike) -> Policy:
         policy = found if isinstance(found, Policy) else found(name)
         if name in _BUNDLED:
             return policy
-        return replace(policy, schedule=pkgutil.resolve_name(_GUARD)(name, policy.schedule, is_registered=True))
+        guard = pkgutil.resolve_name(_GUARD)(name, policy.schedule, is_registered=True)
+        own = PolicyName(policy.name)  # it may differ from the registered name
+        own.policy = replace(policy, name=own, schedule=guard)
+        return own.policy
     if isinstance(name, Policy) or callable(name):
         label = name.name if isinstance(name, Policy) else getattr(name, "__name__", type(name).__name__)
         # Callers recognise bundled policies by name.
