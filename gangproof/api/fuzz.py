@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import math
+import pkgutil
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
@@ -26,7 +27,7 @@ from solver_placement.fuzzing.trial import Subject, Trial
 DEFAULT_CLUSTERS = 3000
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, repr=False)
 class Fuzzed(Viewed):
     """The ``failure`` of a policy, or else its ``gap`` to the optimum, after ``clusters`` clusters."""
 
@@ -41,12 +42,22 @@ class Fuzzed(Viewed):
     """Whether the time limit ended the search early."""
     declared_partial: int
     """The clusters in which the policy listed pods in ``Placement.partial``, as YuniKorn does after a Soft timeout."""
+    has_placed: bool
+    """Whether the policy placed any pod."""
     gap: Gap | None
     untested: tuple[Feature, ...]
     """The rules that no cluster had."""
     seconds: float
     file: str = ""
     """Where ``cluster`` is saved."""
+
+    def __bool__(self) -> bool:
+        """True only for a pass, so that ``assert fuzz(policy)`` is a test."""
+        return self.outcome == "passed"
+
+    def __repr__(self) -> str:
+        text: str = pkgutil.resolve_name("gangproof.render.fuzz:fuzz_text")(self, {})
+        return text
 
     @property
     def outcome(self) -> str:
@@ -109,6 +120,7 @@ def fuzz(
         is_minimal,
         search.is_cut_short,
         search.declared_partial,
+        search.has_placed,
         None if failure or search.is_cut_short else measure(subject, search.sample, is_late),
         tuple(each for each in Feature if each in (RULES & GENERATED_FEATURES) - features),
         time.monotonic() - started,

@@ -11,6 +11,7 @@ from typing import TypeAlias, overload
 
 import reference.manifests
 from gangproof.api.arguments import StrPath, check_choice
+from gangproof.api.built_cluster import name_warnings, normalised
 from gangproof.errors import UsageError
 from gangproof.systems import SYSTEMS
 from reference.cluster import Caveat, Cluster
@@ -83,9 +84,10 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
                 raise RayInputError(text, "", paths[0]) from None
     elif system is not None or gang_seed != 1 or shared_gpus:
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
-    cluster, warnings = (source, ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
+    cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
+    own = name_warnings(cluster) if isinstance(source, Cluster) else ()
     try:
-        yield Loaded(cluster, tuple(map(str, warnings)))
+        yield Loaded(cluster, (*map(str, warnings), *own))
     except InputError as error:
         error.warnings = error.warnings or warnings
         raise
@@ -95,6 +97,9 @@ def paths_of(source: Input) -> list[str]:
     """Return one or more paths as strings."""
     if isinstance(source, Cluster | LoadResult):
         raise UsageError("this needs the paths of the input files, not a loaded cluster")
+    given: object = source
+    if isinstance(given, dict):
+        raise UsageError("a cluster is a Cluster or the paths of files, not a dict; pass the JSON file's path")
     paths = [os.fspath(each) for each in ([source] if isinstance(source, str | os.PathLike) else source)]
     if not paths:
         raise UsageError("no input; give at least one file or directory")

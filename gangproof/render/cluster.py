@@ -17,7 +17,7 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
-from reference.cluster.amounts import resource_name, show
+from reference.cluster.amounts import exact, resource_name
 
 Table = tuple[tuple[str, ...], list[tuple[str, ...]]]
 """A head and rows."""
@@ -43,7 +43,7 @@ def _join(parts: Iterable[str]) -> str:
 
 
 def _amounts(amounts: Mapping[str, int], prefix: str = "") -> str:
-    text = ", ".join(f"{resource_name(name)} {show(name, amount)}" for name, amount in amounts.items())
+    text = ", ".join(f"{resource_name(name)} {exact(name, amount)}" for name, amount in amounts.items())
     return prefix + text if text else ""
 
 

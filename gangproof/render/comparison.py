@@ -20,7 +20,7 @@ def comparison_text(result: ComparisonReport) -> str:
             p.objective.weight,
             f"{p.admitted_gangs} of {gangs}",
             p.objective.nodes,
-            percent(p.gap),
+            "invalid" if p.refusals else percent(p.gap),
             f"{p.seconds:.2f}",
         )
         for p in comparison.policies

@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager, redirect_stdout, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Cluster
@@ -82,7 +82,7 @@ class Guard:
     ) -> object:
         try:
             with redirect_stdout(sys.stderr), _alarm(seconds):  # standard output is for the answer
-                return function(cluster, **options)
+                return function(_with_own_labels(cluster), **options)
         except (InputError, PolicyError):
             raise
         except (Exception, SystemExit) as error:
@@ -102,6 +102,15 @@ class Guard:
             signature.bind(cluster, **options)
         except TypeError as error:
             raise InputError(f"the policy {self.name} cannot be called with a cluster: {error}", "") from None
+
+
+def _with_own_labels(cluster: Cluster) -> Cluster:
+    """Copy the labels of nodes, which are mutable, so that a policy cannot change what it is validated against."""
+    return replace(
+        cluster,
+        nodes=tuple(replace(each, labels=dict(each.labels)) for each in cluster.nodes),
+        node_types=tuple(replace(each, labels=dict(each.labels)) for each in cluster.node_types),
+    )
 
 
 def _default(cluster: Cluster) -> int:

@@ -7,6 +7,7 @@ import reprlib
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import replace
+from difflib import get_close_matches
 from typing import Any, Final
 
 import msgspec
@@ -153,12 +154,18 @@ def from_json(cluster: Cluster, output: bytes) -> Placement:
     except (ValueError, RecursionError, msgspec.DecodeError) as error:
         start = output[:60].decode(errors="replace")
         raise BadOutput(f"printed {start!r}: {error}; write logs to standard error") from None
+    for key in msgspec.json.decode(output.removeprefix(b"\xef\xbb\xbf"), type=dict[str, msgspec.Raw]):
+        meant = get_close_matches(key, _Output.__struct_fields__, 1, 0.8)
+        if meant and meant != [key]:  # other keys are allowed, so that the output of `schedule --json` is accepted
+            raise BadOutput(f"printed the unknown key {key!r}; did you mean {meant[0]!r}?")
     counts: Counter[tuple[str, str, str]] = Counter()
     for each in read.placements or ():
         cell = (each.application, each.task_group, each.node)
         counts[cell] += _count(cell, each.count)
     placement = from_counts(cluster, counts)
     reasons = {each.gang: Reason(each.reason) for each in read.pending or () if each.reason.strip()}
+    if both := sorted(reasons.keys() & set(placement.admitted)):
+        raise BadOutput(f"printed both placements and a pending reason for {both[0]!r}")
     return replace(
         placement,
         pending=dict(sorted({**placement.pending, **reasons}.items())),

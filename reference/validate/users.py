@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Application, Limit, Queue, RunningPod, User
-from reference.cluster.amounts import resource_name, show
+from reference.cluster.amounts import exact, resource_name
 
 
 @dataclass(slots=True)
@@ -22,7 +22,7 @@ class _Account:
 
 def excess(resource: str, used: int, placed: int, kind: str, limit: int, system: str) -> str:
     """Describe usage above a limit, such as ``cpu: 9 used (4 placed), capacity 8``."""
-    total, new, most = (show(resource, amount) for amount in (used, placed, limit))
+    total, new, most = (exact(resource, amount) for amount in (used, placed, limit))
     return f"{resource_name(resource, system)}: {total} used ({new} placed), {kind} {most}"
 
 

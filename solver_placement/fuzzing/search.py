@@ -36,6 +36,7 @@ class Search:
     progress: Callable[[int], None] | None = None
     tried: int = 0
     declared_partial: int = 0
+    has_placed: bool = False
     failure: Trial | None = None
     is_cut_short: bool = False
     sample: list[Trial] = field(default_factory=list)
@@ -79,6 +80,7 @@ class Search:
             self.failure = trial
             raise _Stop
         self.declared_partial += bool(trial.placement and trial.placement.partial)
+        self.has_placed |= bool(trial.placement and trial.placement.assignments)
         if self.progress:
             self.progress(self.tried)
         if is_comparable(self.subject, trial.cluster):

@@ -106,6 +106,7 @@ def test_the_worst_gap_has_a_witness(capsys):
 def test_all_small_clusters_find_a_forgotten_parent():
     result = gangproof.fuzz(f"{SCHEDULERS}:leaf_only", exhaustive=True)
     assert result.failure.kind == "queue maximum"
+    assert not result
 
 
 def test_a_hang_is_a_violation_and_a_time_limit_is_no_pass():

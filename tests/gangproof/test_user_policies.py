@@ -15,7 +15,7 @@ import pytest
 import gangproof
 from gangproof import Application, Assignment, Cluster, Node, Placement, Queue, QueueTree, Resources, TaskGroup
 from gangproof.cli import run
-from reference.cluster import TopologyConstraint
+from reference.cluster import Constraints, TopologyConstraint
 from reference.framework import register, registry
 from reference.manifests.native.write import to_native
 
@@ -147,6 +147,28 @@ def test_features_and_options_reach_a_function():
             gangproof.schedule(cluster, policy, options=options)
 
 
+def test_a_policy_cannot_change_the_cluster_that_it_is_validated_against():
+    group = TaskGroup("w", 1, Resources(vcore=1000), Constraints(node_selector=(("pool", "gpu"),)))
+    cluster = Cluster((Node("n1", Resources(vcore=1000)),), CLUSTER.queues, (Application("g", "root.ml", (group,)),))
+
+    def relabels(cluster):
+        cluster.nodes[0].labels["pool"] = "gpu"
+        return place_all(cluster)
+
+    assert gangproof.schedule(cluster, relabels).refusals
+    assert cluster.nodes[0].labels == {}
+
+
+def test_a_cluster_may_be_written_with_lists_and_dictionaries():
+    pods = [TaskGroup("w", 3, {"vcore": 1000})]
+    gangs = [Application("b", "root.ml", pods), Application("a", "root.ml", pods, 1)]
+    cluster = Cluster(
+        [Node("n1", {"vcore": 16000})], Queue("root", children=[Queue("root.ml", {"vcore": 4000})]), gangs
+    )
+    assert gangproof.schedule(cluster, place_b).snapshot == CLUSTER
+    assert gangproof.schedule(Cluster([Node("n1", {"cpu": 4})], CLUSTER.queues, gangs), "first-fit").warnings
+
+
 def test_an_edited_file_is_read_again():
     for count in (0, 3):
         Path("sibling.py").write_text(f"COUNT = {count}\n")
@@ -180,6 +202,7 @@ def test_a_policy_that_cannot_run_gives_one_error(source, policy, expected, caps
     [
         ("print('{\"placements\": null}')", 0, ""),
         ('print(\'{"placements": [{"application": "b", "task_group": "w", "node": "n1", "count": 2}]}\')', 1, "2 of 3"),
+        ('print(\'{"placements": [], "eviction": []}\')', 2, "evictions"),
         ("", 2, "printed nothing"),
         ("print('starting')", 2, "starting"),
         ("print('{\"placement\": []}')", 2, "placements"),
