@@ -40,6 +40,18 @@ def ask_about(command: str, *arguments: Path | str) -> Json:
     return answer
 
 
+def diagnosis_of(answer: Json, gang: str) -> Json | None:
+    """Return the diagnosis of a workload, or None if it is predicted to start at once.
+
+    Without task groups, YuniKorn has a gang APPLICATION/POD for each pod. Such a workload starts with its first pod.
+    """
+    if any(name.startswith(f"{gang}/") for name in answer["admitted"]):
+        return None
+    own = [each for each in answer["pending"] if f"{each['gang']}/".startswith(f"{gang}/")]
+    soonest = ("wait", "unknown", "external", "stuck", "never")
+    return min(own, key=lambda each: (soonest.index(each["outlook"]), bool(each.get("after_timeouts"))), default=None)
+
+
 def grade_outlook(recording: Json, gang: str, diagnosis: Json | None) -> str:
     """Return right, wrong, order or undecided. A gang without a diagnosis is predicted to start at once."""
     real, needed_timeout = recording["gangs"][gang], gang in recording["after_timeout"]
@@ -96,7 +108,8 @@ def broken_promises(recording: Json) -> Iterator[str]:
         return
     for key, allowed in (("gains", ("starts-now",)), ("unblocks", ("starts-now", "starts-later"))):
         for gang in fix.get(key, ()):
-            if (real := recording["gangs"].get(gang, "starts-now")) not in allowed:
+            outcomes = (real for name, real in recording["gangs"].items() if f"{gang}/".startswith(f"{name}/"))
+            if (real := next(outcomes, "starts-now")) not in allowed:
                 yield f"{gang} is among the {key}, but {real}"
     for question, seen in evidence(recording).items():
         if seen and fix["verdicts"].get(question) == "holds":
@@ -113,9 +126,9 @@ def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
             f"{changes}: {broken}",
         )
         return
-    pending = {each["gang"]: each for each in ask("explain-pending", recording["snapshot"])["pending"]}
+    answer = ask("explain-pending", recording["snapshot"])
     for gang, real in recording["gangs"].items():
-        diagnosis = pending.get(gang)
+        diagnosis = diagnosis_of(answer, gang)
         said = (
             f"{diagnosis['outlook']}{' after timeouts' * bool(diagnosis.get('after_timeouts'))}" if diagnosis else "now"
         )

@@ -82,6 +82,16 @@ def test_a_fix_is_held_to_its_promises(fix, real, is_broken):
     assert any(score.broken_promises(run(real, fix={"verdicts": {}} | fix))) == is_broken
 
 
+def test_a_workload_of_single_pods_starts_with_its_first():
+    pending = [
+        {"gang": "a/1", "outlook": "never"},
+        {"gang": "a/2", "outlook": "wait"},
+        {"gang": "ab", "outlook": "wait"},
+    ]
+    assert score.diagnosis_of({"admitted": [], "pending": pending}, "a") == pending[1]
+    assert score.diagnosis_of({"admitted": ["a/3"], "pending": pending}, "a") is None
+
+
 def test_depends_on_order_earns_limited_credit():
     assert score.meets_targets(Counter({"outlook": 100, "outlook right": 75, "outlook order": 25}))
     assert not score.meets_targets(Counter({"outlook": 100, "outlook right": 74, "outlook order": 26}))
