@@ -33,7 +33,7 @@ def apply_first(run: Run, snapshot: Object) -> Object:
                 if kind == "To your files":
                     _shell(run.cluster, text)
                 elif kind == "By hand":
-                    _add_nodes(run.cluster, snapshot, json.loads(file.read_text()), text)
+                    _add_nodes(run.cluster, file.read_text(), text)
                 elif " rollout " in text:
                     run.cluster.restart()  # the programs are not Deployments here
                 else:
@@ -50,13 +50,16 @@ def _shell(cluster: LiveCluster, command: str) -> None:
     subprocess.run(["sh", "-c", command], env=environment, check=True, capture_output=True, timeout=90)
 
 
-def _add_nodes(cluster: LiveCluster, before: Object, after: Object, text: str) -> None:
-    """New nodes are the Node objects that the diff adds."""
-    old = {obj["metadata"]["name"] for obj in before["items"] if obj["kind"] == "Node"}
-    new = [obj for obj in after["items"] if obj["kind"] == "Node" and obj["metadata"]["name"] not in old]
-    if not new or "node" not in text:
-        raise UnusableError(f"a step is by hand: {text}")
+def _add_nodes(cluster: LiveCluster, patched: str, step: str) -> None:
+    """New nodes are the Node objects that the diff appends to the snapshot."""
+    nodes = []
+    while patched := patched.lstrip():
+        obj, end = json.JSONDecoder().raw_decode(patched)
+        nodes += [obj] if obj["kind"] == "Node" else []
+        patched = patched[end:]
+    if not nodes or "node" not in step:
+        raise UnusableError(f"a step is by hand: {step}")
     present = {obj["metadata"]["name"] for obj in cluster.client.list("/api/v1/nodes")}
-    for node in new:
+    for node in nodes:
         if node["metadata"]["name"] not in present:
             cluster.client.create(node)
