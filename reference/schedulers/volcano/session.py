@@ -76,6 +76,10 @@ class Session:
         ]
         self._counting = [p for p in self._everyone if _overrides(p, "allocated")]
         self._victim_order = [p for p in self._everyone if _overrides(p, "victim_queue_order")]
+        voting = ([plugin for plugin, _ in tier if plugin in self._at[Point.RECLAIMABLE]] for tier in self.tiers)
+        # A third voter can start afresh: see _victims.
+        self._reclaim_bounds = [tier[-1:] if tier[2:] else tier for tier in voting if tier]
+        self._queue_keys: dict[str, Key] = {}
         self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}
         self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
 
@@ -96,6 +100,7 @@ class Session:
         node.add(task)
         self.index.touch(node.name)
         self.touched[task.name] = task
+        self._queue_keys.clear()
         for plugin in self._counting:
             plugin.allocated(task)
 
@@ -106,6 +111,7 @@ class Session:
         self.index.touch(node.name)
         task.job.set_status(task, TaskStatus.PENDING)
         del self.touched[task.name]
+        self._queue_keys.clear()
         for plugin in self._counting:
             plugin.deallocated(task)
         task.node = ""
@@ -116,6 +122,7 @@ class Session:
         node.remove(task)
         task.job.set_status(task, status)
         node.add(task, is_victim=status is TaskStatus.RELEASING)
+        self._queue_keys.clear()
         self.index.touch(node.name)
         for plugin in self._counting:
             if status is TaskStatus.RELEASING:
@@ -175,8 +182,11 @@ class Session:
         return (*(p.task_order(task) for p in self.at(Point.TASK_ORDER)), *self.ties.task(task))
 
     def queue_key(self, queue: str) -> Key:
-        each = self.queues[queue]
-        return (*(p.queue_order(each) for p in self.at(Point.QUEUE_ORDER)), each.created, *self.ties.queue(queue))
+        if queue not in self._queue_keys:
+            each = self.queues[queue]
+            orders = (p.queue_order(each) for p in self.at(Point.QUEUE_ORDER))
+            self._queue_keys[queue] = (*orders, each.created, *self.ties.queue(queue))
+        return self._queue_keys[queue]
 
     def namespace_key(self, namespace: str, queue: str | None) -> Key:
         """Return a namespace's sort key within ``queue``, or across all queues for None."""
@@ -252,6 +262,10 @@ class Session:
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task]:
         """Return the victims for a task of another queue."""
         return self._victims(Point.RECLAIMABLE, lambda p: p.reclaimable(reclaimer, candidates))
+
+    def may_give_up(self, task: Task) -> bool:
+        """Return False only if ``reclaimable`` cannot return this task. It is a cheap filter."""
+        return any(all(plugin.may_give_up(task) for plugin in tier) for tier in self._reclaim_bounds)
 
     def _victims(self, point: Point, choose: Callable[[Plugin], list[Task] | None]) -> list[Task]:
         """Intersect the choices of a tier's plugins. The first tier with a victim decides."""

@@ -47,6 +47,9 @@ class Reclamation:
         self._session = session
         self._failed: set[Hashable] = set()
         """Searches that found nothing since the last change, and need not be repeated."""
+        self._spare: dict[str, list[Task]] = {}
+        """By node, the tasks that the plugins might give up, as of the last change."""
+        self._kinds: dict[tuple[str, int], bool] = {}
 
     @cached_property
     def _running(self) -> dict[str, list[Task]]:
@@ -64,20 +67,39 @@ class Reclamation:
             session.prefiltered.add(task.name)
             if (key := attempt_key(task)) not in self._failed:
                 if self._for_task(statement, task):
-                    self._failed.clear()
+                    self._forget()
                 else:
                     self._failed.add(key)
         if statement.operations:
-            self._failed.clear()
+            self._forget()
         return statement
+
+    def _forget(self) -> None:
+        self._failed.clear()
+        self._spare.clear()
+        self._kinds.clear()
+
+    def _spare_on(self, node: str) -> list[Task]:
+        if (found := self._spare.get(node)) is None:
+            found = self._spare[node] = []
+            for task in self._running[node]:
+                if task.status is TaskStatus.RUNNING:
+                    if (kind := (task.job.name, id(task.resreq))) not in self._kinds:
+                        self._kinds[kind] = self._session.may_give_up(task)
+                    if self._kinds[kind]:
+                        found.append(task)
+        return found
 
     def _for_task(self, statement: Statement, task: Task) -> bool:
         """Pipeline the task on the first node on which the plugins' victims make room for it."""
         session, queue = self._session, task.job.queue
         for node in candidate_nodes(session, task):
-            there = self._running.get(node.name, ())
-            reclaimees = [each for each in there if each.status is TaskStatus.RUNNING and each.job.queue != queue]
-            if not reclaimees or not would_fit(task, node, reclaimees):
+            if not (there := self._running.get(node.name)):
+                continue
+            spare = [each for each in self._spare_on(node.name) if each.job.queue != queue]
+            if (not spare and node.short_of(task.resreq)) or not would_fit(task, node, spare):
+                continue
+            if not (reclaimees := [t for t in there if t.status is TaskStatus.RUNNING and t.job.queue != queue]):
                 continue
             # gang picks victims in the given order, and capacity in victim order. Upstream's order is random, so the
             # two agree in some session. With any other fixed order they might never agree.

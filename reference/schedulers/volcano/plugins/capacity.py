@@ -168,6 +168,10 @@ class Capacity(Plugin):
                 victims.append(task)
         return victims
 
+    def may_give_up(self, task: Task) -> bool:
+        attr = self.attrs[task.job.queue]
+        return _exceeds(attr.allocated, attr, task)
+
     def _is_borrowed(self, task: Task, reclaimer: Task, left: dict[str, Amounts]) -> bool:
         """Return whether the task's queue, and its ancestors that the reclaimer does not share, exceed their share.
 

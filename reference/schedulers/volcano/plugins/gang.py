@@ -48,3 +48,6 @@ class Gang(Plugin):
 
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
         return self.preemptable(reclaimer, candidates)
+
+    def may_give_up(self, task: Task) -> bool:
+        return task.job.ready_task_num > task.job.min_available

@@ -111,6 +111,10 @@ class Plugin:
         """Return the candidates that may be evicted for a task of another queue. None abstains."""
         return None
 
+    def may_give_up(self, task: Task) -> bool:
+        """Return False only if ``reclaimable`` would leave out this task, whatever its other arguments are."""
+        return True
+
     # --- nodes ---
 
     def predicate(self, task: Task, node: NodeInfo) -> str | None:

@@ -194,10 +194,14 @@ class Proportion(Plugin):
         for task in candidates:
             attr = self.attrs[task.job.queue]
             allocated = left.setdefault(task.job.queue, dict(attr.allocated))
-            if not within(allocated, attr.deserved, [n for n in allocated if n != PODS or n in attr.deserved]):
+            if _is_above(allocated, attr):
                 change(allocated, task.resreq, -1)
                 victims.append(task)
         return victims
+
+    def may_give_up(self, task: Task) -> bool:
+        attr = self.attrs[task.job.queue]
+        return _is_above(attr.allocated, attr)
 
     def allocated(self, task: Task) -> None:
         self.attrs[task.job.queue].allocate(task, 1)
@@ -211,3 +215,7 @@ class Proportion(Plugin):
         attr = self.attrs[queue.name]
         allocated, deserved = attr.allocated, attr.deserved
         return all(allocated.get(n, 0) + task.resreq[n] <= deserved.get(n, 0) for n in dimensions(task.resreq))
+
+
+def _is_above(allocated: Amounts, attr: QueueAttr) -> bool:
+    return not within(allocated, attr.deserved, [n for n in allocated if n != PODS or n in attr.deserved])
