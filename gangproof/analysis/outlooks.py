@@ -104,6 +104,8 @@ class Outlooks:
             return hold
         if gang is not None and not gang.lacks_pods and name not in self._present.looping:
             return Reason("its pods compete one by one with those of other workloads", ReasonCode.QUEUE_ORDER)
+        if gang is None and self._present.has_started(name):
+            return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
         cause, first = cause_of(self._present, name), self._first[name]
         if gang and first.pods and first.pods == gang.pods and all(pod.is_placeholder for pod in gang.pods):
             return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} placeholders", cause)
@@ -139,7 +141,9 @@ class Outlooks:
         if hold is not None and not self._first[name].uncreated and (is_permanent(hold) or not is_waiting):
             return _Answer(Outlook.EXTERNAL, _next_step(hold))
         try:
-            if name in self._present.looping and not is_waiting:
+            if name not in self._present.gangs and self._present.has_started(name):
+                answer = _Answer(Outlook.NEVER, "No. Its controller gives it up, so it must be submitted again.")
+            elif name in self._present.looping and not is_waiting:
                 answer = _Answer(Outlook.STUCK, "No. The scheduler evicts its pods again whenever they return.")
             elif self._present.has_started(name) and name not in self._forecast.outcomes.bad:
                 answer = self._growth(name)
@@ -187,11 +191,11 @@ class Outlooks:
             raise Exhausted(limit)
         advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
         if delayed := outcomes.delayed.get(name):
-            timers = [each for each in self._model.scheduler.timers(delayed) if each.is_harmless]
+            timers = [each for each in self._model.timers(delayed) if each.is_harmless]
             advice = f"Yes, after {_timeouts(timers)}. No pod uses those placeholders."
         elif self._is_independent(self._first[name]):
             advice = "Yes. Its pods start one by one as running pods finish."
-        for each in self._model.scheduler.timers(self._present):
+        for each in self._model.timers(self._present):
             if each.gang == name and not each.is_harmless:
                 advice += f" That must happen before its own {each.name} ({_duration(each)})."
         if gap := self._analysis.gap if limit else None:
@@ -227,7 +231,7 @@ class Outlooks:
                 f"it stays pending in every order that was tried, but {forecast.limits.get(name, TOO_LARGE)}"
             )
         advice = f"No. {_capitalised(self._blockers(name, bad))}."
-        timers = {each.gang: each for each in self._model.scheduler.timers(bad)}
+        timers = {each.gang: each for each in self._model.timers(bad)}
         if not fired and name in timers and len(blockers) > 1:  # a timeout ends the deadlock, but not well for it
             fired = (min(timers.values(), key=lambda each: (each.remaining, each.gang)).gang,)
         if fired:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.systems.profile import Profile
 from reference.cluster import Caveat, Cluster
-from reference.cluster.controller import PodLoss
+from reference.cluster.controller import Controller, PodLoss
 from reference.framework import PolicyRun, get_policy, registry
 
 if TYPE_CHECKING:
@@ -75,6 +75,9 @@ def _whole_losses(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
     victims = {each.victim for each in run.placement.evictions if each.preemptor}
     gangs = cluster.gangs() if victims else {}
     for name in sorted({pod.application for pod in cluster.running if pod.name in victims} & gangs.keys()):
-        if (controller := gangs[name].controller) and controller.loss_rule:
-            verb = "fails" if controller.on_pod_loss is PodLoss.ABORT else "restarts"
-            yield Caveat("pod loss", f"{name} loses all its pods and {verb}, because of {controller.loss_rule}", name)
+        lost = [pod.task_group for pod in cluster.running if pod.application == name and pod.name in victims]
+        reaction, rule = (gangs[name].controller or Controller()).reaction(lost, len(lost))
+        if rule:
+            verb = "fails" if reaction is PodLoss.ABORT else "restarts"
+            extent = "all pods of a task" if reaction is PodLoss.RESTART_GROUP else "all its pods"
+            yield Caveat("pod loss", f"{name} loses {extent} and {verb}, because of {rule}", name)

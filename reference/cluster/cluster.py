@@ -56,6 +56,8 @@ class RunningPod:
     lifetime: Lifetime = Lifetime.UNKNOWN
     is_pinned: bool = False
     """Whether it cannot move: it is a DaemonSet's or a static pod, or has data on its node or in an unknown volume."""
+    is_bare: bool = False
+    """Whether it is known to have no controller, so that nothing creates it again."""
 
 
 @dataclass(frozen=True, slots=True)

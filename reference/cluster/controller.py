@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import Final
 
@@ -32,10 +33,15 @@ class PodLoss(enum.Enum):
     REPLACE = "replace"
     RESTART = "restart"
     """It deletes the other pods, and creates all of them again."""
+    RESTART_GROUP = "restart_group"
+    """The same for the pods of one task group."""
     ABORT = "abort"
     """It deletes the other pods, and the workload fails."""
     IGNORE = "ignore"
     """The pod has no controller."""
+
+
+_SEVERITY: Final = (PodLoss.REPLACE, PodLoss.IGNORE, PodLoss.RESTART_GROUP, PodLoss.RESTART, PodLoss.ABORT)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +60,20 @@ class Controller:
     """The setting that causes a restart or an abort."""
     late: tuple[str, ...] = ()
     """The task groups whose pods are created only after the workload's other pods are bound."""
+    by_task_group: tuple[tuple[str, PodLoss, str], ...] = ()
+    """The reactions and rules that replace the two above for some task groups."""
+    tolerated_losses: int = 0
+    """How many more pods it replaces before it reacts in another way."""
+    deadline_seconds: int = 0
+    """If not 0, it gives up a workload that has waited for this long."""
+
+    def reaction(self, task_groups: Collection[str], losses: int) -> tuple[PodLoss, str]:
+        """Return the most severe reaction to lost pods of these task groups, and its rule."""
+        own = {name: (loss, rule) for name, loss, rule in self.by_task_group}
+        found = [own.get(name, (self.on_pod_loss, self.loss_rule)) for name in task_groups]
+        if not found or losses <= self.tolerated_losses:
+            return PodLoss.REPLACE, ""
+        return max(found, key=lambda each: (_SEVERITY.index(each[0]), each[1]))
 
 
 @dataclass(frozen=True, slots=True)

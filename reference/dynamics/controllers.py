@@ -171,13 +171,14 @@ class Controllers:
             gangs, workload = state.members[name][0], self._workloads[name]
             lost = [pod for pod in state.pods_of(name) if pod.name in victims and not pod.is_placeholder]
             controller = next((g.status.controller for g in gangs if g.status.controller), Controller())
-            reaction = controller.on_pod_loss if lost else PodLoss.REPLACE
+            losses = len(lost) + sum(gang.losses for gang in gangs)
+            reaction, rule = controller.reaction([pod.task_group for pod in lost], losses)
             if workload.kind == SPARK and any(spark_role(p) == "driver" or p.name in workload.drivers for p in lost):
-                reaction, controller = PodLoss.ABORT, Controller(loss_rule="the driver is lost")
+                reaction, rule = PodLoss.ABORT, "the driver is lost"
             if reaction in (PodLoss.ABORT, PodLoss.RESTART):
                 verb = "fails" if reaction is PodLoss.ABORT else "restarts"
                 nodes = tuple(pod.node for pod in state.pods_of(name) if pod.name not in victims)
-                steps.append(Step(Event.EVICT, (name,), f"{name} {verb} ({controller.loss_rule})", nodes=nodes))
+                steps.append(Step(Event.EVICT, (name,), f"{name} {verb} ({rule})", nodes=nodes))
             if reaction is PodLoss.ABORT:
                 aborted.append(name)
             else:
@@ -186,15 +187,27 @@ class Controllers:
         changed += filter(None, (self._recreated(state, name, pod) for name, pod in loose if name not in aborted))
         after = state.with_gangs(changed).without_workloads(aborted)
         after = after.without_pods({name for name in victims if name in outside or name in after.pods})
-        emptied = {name for name in hit if not after.pods_of(name)}
+        workloads = (self._workloads[name] for name in hit if after.pods_of(name))
+        stalled = hit - {each.name for each in workloads if self.has(after, each, each.may_need)}
         return replace(
-            after, running=after.running - emptied, failed={**after.failed, **failed}, steps=after.steps + tuple(steps)
+            after, running=after.running - stalled, failed={**after.failed, **failed}, steps=after.steps + tuple(steps)
         )
 
+    def give_up(self, state: State, gang: str) -> State:
+        """Remove a workload whose deadline has passed."""
+        workload, cause = state.gangs[gang].workload, Reason("its deadline has passed")
+        failed = {each.name: cause for each in state.members[workload][0] if not each.has_started}
+        step = Step(Event.TIMEOUT, (gang,), f"{gang} fails at its deadline")
+        return replace(state.without_workloads([workload]), failed={**state.failed, **failed}).changed(step)
+
     def _after_loss(self, gang: Gang, victims: Collection[str], reaction: PodLoss) -> Gang | None:
-        lost = [pod for pod in gang.pods if pod.name in victims or reaction is PodLoss.RESTART]
+        hit = [pod.task_group for pod in gang.pods if pod.name in victims and not pod.is_placeholder]
+        controller = gang.status.controller or Controller()
+        groups = {name for name in hit if controller.reaction([name], 1)[0] is PodLoss.RESTART_GROUP}
+        lost = [p for p in gang.pods if p.name in victims or reaction is PodLoss.RESTART or p.task_group in groups]
         if not lost:
             return None
+        gang = replace(gang, losses=gang.losses + len(hit))
         known = {group.name for group in gang.definition.task_groups}
         counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
         if reaction is PodLoss.IGNORE:
@@ -209,7 +222,8 @@ class Controllers:
     def _recreated(self, state: State, workload: str, pod: RunningPod) -> Gang | None:
         """Return a gang of one for the replacement of a pod that was in no gang."""
         queue = pod.queue or next((each.name for each in state.base.queues.leaves()), "")
-        if pod.lifetime is Lifetime.UNKNOWN or pod.is_terminating or is_spare(pod) or not state.base.queues.find(queue):
+        is_gone = pod.is_bare or pod.lifetime is Lifetime.UNKNOWN or pod.is_terminating or is_spare(pod)
+        if is_gone or not state.base.queues.find(queue):
             return None
         name, request = f"{pod.name} (recreated)", Resources({n: a for n, a in pod.resources.items() if n != PODS})
         app = Application(

@@ -27,7 +27,7 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, is_transient, refreshed, with_bound
-from reference.dynamics.scheduler import Cycle, Scheduler
+from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
@@ -35,6 +35,7 @@ from reference.framework import PolicyRun
 MAX_ENDING_STEPS: Final = 8
 """The pods of a workload that ends gradually end in at most this many steps."""
 _MAX_CACHED: Final = 20_000
+_DEADLINE: Final = "deadline"
 _NOTHING_PLACED: Final = Placement((), ())
 
 
@@ -115,7 +116,7 @@ class Model:
             if len(state.pods_of(each.subjects[0])) > 1:
                 found.append(replace(each, event=Event.POD_END))
         if state.is_idle and not state.absent and not any(each.is_certain for each in ends):
-            timers = sorted(self.scheduler.timers(state), key=lambda timer: (timer.remaining, timer.gang))
+            timers = sorted(self.timers(state), key=lambda timer: (timer.remaining, timer.gang))
             found += [Action(Event.TIMEOUT, (each.gang,), is_certain=each.is_harmless) for each in timers]
         return found
 
@@ -164,8 +165,29 @@ class Model:
             case Event.POD_END:
                 return self._end_pods(state, action.subjects)
             case _:
-                timer = next(each for each in self.scheduler.timers(state) if (each.gang,) == action.subjects)
-                return self.scheduler.expire(state, timer)
+                return self.expire(state, next(each for each in self.timers(state) if (each.gang,) == action.subjects))
+
+    def timers(self, state: State) -> list[Timer]:
+        """Return each gang's next timeout: one of its scheduler, or the deadline of a workload that waits."""
+        found = {each.gang: each for each in self.scheduler.timers(state)}
+        for name in self._deadlines.keys() & state.gangs.keys():
+            gang, seconds = state.gangs[name], self._deadlines[name]
+            is_suspended = self.scheduler.has_admission and not gang.status.holds_quota
+            if gang.left and gang.workload not in state.running and not is_suspended:
+                if name not in found or seconds < found[name].remaining:
+                    found[name] = Timer(name, seconds, seconds, name=_DEADLINE)
+        return list(found.values())
+
+    def expire(self, state: State, timer: Timer) -> State:
+        """Return the state after one of ``timers`` has fired."""
+        if timer.name == _DEADLINE:
+            return self.controllers.give_up(state, timer.gang)
+        return self.scheduler.expire(state, timer)
+
+    @cached_property
+    def _deadlines(self) -> dict[str, int]:
+        controllers = ((each.name, each.controller) for each in self.cluster.statuses)
+        return {name: each.deadline_seconds for name, each in controllers if each and each.deadline_seconds}
 
     def join(self, state: State, node: Node) -> State:
         """Add a node."""

@@ -31,6 +31,8 @@ class Gang:
     """Whether a scheduler cycle has given it the pods that it asked for."""
     is_resumed: bool = False
     """Whether the scheduler has given up reserving room for it, and places its pods one by one."""
+    losses: int = 0
+    """How many pods it has lost in this run. It is no part of ``key``, so that an eviction loop repeats a state."""
 
     @property
     def name(self) -> str:
@@ -74,7 +76,7 @@ class State:
     others: Mapping[str, tuple[str, RunningPod]]
     """By name, the bound pods of workloads that are in no gang, each with its workload."""
     running: frozenset[str] = frozenset()
-    """The workloads that have had all that they may need. They can finish even if they have lost some pods since."""
+    """The workloads that have all that they may need."""
     absent: Mapping[str, tuple[Gang, ...]] = field(default_factory=dict)
     """The workloads that have not been submitted."""
     ending: tuple[tuple[RunningPod, ...], ...] = ()

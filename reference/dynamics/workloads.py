@@ -120,7 +120,6 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
             key = _owner_of(pod, homes, gangs, is_alike=len(lifetimes.get(pod.application, ())) == 1)
         jobs.setdefault(key or ("pod", f"pod {pod.name}"), _Members()).pods.append(pod)
     found: dict[str, Workload] = {}
-    waiting = {app.name for app in cluster.applications}
     for (how, name), members in jobs.items():
         members.is_spark, members.is_labelled = how == "spark", how in ("label", "application")
         if len(members.gangs) == 1 and (members.gangs[0].name in bound or not members.pods):
@@ -130,10 +129,8 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
         while name in found or (name in gangs and gangs[name] not in members.gangs):
             name += "."
         workload = _workload(name, members, bound, outside)
-        if any(gang.name in waiting or gang.hold for gang in members.gangs) or members.is_spark:
+        if members.gangs or members.is_spark or members.is_labelled:
             workload = _with_needs(cluster, workload, members, bound, clients)
-        else:
-            workload = replace(workload, needs=Needs.MINIMUM, may_need=Needs.MINIMUM) if members.gangs else workload
         found[name] = workload
     return found
 

@@ -76,7 +76,7 @@ class Forecast:
         """Try one order for the gangs that need a search, and return those. Raises Exhausted."""
         analysis, runs = self._analysis, Runs(self._model, budget)
         suspects, gap = set(analysis.suspects(budget).gangs), analysis.gap
-        has_timers = any(each.is_harmless for each in self._model.scheduler.timers(analysis.start))
+        has_timers = any(each.is_harmless for each in self._model.timers(analysis.start))
         if gap is None:
             self.proved.update(name for name in names if name not in suspects)
         is_large = (

@@ -103,7 +103,7 @@ class Progress:
         elif staged := _staged(self._model, state, workloads):
             text, already = staged, self._is_in_snapshot(state, workloads)
         elif rest and rest.timeouts and not self._analysis.forecast.hopeless.issuperset(names):
-            text = f"{listed(names)} may not start until a placeholder timeout passes"
+            text = f"{listed(names)} may not start until a {self._model.timers(state)[0].name} passes"
         return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
 
     # Deadlock

@@ -36,10 +36,11 @@ from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints, read_toleration
-from reference.manifests.core.objects import Object, is_stored, timestamp
+from reference.manifests.core.objects import Object, is_stored, timestamp, whole_number
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
+from reference.manifests.core.templates import at
 from reference.manifests.core.volumes import ExclusiveClaims, has_local_data, volume_affinity
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
@@ -52,6 +53,7 @@ DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 _ONE_POD: Final = Resources({PODS: 1})
 _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
+_DEADLINES: Final = (("activeDeadlineSeconds",), ("runPolicy", "activeDeadlineSeconds"), ("preRunningDeadlineSeconds",))
 _JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
@@ -407,6 +409,7 @@ class ClusterBuilder:
             priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
             lifetime=self._lifetime(pod),
             is_pinned=is_daemon or (has_volumes and has_local_data(pod.spec, pod.namespace, self.index)),
+            is_bare=_is_bare(pod),
         )
 
     def _lifetime(self, pod: Pod) -> Lifetime:
@@ -420,12 +423,22 @@ class ClusterBuilder:
 def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
     workload = next((pod.workload for pod in pods if pod.workload), None)
     if workload is None:
-        # Hand-written pods often leave out their owners.
-        is_bare = bool(pods) and all(not pod.owners and is_stored(pod.source) for pod in pods)
-        return Controller(on_pod_loss=PodLoss.IGNORE) if is_bare and _JOB_NAME.isdisjoint(pods[0].labels.raw) else None
+        return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(map(_is_bare, pods)) else None
     roles = {each.name for each in workload.pod_sets if each.starts_late}
     late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
-    return replace(workload.controller, late=late) if late else workload.controller
+    controller, spec = workload.controller, workload.source.spec
+    labels = ((p.name, p.pods[0].role or p.pods[0].labels.raw.get("volcano.sh/task-spec")) for p in parts if p.pods)
+    by_group = tuple((name, *each[1:]) for name, role in labels for each in controller.by_task_group if each[0] == role)
+    stated = (at(spec, *path) for path in _DEADLINES)
+    deadlines = (controller.deadline_seconds, *(whole_number(each, 0) for each in stated))
+    return replace(
+        controller, late=late, by_task_group=by_group, deadline_seconds=min(filter(None, deadlines), default=0)
+    )
+
+
+def _is_bare(pod: Pod) -> bool:
+    """Hand-written pods often leave out their owners, so only a stored pod counts."""
+    return not pod.owners and not pod.is_template and is_stored(pod.source) and _JOB_NAME.isdisjoint(pod.labels.raw)
 
 
 def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:

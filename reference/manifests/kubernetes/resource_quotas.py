@@ -16,11 +16,14 @@ from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.requests import effective_limits
+from reference.manifests.core.templates import section
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
 
 _CONTAINERS: Final = ("containers", "initContainers")
 _SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")
+_GROUPS: Final = ("podgroups", "workloads")
+_DEPENDENTS: Final = ("services", "configmaps", "secrets")
 _MANDATORY: Final = ("cpu", "memory")
 """A quota on one of these rejects containers that do not state it."""
 
@@ -52,6 +55,9 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
         if pod.workload and pod.workload.source.group == "batch.volcano.sh":
             text = "Volcano terminates a Job whose pods a ResourceQuota refuses for about three minutes"
             builder.notices.caveat(pod.source, Caveat("refused pods", text, gang))
+    for gang, part in parts:
+        if (pod := part.pods[-1]).is_template and pod.workload:
+            _note_object_counts(builder, gang, pod.workload.source, is_refused=pod in refused)
     namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
     for source in (each for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces):
         quota, charges = _Quota(builder, source), []
@@ -63,6 +69,22 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
         used = Resources({key: quota.used[key] for key in quota.hard})
         pods = tuple((pod.full_name, quota.amounts(pod)) for pod in others)
         yield ResourceQuota(quota.name, Resources(quota.hard), used, tuple(charges), pods)
+
+
+def _note_object_counts(builder: ClusterBuilder, gang: str, workload: Object, *, is_refused: bool) -> None:
+    """Add a caveat for a limit on the number of objects, which the end of other work does not free."""
+    for source in builder.index.in_namespace(CORE, "ResourceQuota", workload.namespace):
+        used = section(source.status, "used").mapping()
+        for key, hard in section(source.spec, "hard").members():
+            kind, text = key.removeprefix("count/").partition(".")[0], ""
+            if key == "count/pods" and is_refused:
+                text = "counts finished pods until they are deleted"
+            elif kind in _GROUPS or (kind in _DEPENDENTS and workload.group not in ("batch", "apps")):
+                is_type = "." in key and not key.startswith("count/")  # such as services.nodeports
+                is_full = not is_type and str(used.get(key, 0)) == str(hard.value)
+                text = f"has no room in {key} for what its controller may create" * is_full
+            if text:
+                builder.notices.caveat(hard, Caveat("object count", f"ResourceQuota {source.full_name} {text}", gang))
 
 
 def is_over_quota(pod: Pod) -> bool:

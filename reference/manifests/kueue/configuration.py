@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat, Operator, Requirement
 from reference.cluster.settings.kueue import FairStrategy, KueueSettings, Transformation, WaitForPodsReady
+from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
@@ -23,7 +24,6 @@ from reference.manifests.kueue.release import (
     running_release,
 )
 from reference.manifests.quantity import QuantityError, base_name, kubernetes_amount, parse_quantity
-from reference.manifests.yunikorn.queue_parts import duration_ms
 from reference.parsing.document import Field, embedded_yaml, value_field
 
 if TYPE_CHECKING:
@@ -138,13 +138,7 @@ def _pods_ready(config: Field, release: Release, index: Index) -> WaitForPodsRea
 
 
 def _seconds(stated: Field | None, default: int) -> int:
-    if stated is None:
-        return default
-    text = stated.scalar("a duration such as 5m")
-    milliseconds = duration_ms(text) if len(text) < 40 else 0
-    if not 0 < milliseconds < 2**53 and text not in ("0", "0s", "0m", "0h"):
-        raise stated.error("a duration such as 5m")
-    return -(-milliseconds // 1000)
+    return default if stated is None else duration_seconds(stated)
 
 
 def _transformation(stated: Field) -> Transformation:

@@ -12,6 +12,8 @@ from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
     at,
     pod_template,
+    section,
+    text_at,
 )
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload
 from reference.parsing.document import Field
@@ -26,16 +28,25 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     pods = PodSet("main", parallel_pods(spec, succeeded), pod_template(spec, job_labels(obj.name)))
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}
-    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats, controller=job_controller(spec))
+    controller = job_controller(spec, whole_number(obj.status.get("failed"), 0))
+    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats, controller=controller)
     yield replace(workload, suspended=suspended, finished=finished, succeeded=succeeded)
 
 
-def job_controller(spec: Field) -> Controller:
+def job_controller(spec: Field, failed: int = 0) -> Controller:
     """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
-    limit = whole_number(spec.get("backoffLimit"), 6)
-    if limit or spec.get("podFailurePolicy") or spec.get("backoffLimitPerIndex"):
+    for rule in section(spec, "podFailurePolicy").list_of("rules"):
+        if any(text_at(each, "type") == "DisruptionTarget" for each in rule.list_of("onPodConditions")):
+            if text_at(rule, "action") == "FailJob":
+                return Controller(on_pod_loss=PodLoss.ABORT, loss_rule="podFailurePolicy: FailJob")
+            if text_at(rule, "action") == "Ignore":
+                return Controller()
+            break
+    if spec.get("backoffLimitPerIndex") and not spec.get("backoffLimit"):
         return Controller()
-    return Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit: 0")
+    limit = whole_number(spec.get("backoffLimit"), 6)
+    rule_text, left = f"backoffLimit: {limit}", max(limit - failed, 0)
+    return Controller(on_pod_loss=PodLoss.ABORT, loss_rule=rule_text, tolerated_losses=left)
 
 
 def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:

@@ -35,7 +35,8 @@ def job_set(obj: Object, index: Index) -> Iterator[Workload]:
 def job_set_controller(spec: Field) -> Controller:
     """The Jobs of a JobSet usually need each other. If one fails, the JobSet restarts or fails."""
     jobs = (job_controller(section(each, "template", "spec")) for each in spec.list_of("replicatedJobs"))
-    controller = next((each for each in jobs if each.on_pod_loss is PodLoss.ABORT), Controller())
+    # Each Job counts its own failures, so only a limit of 0 holds for all of them together.
+    controller = next((each for each in jobs if each.loss_rule and not each.tolerated_losses), Controller())
     if controller.loss_rule and whole_number(section(spec, "failurePolicy").get("maxRestarts"), 0):
         controller = replace(controller, on_pod_loss=PodLoss.RESTART)
     return replace(controller, may_need=Needs.ALL_PODS)

@@ -8,6 +8,7 @@ from typing import Final
 
 from reference.cluster import Caveat, Resources
 from reference.cluster.controller import Controller, Needs, PodLoss
+from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
@@ -25,7 +26,8 @@ from reference.parsing.document import Field
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
 _ON_EVICTION: Final = {
     **dict.fromkeys(("AbortJob", "TerminateJob", "CompleteJob"), PodLoss.ABORT),
-    **dict.fromkeys(("RestartJob", "RestartTask", "RestartPartition"), PodLoss.RESTART),
+    "RestartJob": PodLoss.RESTART,
+    "RestartTask": PodLoss.RESTART_GROUP,
 }
 
 
@@ -62,7 +64,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         if on_host and name in section(spec, "plugins").mapping()
     )
     frameworks = [name for name in ("mpi", "pytorch", "tensorflow") if name in section(spec, "plugins").mapping()]
-    controller = _on_eviction(spec)
+    controller = _controller(spec, pod_sets)
     if minimum < size and (frameworks or any(each.starts_late for each in pod_sets)):
         controller = replace(controller, may_need=Needs.ALL_PODS)
     if minimum < size and frameworks:
@@ -78,18 +80,21 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     yield replace(workload, finished=finished)
 
 
-def _on_eviction(spec: Field) -> Controller:
-    """Read the first policy for PodEvicted of each task, or else of the Job. The most severe one stands for all."""
-
-    def action(owner: Field) -> str:
-        own = (each for each in owner.list_of("policies") if {"PodEvicted", "*"} & _events(each))
-        return next((text_at(each, "action") for each in own), "")
-
-    actions = {action(task) or action(spec) for task in spec.list_of("tasks")}
-    for name, loss in _ON_EVICTION.items():
-        if name in actions:
-            return Controller(on_pod_loss=loss, loss_rule=f"PodEvicted: {name}")
-    return Controller()
+def _controller(spec: Field, pod_sets: Sequence[PodSet]) -> Controller:
+    """Read the first policy for an event, of the task or else of the Job."""
+    rules, deadlines = list[tuple[str, PodLoss, str]](), list[int]()
+    for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True):
+        policies = [*task.list_of("policies"), *spec.list_of("policies")]
+        evicted = next((each for each in policies if {"PodEvicted", "*"} & _events(each)), None)
+        pending = next((each for each in policies if "PodPending" in _events(each)), None)
+        for policy in filter(None, (evicted, pending)):
+            action, timeout = text_at(policy, "action"), policy.optional("timeout", duration_seconds, 0)
+            # A delayed action is cancelled if the pod runs again in time.
+            if timeout and _ON_EVICTION.get(action) is PodLoss.ABORT and policy is pending:
+                deadlines.append(timeout)
+            elif not timeout and action in _ON_EVICTION and policy is evicted:
+                rules.append((pods.name, _ON_EVICTION[action], f"PodEvicted: {action}"))
+    return Controller(by_task_group=tuple(rules), deadline_seconds=min(deadlines, default=0))
 
 
 def _events(policy: Field) -> set[object]:

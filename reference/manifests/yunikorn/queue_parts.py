@@ -8,11 +8,11 @@ from __future__ import annotations
 import dataclasses
 import re
 from collections.abc import Mapping
-from fractions import Fraction
 from typing import Final
 
 from reference.cluster import NOTHING, Caveat, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
+from reference.manifests.core.durations import duration_ms
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, yunikorn_amount
 from reference.parsing.document import Field, only_keys
@@ -29,8 +29,6 @@ _CHOICES: Final[dict[str, tuple[str, ...]]] = {
     "preemption.policy": ("default", "fence", "disabled"),
 }
 _DELAYS: Final = ("preemption.delay", "quota.preemption.delay", f"{_BACKOFF}.delay")
-_NANOSECONDS: Final = {"ns": 1, "us": 10**3, "µs": 10**3, "ms": 10**6, "s": 10**9, "m": 60 * 10**9, "h": 3600 * 10**9}
-_DURATION: Final = re.compile(rf"([0-9]{{1,19}}(?:\.[0-9]{{0,19}})?|\.[0-9]{{1,19}})({'|'.join(_NANOSECONDS)})")
 
 
 @dataclasses.dataclass(frozen=True, slots=True)
@@ -78,13 +76,6 @@ def flag(field: Field | None) -> bool:
 def int32(text: str) -> int | None:
     """Parse a decimal integer of 32 bits, or return None."""
     return int(text) if re.fullmatch(r"[-+]?[0-9]{1,10}", text) and -(2**31) <= int(text) < 2**31 else None
-
-
-def duration_ms(text: str) -> int:
-    """Parse a Go duration such as ``1m30s``, rounded up. Return 0 unless it is valid and positive."""
-    if _DURATION.sub("", text.removeprefix("+")):
-        return 0
-    return -(-sum(Fraction(number) * _NANOSECONDS[unit] for number, unit in _DURATION.findall(text)) // 10**6)
 
 
 def read_properties(field: Field | None, notices: Notices) -> dict[str, str]:

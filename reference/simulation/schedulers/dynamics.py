@@ -120,7 +120,7 @@ class DynamicsScheduler:
             elif not self._state.is_idle:
                 self._advance()
             elif timer := self._due(now):
-                self._change(self._model.scheduler.expire(self._state, timer))
+                self._change(self._model.expire(self._state, timer))
             else:
                 break
         return changes
@@ -133,7 +133,7 @@ class DynamicsScheduler:
             self._state = next(self._cycles)
 
     def _due(self, now: int) -> Timer | None:
-        timers = {each.gang: each for each in self._model.scheduler.timers(self._state)}
+        timers = {each.gang: each for each in self._model.timers(self._state)}
         self._deadlines = {n: self._deadlines.get(n, now + t.remaining * MS_PER_SECOND) for n, t in timers.items()}
         return next((timers[name] for name, time in sorted(self._deadlines.items()) if time <= now), None)
 
