@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import may_stay
 from gangproof.analysis.verification.parts import Part, isolated, split
 from gangproof.analysis.verification.runs import NOT_SUBMITTED, TOO_LARGE, Order, Runs
 from reference.dynamics import State
@@ -83,7 +84,9 @@ class Forecast:
             len(analysis.start.pods) + sum(sum(g.waiting.values()) for g in analysis.start.gangs.values())
             > _SAMPLED_PODS
         )
-        is_open = has_timers or (gap is not None and not (gap.subject == "evictions" and is_large))
+        is_open = has_timers or gap is not None
+        if gap is not None and gap.subject == "evictions" and is_large and not has_timers:
+            is_open = self._is_evicted_for_good(budget)
         todo = [name for name in names if is_open or name in suspects]
         if new := [name for name in todo if name not in self.sampled]:
             self.outcomes.follow(runs, runs.play(analysis.start), new)
@@ -92,6 +95,17 @@ class Forecast:
                     self.hopeless.add(name)
             self.sampled.update(new)
         return todo
+
+    def _is_evicted_for_good(self, budget: Budget) -> bool:
+        """Return whether a service is about to take the room of work that then cannot finish."""
+        model, first = self._model, self._model.snapshot
+        services = {g.name for g in first.gangs.values() if g.left and may_stay(model, g.workload)}
+        if not services:
+            return False
+        present = self._analysis.present(budget)
+        victims = {each.victim for each in present.evictions if each.preemptor in services}
+        stalled = (first.running - present.running) & present.members.keys()
+        return any(pod.name in victims for name in stalled if present.pods_of(name) for pod in first.pods_of(name))
 
     def examine(self, names: Collection[str], budget: Budget) -> None:
         """Search for these gangs as far as the budget allows."""

@@ -70,7 +70,7 @@ class Rules:
     def gap(self) -> Caveat | None:
         """Return what can happen in this cluster that the proof by counting does not cover."""
         if self.inventory.waiting and self.evicts() and self.contended:
-            return Caveat("evictions", "the return of evicted pods was tried in sample runs only")
+            return Caveat("evictions", "the proof does not cover what evicted pods do when they return")
         return None
 
     def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:

@@ -25,7 +25,7 @@ class KubernetesRules(Rules):
         return self._profile.pods_preempt or self._profile.groups_preempt
 
     def gap(self) -> Caveat | None:
-        """Batch pods that return only make others wait longer. A service may return to another node."""
+        """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
         highest = max((app.priority for app in now.left.values() if app.can_preempt), default=None)
         staying = [
@@ -34,6 +34,13 @@ class KubernetesRules(Rules):
             if not leaves(pod) and (pod.queue == "" or stays(pod))
         ]
         staying += [now.left[name].priority for name in now.coming]
+        lasting = [
+            app.priority
+            for name, app in now.left.items()
+            if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
+        ]
+        if lasting and any(each.priority < max(lasting) for each in (*now.cluster.running, *now.left.values())):
+            return super().gap()
         return super().gap() if highest is not None and min(staying, default=highest) < highest else None
 
     def may_reserve(self, name: str) -> bool:

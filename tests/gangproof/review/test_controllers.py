@@ -1,0 +1,309 @@
+"""Answers that depend on controllers, admission and time. Each follows from the manifests by reasoning."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
+
+from gangproof import explain_pending, schedule, simulate_cluster, to_json
+from gangproof.review import review
+
+STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
+CLASSES = [
+    obj("scheduling.k8s.io/v1", "PriorityClass", name, value=n) for name, n in (("hi", 9), ("mid", 5), ("lo", 1))
+]
+YUNIKORN = "yunikorn.apache.org/"
+
+
+def spec(cpu=1, priority="", name="c", **more):
+    containers = [{"name": name, "resources": {"requests": {"cpu": str(cpu)}}}]
+    return {"containers": containers, **({"priorityClassName": priority} if priority else {}), **more}
+
+
+def job(name, pods, cpu=1, priority="", metadata=None, pod=None, **more):
+    template = {"metadata": metadata or {}, "spec": spec(cpu, priority, restartPolicy="Never", **(pod or {}))}
+    return obj("batch/v1", "Job", name, spec={"parallelism": pods, "completions": pods, "template": template, **more})
+
+
+def service(name, cpu, priority):
+    labels = {"app": name}
+    template = {"metadata": {"labels": labels}, "spec": spec(cpu, priority)}
+    return obj("apps/v1", "Deployment", name, spec={"selector": {"matchLabels": labels}, "template": template})
+
+
+def owned(owner, name, labels, pod, *, is_bound=True, annotations=None):
+    owners = [{key: owner[key] for key in ("apiVersion", "kind")} | {"name": owner["metadata"]["name"]}]
+    metadata = {"labels": labels, "annotations": annotations or {}, "ownerReferences": owners}
+    return obj("v1", "Pod", name, metadata, spec={**pod, **({"nodeName": "n1"} if is_bound else {})})
+
+
+def running(owner, bound):
+    name, template = owner["metadata"]["name"], owner["spec"]["template"]
+    labels, notes = (
+        {"job-name": name, **template["metadata"].get("labels", {})},
+        template["metadata"].get("annotations"),
+    )
+    pods = range(owner["spec"]["parallelism"])
+    return [
+        owner,
+        *(owned(owner, f"{name}-{i}", labels, template["spec"], is_bound=i < bound, annotations=notes) for i in pods),
+    ]
+
+
+def pytorch(name, pods, bound, priority="", **more):
+    pod = spec(1, priority, "pytorch", restartPolicy="OnFailure")
+    roles = {role: {"replicas": n, "template": {"spec": pod}} for role, n in (("Master", 1), ("Worker", pods - 1))}
+    owner = obj("kubeflow.org/v1", "PyTorchJob", name, spec={"pytorchReplicaSpecs": roles, **more})
+
+    def labels(i):
+        values = {"job-name": name, "replica-type": "worker" if i else "master"}
+        return {f"training.kubeflow.org/{key}": value for key, value in values.items()}
+
+    return [owner, *(owned(owner, f"{name}-{i}", labels(i), pod, is_bound=i < bound) for i in range(pods))]
+
+
+def spark(name, role):
+    labels = {"spark-app-selector": "s", "spark-role": role}
+    return obj(
+        "v1",
+        "Pod",
+        name,
+        {"labels": labels},
+        spec=spec(
+            1,
+            "mid" if role == "driver" else "lo",
+            nodeName="n1",
+            restartPolicy="Never",
+            schedulerName="default-scheduler",
+        ),
+    )
+
+
+def volcano(actions="enqueue, allocate, preempt"):
+    tiers = [
+        {"plugins": [{"name": name} for name in tier]} for tier in (["priority", "gang"], ["predicates", "proportion"])
+    ]
+    data = {"volcano-scheduler.conf": json.dumps({"actions": actions, "tiers": tiers})}
+    return obj("v1", "ConfigMap", "volcano-scheduler-configmap", data=data)
+
+
+def task(name, pods, priority="", **more):
+    return {"name": name, "replicas": pods, "template": {"spec": spec(1, priority)}, **more}
+
+
+def volcano_job(name, *tasks, **more):
+    return obj("batch.volcano.sh/v1alpha1", "Job", name, spec={"queue": "a", "tasks": list(tasks), **more})
+
+
+def evicted_worker(master=(), worker=()):
+    """``hi`` evicts one of three workers. ``third`` fits at once only if the whole Job ends."""
+    tasks = task("m", 1, "lo", policies=list(master)), task("w", 3, "lo", minAvailable=1, policies=list(worker))
+    owner = volcano_job("lo", *tasks, minAvailable=2, priorityClassName="lo")
+    owners = [{"apiVersion": owner["apiVersion"], "kind": "Job", "name": "lo"}]
+    group = obj(
+        VOLCANO,
+        "PodGroup",
+        "lo",
+        {"ownerReferences": owners},
+        spec={"queue": "a", "minMember": 2, "priorityClassName": "lo"},
+        status={"phase": "Running"},
+    )
+    pods = [
+        owned(
+            owner,
+            f"lo-{role}-{i}",
+            {"volcano.sh/job-name": "lo", "volcano.sh/task-spec": role},
+            spec(1, "lo", schedulerName="volcano"),
+            annotations={
+                "scheduling.k8s.io/group-name": "lo",
+                "volcano.sh/task-spec": role,
+                "volcano.sh/preemptable": str(role == "w").lower(),
+            },
+        )
+        for i, role in enumerate("mwww")
+    ]
+    waiting = [
+        volcano_job(name, task("w", n), priorityClassName=level)
+        for name, n, level in (("hi", 1, "hi"), ("third", 3, "lo"))
+    ]
+    return [node(4), *CLASSES, volcano(), queue("a"), owner, group, *pods, *waiting]
+
+
+def on_eviction(action, **more):
+    return [{"event": "PodEvicted", "action": action, **more}]
+
+
+def failing_job(**more):
+    """A service evicts two of the four pods that run."""
+    return [
+        node(4),
+        *CLASSES,
+        running(job("lo", 6, 1, "lo", **more), 4),
+        service("web", 2, "hi"),
+        job("next", 1, 2, "lo"),
+    ]
+
+
+def on_disruption(action):
+    return {"rules": [{"action": action, "onPodConditions": [{"type": "DisruptionTarget"}]}]}
+
+
+def yunikorn_job(name, pods, members, parameters=""):
+    groups = json.dumps([{"name": "w", "minMember": members, "minResource": {"cpu": "1"}}])
+    notes = {"task-groups": groups, "task-group-name": "w", "schedulingPolicyParameters": parameters}
+    metadata = {
+        "labels": {"applicationId": name, "queue": "root.a"},
+        "annotations": {YUNIKORN + k: v for k, v in notes.items()},
+    }
+    return job(name, pods, metadata=metadata, pod={"schedulerName": "yunikorn"})
+
+
+def behind_a_timeout():
+    gangs = (
+        yunikorn_job("big", 6, 6, "placeholderTimeoutInSeconds=60 gangSchedulingStyle=Hard"),
+        yunikorn_job("small", 2, 2),
+    )
+    return [node(4), yunikorn_conf(a=99), *gangs]
+
+
+def after_a_failure():
+    """The pods that replace those of a Hard gang that has timed out join the failed application."""
+    owner, *pods = running(yunikorn_job("g", 2, 2, "gangSchedulingStyle=Hard"), 0)
+    status = {"phase": "Failed", "reason": "ResourceReservationTimeout"}
+    failed = [{**p, "metadata": {**p["metadata"], "name": f"old-{i}"}, "status": status} for i, p in enumerate(pods)]
+    return [node(4), yunikorn_conf(a=99), owner, *failed, *pods]
+
+
+def spare_placeholders():
+    """A service runs its pods and has a second set of placeholders, which fill the queue."""
+    template = yunikorn_job("web", 2, 2)["spec"]["template"]
+    labels, notes = template["metadata"]["labels"], template["metadata"]["annotations"]
+    owner, pod = obj("apps/v1", "ReplicaSet", "web"), spec(schedulerName="yunikorn")
+    spare = {**notes, YUNIKORN + "placeholder": "true"}
+    pods = [owned(owner, f"web-{i}", labels, pod, annotations=spare if i > 1 else notes) for i in range(4)]
+    return [node(8), yunikorn_conf(a=4), *pods, yunikorn_job("train", 2, 2)]
+
+
+def hard(**limits):
+    return obj("v1", "ResourceQuota", "q", spec={"hard": limits})
+
+
+# The letter is the verdict of "every gang can start". A gang that starts now has no outlook.
+CASES = {
+    "a training job that loses a worker stalls": (
+        [node(4), *CLASSES, pytorch("train", 4, 4, "lo"), service("web", 1, "hi"), job("next", 1, 3, "lo")],
+        "V",
+        {"next": "stuck"},
+    ),
+    "so does a Spark driver that loses its executor": (
+        [
+            node(2),
+            *CLASSES,
+            spark("d", "driver"),
+            spark("e", "executor"),
+            service("web", 1, "hi"),
+            job("next", 1, 1, "lo"),
+        ],
+        "V",
+        {"next": "stuck"},
+    ),
+    "it goes on if the preemptor ends": (
+        [node(4), *CLASSES, pytorch("train", 4, 4, "lo"), job("hi", 1, 1, "hi"), job("next", 1, 3, "lo")],
+        "H",
+        {"next": "wait"},
+    ),
+    "a Job fails past its backoff limit": (failing_job(backoffLimit=1), "H", {"lo": "never"}),
+    "a Job goes on within it": (failing_job(backoffLimit=2), "H", {"lo": "wait", "next": "wait"}),
+    "a failure policy fails it": (failing_job(podFailurePolicy=on_disruption("FailJob")), "H", {"lo": "never"}),
+    "a failure policy ignores evictions": (
+        failing_job(backoffLimit=0, podFailurePolicy=on_disruption("Ignore")),
+        "H",
+        {"lo": "wait", "next": "wait"},
+    ),
+    "the policy of the evicted task aborts the Job": (evicted_worker(worker=on_eviction("AbortJob")), "H", {}),
+    "that of another task does not": (evicted_worker(master=on_eviction("AbortJob")), "H", {"third": "wait"}),
+    "nor does a delayed one": (evicted_worker(worker=on_eviction("AbortJob", timeout="30m")), "H", {"third": "wait"}),
+    "RestartTask leaves the other tasks": (evicted_worker(worker=on_eviction("RestartTask")), "H", {"third": "wait"}),
+    "finished pods free a quota": (
+        [node(8), hard(pods="2"), running(job("first", 2), 2), job("second", 2)],
+        "H",
+        {"second": "wait"},
+    ),
+    "but not count/pods": (
+        [node(8), hard(**{"count/pods": "2"}), running(job("first", 2), 2), job("second", 2)],
+        "U",
+        {"second": "external"},
+    ),
+    "a full quota of PodGroups": (
+        [
+            node(8),
+            volcano(),
+            queue("a"),
+            hard(**{"count/podgroups.scheduling.volcano.sh": "0"}),
+            volcano_job("j", task("w", 2)),
+        ],
+        "U",
+        {"j": "unknown"},
+    ),
+    "a quota cuts a gang": (
+        [node(8), volcano(), queue("a"), resource_quota(3), volcano_job("j", task("w", 4))],
+        "V",
+        {"j": "external"},
+    ),
+    "pods in a failed application": (after_a_failure(), "V", {"g": "external"}),
+    "spare placeholders time out": (spare_placeholders(), "H", {"train": "wait"}),
+    "a start after a timeout is not a start now": (behind_a_timeout(), "V", {"big": "never", "small": "stuck"}),
+}
+
+
+def diagnoses(found):
+    return {d.gang.removeprefix("default/"): d for each in found.waiting if (d := each.diagnosis)}
+
+
+@pytest.mark.parametrize(("objects", "verdict", "outlooks"), CASES.values(), ids=CASES)
+def test_verdict_and_outlooks(tmp_path, objects, verdict, outlooks):
+    found = review(written(tmp_path / "cluster.json", objects))
+    assert {name: each.outlook.value for name, each in diagnoses(found).items()} == outlooks
+    assert found.checks[3].outcome.name[0] == verdict
+
+
+@pytest.mark.parametrize(("stored", "outlook"), [({}, "never"), (STORED, "wait")])
+def test_an_evicted_pod_returns_unless_it_is_known_to_be_bare(tmp_path, stored, outlook):
+    old = obj("v1", "Pod", "old", stored, spec=spec(2, "mid", nodeName="n1", restartPolicy="Always"))
+    objects = [node(4), *CLASSES, old, job("hi", 1, 4, "hi"), job("next", 1, 3, "lo")]
+    assert diagnoses(review(written(tmp_path / "cluster.json", objects)))["next"].outlook.value == outlook
+
+
+@pytest.mark.parametrize(("policy", "timeouts"), [({}, ()), ({"activeDeadlineSeconds": 600}, ("default/a",))])
+def test_a_deadline_ends_a_deadlock(tmp_path, policy, timeouts):
+    objects = [node(4), pytorch("a", 4, 2, runPolicy=policy), pytorch("b", 4, 2)]
+    found = diagnoses(review(written(tmp_path / "cluster.json", objects)))["b"]
+    assert (found.outlook.value, found.after_timeouts) == ("stuck", timeouts)
+
+
+def test_every_command_names_the_timeout(tmp_path):
+    path = written(tmp_path / "cluster.json", behind_a_timeout())
+    answer = to_json(explain_pending(path))
+    assert answer["admitted"] == []
+    assert {each["gang"]: each["after_timeouts"] for each in answer["pending"]}["small"] == ["big"]
+    answer = to_json(schedule(path))
+    assert (answer["admitted"], answer["after_timeouts"]) == (["small"], {"small": ["big"]})
+
+
+@pytest.mark.parametrize(("taken", "outlooks"), [("12:01", []), ("12:30", ["unknown"])])
+def test_a_gang_that_fits_but_has_waited_for_long_is_unknown(tmp_path, taken, outlooks):
+    pod = obj("v1", "Pod", "p", STORED, spec=spec())
+    metadata = {"gangproof.dev/taken-at": f"2026-01-31T{taken}:00Z"}
+    (path := tmp_path / "c.json").write_text(
+        json.dumps({"kind": "List", "metadata": metadata, "items": [node(4), pod]})
+    )
+    assert [each["outlook"] for each in to_json(explain_pending(path))["pending"]] == outlooks
+
+
+def test_running_work_ends_in_a_simulation(tmp_path):
+    path = written(tmp_path / "cluster.json", [node(4), pytorch("a", 4, 4), pytorch("b", 4, 0)])
+    run = simulate_cluster(path, "kubernetes").run
+    first, second = sorted(run.jobs, key=lambda each: each.name)
+    assert first.started == 0 < first.ended <= second.started < second.ended
