@@ -12,8 +12,8 @@ from typing import Final
 
 from gangproof.editing.source import Source
 from gangproof.editing.work import mappings, work_of
+from reference.manifests.core.durations import duration_ms
 from reference.manifests.core.objects import Object, timestamp
-from reference.manifests.yunikorn.queue_parts import duration_ms
 from reference.parsing.document import Field
 from reference.parsing.files import read_bytes
 from reference.parsing.reading import read_documents

@@ -39,7 +39,8 @@ class KubernetesRules(Rules):
             for name, app in now.left.items()
             if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
         ]
-        if lasting and any(each.priority < max(lasting) for each in (*now.cluster.running, *now.left.values())):
+        victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
+        if lasting and min(victims) < max(lasting):
             return super().gap()
         return super().gap() if highest is not None and min(staying, default=highest) < highest else None
 
