@@ -19,6 +19,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, prefixed
 from gangproof.analysis.verification.progress import condition, holders
 from gangproof.analysis.verification.runs import TOO_LARGE, Runs, cause_of
+from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Placement, Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
@@ -29,6 +30,7 @@ from solver_placement.explain.minimal import minimal_subset
 
 _MAX_STATES: Final = 10**9
 _MAX_EVENTS: Final = 5
+_HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
 _PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", "volcano.sh/job-name"})
 _NEXT_STEP: Final = {
     ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
@@ -159,7 +161,22 @@ class Outlooks:
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}.")
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and (doubt := self._support.against_refusal(name, cause)):
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
+        for each in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
+            if answer.outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
+                return _Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
         return answer
+
+    def _needs_no_scheduler(self, name: str, outlook: Outlook) -> bool:
+        """Return whether an outlook follows from the sizes of pods, nodes and maxima, as a stand-in's must."""
+        analysis = self._analysis
+        with contextlib.suppress(Exhausted):
+            if outlook is Outlook.WAIT:
+                return name not in analysis.suspects(self._budget).gangs
+            if outlook is Outlook.NEVER:  # the real scheduler might evict or move the services in its queues
+                alone = analysis.alone(name, self._budget)
+                has_services = any(pod.application != name for pod in alone.pods.values())
+                return cause_of(alone, name).code in _HARD_LIMITS and not has_services
+        return outlook is Outlook.EXTERNAL
 
     @cached_property
     def _behind_doubts(self) -> dict[str, str]:
@@ -192,7 +209,8 @@ class Outlooks:
         advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
         if delayed := outcomes.delayed.get(name):
             timers = [each for each in self._model.timers(delayed) if each.is_harmless]
-            advice = f"Yes, after {_timeouts(timers)}. No pod uses those placeholders."
+            note = " No pod uses those placeholders." * (timers[0].name == "placeholder timeout")
+            advice = f"Yes, after {_timeouts(timers)}.{note}"
         elif self._is_independent(self._first[name]):
             advice = "Yes. Its pods start one by one as running pods finish."
         for each in self._model.timers(self._present):
@@ -338,8 +356,10 @@ class Outlooks:
 def _next_step(hold: Reason) -> str:
     if exceeds_limit(hold):
         return "No. The workload or its limit must be changed."
-    if "until" in hold.details:
-        return "It may. The workload is requeued automatically at that time."
+    if "check" in hold.details:
+        return "Only if the controller of that admission check lets it pass."
+    if "annotation" in hold.details:
+        return "Only if a controller removes that annotation."
     if "failure" in hold.details:
         return "No. Delete the workload, wait until its pods are gone, and submit it again."
     return _NEXT_STEP.get(hold.code, "No. The workload or its queue must be changed.")

@@ -30,6 +30,7 @@ _HARMLESS: Final = frozenset({
     # These describe something that the model has.
     "container status", "spec.policies", "spec.runPolicy.cleanPodPolicy", "spec.shutdownAfterJobFinishes", "PodGroup",
     "pod-group label", "spec.scheduling", "pod template", "--policy", "--system", "preemption loop", "pod loss",
+    "all pods",
     # These can only add room, or concern gangs that run.
     "node autoscaler", "plugin predicates", "tolerationSeconds", "foreign preemptor", "unenforced maximum",
 })  # fmt: skip
@@ -58,6 +59,7 @@ _EVICTING: Final = (
 )
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
+_BEHIND_OTHERS: Final = (ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)
 _NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 NODE_CONDITIONS: Final = frozenset(
     {
@@ -139,6 +141,9 @@ class Support:
         """Return why we cannot say that the gang stays pending for this reason."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return f"{name} is not modelled: {reason}"
+        for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
+            if "check" in hold.details and self._gangs[other].holds_quota:
+                return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
         for each in self._about(name) if reason.code is ReasonCode.NO_NODE_FITS else ():
             if each.subject == "plugin predicates":
                 return each.text
@@ -193,7 +198,7 @@ def is_permanent(hold: Reason) -> bool:
 
 def is_deliberate(hold: Reason) -> bool:
     """Return whether a user or a controller keeps the gang back on purpose."""
-    return hold.code in (ReasonCode.GATED, ReasonCode.SUSPENDED)
+    return hold.code in (ReasonCode.GATED, ReasonCode.SUSPENDED) and "check" not in hold.details
 
 
 def unhealthy_nodes(cluster: Cluster) -> list[str]:

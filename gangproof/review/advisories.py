@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from gangproof.review.subject import Subject
+from gangproof.systems.kueue.backing import unbacked_quotas
 from reference.cluster import Application, Cluster
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.cluster.settings.volcano import VolcanoSettings
@@ -34,7 +35,11 @@ def advisories(subject: Subject) -> tuple[Advisory, ...]:
     if not isinstance(question, Cluster):
         found += _ray(question) if subject.autoscales else ()
     elif subject.system is System.KUEUE and question.settings.kueue:
+        text = "the quota exceeds the nodes, so Kueue can admit Workloads whose pods do not all fit"
         found += _kueue(question.settings.kueue)
+        found.append(
+            Advisory("kueue-quota-above-nodes", text, tuple(unbacked_quotas(question)), "docs/schedulers/kueue.md")
+        )
     elif subject.system is System.VOLCANO and question.settings.volcano:
         found += _volcano(question, question.settings.volcano)
     return tuple(each for each in found if each.exposed)

@@ -37,7 +37,7 @@ class Flavors:
     def workload(self, app: Application) -> Workload:
         """Return the Workload of a gang. Until it is admitted, the task groups decide its size and its requests."""
         known = self.workloads.get(app.name) or Workload(app.name, app.queue, ())
-        if known.admission:
+        if known.admission or known.has_uncreated_pods:
             return known
         left = {group.name: group for group in app.task_groups}
         pod_sets = []

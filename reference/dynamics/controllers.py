@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
@@ -35,7 +35,14 @@ _NOT_DUE: Final = Reason(
 class Controllers:
     """The controllers of all workloads in one run."""
 
-    def __init__(self, workloads: dict[str, Workload], admission: Admission, labels: Labels) -> None:
+    def __init__(
+        self,
+        workloads: dict[str, Workload],
+        admission: Admission,
+        labels: Labels,
+        may_create: Callable[[State, Gang], bool],
+    ) -> None:
+        self._may_create = may_create
         self._workloads, self._admission, self._labels = workloads, admission, labels
 
     # Finishing
@@ -98,7 +105,9 @@ class Controllers:
         """Return the gang, task group and number of the pods that controllers try to create, oldest gang first."""
         found: list[tuple[Gang, str, int]] = []
         for gang in sorted((g for g in state.gangs.values() if g.uncreated), key=lambda g: g.definition.submitted):
-            if gang.status.hold is not None and not is_transient(gang.status.hold):
+            if (gang.status.hold is not None and not is_transient(gang.status.hold)) or not self._may_create(
+                state, gang
+            ):
                 continue
             late, peers = self._workloads[gang.workload].late, state.members[gang.workload][0]
             is_early = any((g.name, group) not in late for g in peers for group in (*g.waiting, *g.uncreated))

@@ -37,6 +37,8 @@ class Action:
     """The most pods that a BIND places."""
     is_certain: bool = True
     """False if a run may rest although this action is enabled."""
+    node: str = ""
+    """The node that wins if a BIND's scores are tied."""
 
 
 @dataclass(frozen=True, slots=True)

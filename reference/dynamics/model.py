@@ -26,7 +26,7 @@ from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
-from reference.dynamics.pods import first_pods, is_transient, refreshed, with_bound
+from reference.dynamics.pods import first_pods, in_node_order, is_transient, refreshed, with_bound
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
@@ -55,7 +55,7 @@ class Model:
         as_read = self._read()
         refused = self._without_uncreated(as_read)
         self.admission = Admission(cluster.resource_quotas, refused)
-        self.controllers = Controllers(self.workloads, self.admission, self.labels)
+        self.controllers = Controllers(self.workloads, self.admission, self.labels, scheduler.may_create)
         self._as_read = self.controllers.noted_progress(as_read, as_read.members)
         self.snapshot = (
             self._as_read if refused is as_read else self.controllers.noted_progress(refused, refused.members)
@@ -156,7 +156,7 @@ class Model:
                 self.before_cycle()
                 return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
             case Event.BIND:
-                return self._bind_some(state, action.subjects[0], action.count)
+                return self._bind_some(state, action.subjects[0], action.count, action.node)
             case Event.FINISH:
                 after = state.without_workloads(action.subjects).changed(
                     *finishing(self._names(state, action.subjects))
@@ -302,6 +302,7 @@ class Model:
                 steps.append(Step(Event.EVICT, (name,), text, nodes=tuple(pod.node for pod in gone)))
         state = replace(state, steps=state.steps + tuple(steps)).with_gangs(changed.values())
         state = self.controllers.lose(state, victims.keys(), Reason("its pods are evicted", ReasonCode.PREEMPTED))
+        state = self.scheduler.before_binding(state, cycle)
         grown: dict[str, dict[str, list[str]]] = {}
         for each in sorted((*placement.assignments, *placement.partial)):
             if each.application in state.gangs:
@@ -341,17 +342,22 @@ class Model:
             gang = refreshed(replace(gang, is_resumed=True), self.labels)
         return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
 
-    def _bind_some(self, state: State, workload: str, count: int) -> State:
+    def _bind_some(self, state: State, workload: str, count: int, first: str = "") -> State:
         apps = []
         for gang in state.members[workload][0]:
             if gang.left and count > 0 and self.scheduler.places_singly(gang):
                 apps.append(first_pods(gang.left, count))
                 count -= sum(group.max_pods for group in apps[-1].task_groups)
         self.before_cycle()
-        cycle = self.scheduler.bind(replace(self.cluster_of(state), applications=tuple(apps)))
-        partial = (*cycle.placement.assignments, *cycle.placement.partial)
+        cluster = replace(self.cluster_of(state), applications=tuple(apps))
+        cycle = self.scheduler.bind(_sorted_first(cluster, first) if first else cluster)
+        cells = (*cycle.placement.assignments, *cycle.placement.partial)
+        partial = tuple(replace(each, node=first) if each.node == f" {first}" else each for each in cells)
         placement = replace(cycle.placement, assignments=(), admitted=(), partial=partial)
-        return self._apply(state, replace(cycle, placement=placement)).changed()
+        state = self._apply(state, replace(cycle, placement=placement)).changed()
+        return state.with_gangs(
+            in_node_order(state.gangs[app.name]) for app in apps if first and app.name in state.gangs
+        )
 
     # Other events
 
@@ -421,6 +427,16 @@ class Model:
                 gang = replace(gang, waiting=lacking - counts, uncreated=counts & lacking)
                 changed[name] = refreshed(gang, self.labels)
         return state.with_gangs(changed.values())
+
+
+def _sorted_first(cluster: Cluster, node: str) -> Cluster:
+    """Rename a node so that it wins the ties, which the reference schedulers break by name."""
+
+    def moved(pods: tuple[RunningPod, ...]) -> tuple[RunningPod, ...]:
+        return tuple(replace(pod, node=f" {node}") if pod.node == node else pod for pod in pods)
+
+    nodes = tuple(replace(each, name=f" {node}") if each.name == node else each for each in cluster.nodes)
+    return replace(cluster, nodes=nodes, running=moved(cluster.running), foreign=moved(cluster.foreign))
 
 
 def _protected(state: State, gang: str) -> tuple[str, ...]:

@@ -54,6 +54,14 @@ def _new_pods(
             )
 
 
+def in_node_order(gang: Gang) -> Gang:
+    """Number the new pods of each task group by node, so that the order of their binding leaves no trace."""
+    new = [pod for pod in gang.pods if pod.name.startswith(f"{gang.name}/")]
+    nodes = {pod.task_group: sorted(p.node for p in new if p.task_group == pod.task_group) for pod in new}
+    moved = {pod.name: replace(pod, node=nodes[pod.task_group].pop(0)) for pod in new}
+    return replace(gang, pods=tuple(moved.get(pod.name, pod) for pod in gang.pods))
+
+
 def refreshed(gang: Gang, labels: Labels, why: Reason | None = None) -> Gang:
     """Derive the scheduler's view from the gang's pods. ``why`` says what keeps its uncreated pods from existing."""
     hold = gang.status.hold

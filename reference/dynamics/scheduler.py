@@ -71,6 +71,10 @@ class Scheduler:
         """Place a few pods out of turn. ``cluster`` has no other waiting pods."""
         return self.cycle(cluster)
 
+    def tied_nodes(self, state: State) -> Sequence[str]:
+        """Return the nodes that a random choice among equal scores may prefer, if that can change who starts."""
+        return ()
+
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         """Return the gangs to which a run gives quota, in order."""
         return ()
@@ -82,6 +86,18 @@ class Scheduler:
     def places_singly(self, gang: Gang) -> bool:
         """Return whether any one of the gang's waiting pods can be placed now, without the others."""
         return not gang.definition.is_gang
+
+    def may_create(self, state: State, gang: Gang) -> bool:
+        """Return whether the gang's controller is free to create pods."""
+        return True
+
+    def shared(self, state: State, gang: Gang) -> Collection[Hashable]:
+        """Return what connects the gang with others, apart from nodes and the maxima of queues."""
+        return ()
+
+    def before_binding(self, state: State, cycle: Cycle) -> State:
+        """Apply a cycle's admissions, after its evictions."""
+        return state
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         """Return the gangs of a snapshot that get no reservation."""

@@ -184,10 +184,9 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ),
     ("kueue.x-k8s.io", "ClusterQueue"): Fields(
         "cohort cohortName resourceGroups queueingStrategy namespaceSelector flavorFungibility preemption stopPolicy "
-        "fairSharing",
+        "fairSharing admissionChecks admissionChecksStrategy",
         "",
         {
-            **dict.fromkeys(("admissionChecks", "admissionChecksStrategy"), "new Workloads are assumed to pass them"),
             "concurrentAdmissionPolicy": "a Workload tries one flavor at a time",
             "admissionScope.admissionMode=UsageBasedAdmissionFairSharing": "Workloads are ordered by priority and age",
         },

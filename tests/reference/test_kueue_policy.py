@@ -216,7 +216,7 @@ def test_a_job_that_a_resource_quota_stops_still_takes_its_quota() -> None:
     limit = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "rq"}, "spec": {"hard": {"pods": 2}}}
     objects = [*queue("q", {"a": 4}), limit]
     assert codes(run(*objects, job("i", 4), job("j", 1))) == {"i": ReasonCode.QUOTA, "j": ReasonCode.QUOTA_HELD}
-    assert [each.subject for each in run(*objects, job("i", 2), job("j", 2)).caveats] == ["ResourceQuota"]
+    assert [each.name for each in run(*objects, job("i", 2), job("j", 2)).cluster.resource_quotas] == ["default/rq"]
 
 
 def test_a_missing_priority_class_stops_a_job() -> None:

@@ -12,12 +12,12 @@ import pytest
 from bench.peers.kueue.agreement import predict
 from bench.peers.kueue.clusters import HOST, kueue_object, pod_spec, random_cluster
 from gangproof.api.compare import compare_policies
-from gangproof.api.pending import why_pending
+from gangproof.api.pending import fit_alone
 from reference.cluster import VCORE, Application, Assignment, Cluster, Placement
 from reference.cluster.placement import FlavorAssignment
 from reference.validate import validate
 from solver_placement import solve
-from solver_placement.explain import Status, explain_pending
+from solver_placement.explain import Status, explain_pending, settled
 from tests.reference.test_kueue_policy import admitted, queue, run, waiting
 
 
@@ -83,8 +83,8 @@ def test_random_clusters_are_compared_and_explained_with_their_flavors(seed: int
     assert not found.refused
     assert found.policies[0].placement == predicted.placement
     assert validate(cluster, found.solution.placement) == []
-    for name in predicted.placement.pending:
-        assert why_pending(cluster, name).is_decided
+    for name in predicted.placement.pending.keys() & {app.name for app in cluster.applications}:
+        assert fit_alone(settled(cluster, predicted.placement, name), name).is_decided
 
 
 def test_a_queue_cannot_borrow_a_flavor_that_it_does_not_list() -> None:

@@ -98,7 +98,9 @@ class Analysis:
                 .has_started(name)
             )
 
-        return Counting(self.rules, model, starts_alone)
+        assert self.profile is not None
+        counting: Counting = pkgutil.resolve_name(self.profile.counting)(self.rules, model, starts_alone)
+        return counting
 
     def suspects(self, budget: Budget, blocked: Collection[str] = ()) -> Suspects:
         """Return the gangs that counting does not clear, given that the ``blocked`` ones may never start."""

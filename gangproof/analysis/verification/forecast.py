@@ -16,6 +16,8 @@ from reference.dynamics import State
 if TYPE_CHECKING:
     from gangproof.analysis.verification.analysis import Analysis
 
+_MAX_TIE_STATES: Final = 2_000
+"""Ties multiply the runs, and must leave time for the other outlooks."""
 _SAMPLED_PODS: Final = 600
 """Above this many pods, no run is spent on the effect of evictions on gangs that counting clears."""
 
@@ -131,14 +133,11 @@ class Forecast:
                 if not all(map(outcomes.is_settled, names)):
                     outcomes.follow(runs, runs.play(state, order), names)
             if is_small:
-                unsettled = [name for name in names if not outcomes.is_settled(name)]
-                for each in runs.explore(
-                    [state], part.workloads, lambda s: not all(map(s.has_started, unsettled)), as_observed=True
-                ):
-                    outcomes.add(runs, each, unsettled)
-                    unsettled[:] = [name for name in unsettled if not outcomes.is_settled(name)]
-                    if not unsettled:
-                        break
+                self._explore(runs, state, part, names)
+                self.proved.update(name for name in names if name not in suspects)
+                if self._model.scheduler.tied_nodes(state):
+                    ties = Runs(self._model, budget.share(_MAX_TIE_STATES))
+                    self._explore(ties, state, part, sorted(suspects), with_ties=True)
                 self.proved.update(names)
         if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
             self._model.scheduler.requests_race
@@ -146,6 +145,18 @@ class Forecast:
             self._stagger(part, stuck, budget)
         self.hopeless -= outcomes.good.keys()
         self.limits.update((name, TOO_LARGE) for name in names if name not in self.proved)
+
+    def _explore(self, runs: Runs, state: State, part: Part, names: list[str], *, with_ties: bool = False) -> None:
+        unsettled = [name for name in names if not self.outcomes.is_settled(name)]
+
+        def is_open(each: State) -> bool:
+            return not all(map(each.has_started, unsettled))
+
+        for each in runs.explore([state], part.workloads, is_open, as_observed=True, with_ties=with_ties):
+            self.outcomes.add(runs, each, unsettled)
+            unsettled[:] = [name for name in unsettled if not self.outcomes.is_settled(name)]
+            if not unsettled:
+                break
 
     def _stagger(self, part: Part, names: list[str], budget: Budget) -> None:
         """Gangs that get their first pods in the same cycle have only just arrived, and one may be ahead."""

@@ -100,6 +100,7 @@ class _Footprints:
             quota for key in {(pod.queue, pod.user) for pod in pods} for quota in self._quotas.of(*key)
         )
         found |= self._limits(q for gang in gangs for q in self._quotas.of(gang.definition.queue, gang.definition.user))
+        found.update(each for gang in gangs for each in self._model.scheduler.shared(self._state, gang))
         found.update(("quota", each) for gang in gangs for each in self._model.admission.quotas_of(gang.name))
         found.update(("quota", self._pod_quotas[pod.name]) for pod in pods if pod.name in self._pod_quotas)
         return found

@@ -208,6 +208,8 @@ def every_run(
                 return bool(state.absent) or any(gang.lacks_pods for gang in state.gangs.values())
 
             yield runs.explore(starts, part.workloads, is_open), part.gangs
+            if model.scheduler.tied_nodes(starts[1]):
+                yield runs.explore(starts, part.workloads, is_open, with_ties=True), part.gangs
 
 
 def holders(model: Model, state: State) -> list[str]:

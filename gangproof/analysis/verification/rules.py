@@ -9,7 +9,8 @@ from typing import Protocol
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
-from gangproof.analysis.verification.results import Question, Result
+from gangproof.analysis.verification.quotas import exceeded
+from gangproof.analysis.verification.results import Question, Result, Violation
 from reference.cluster import NOTHING, Application, Caveat, Resources, total
 
 
@@ -40,6 +41,10 @@ class Rules:
     def threatens(self, preemptor: Application, victim: str) -> bool:
         """Return whether ``preemptor``, if it has to wait, may take the gang ``victim`` below its minimum."""
         raise NotImplementedError
+
+    def exceeded(self) -> Iterator[Violation]:
+        """Yield each maximum that the snapshot exceeds."""
+        return exceeded(self.inventory.cluster)
 
     def enforces(self, queue: str, resource: str) -> bool:
         """Return whether the scheduler keeps the queue within its maximum."""

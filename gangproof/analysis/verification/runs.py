@@ -161,11 +161,13 @@ class Runs:
         is_open: Callable[[State], bool] = lambda state: True,
         *,
         as_observed: bool = False,
+        with_ties: bool = False,
     ) -> Iterator[State]:
         """Yield every reachable idle state, depth first. No gang times out, and runs end where ``is_open`` is false.
 
         The workloads outside ``focus`` arrive together and finish together. With ``as_observed``, the scheduler runs
-        before any work ends, and pods that exist keep their order if the scheduler has one.
+        before any work ends, and pods that exist keep their order if the scheduler has one. ``with_ties`` also
+        tries each node that a random choice may prefer.
         """
         if not self.is_small(starts[0], focus):
             raise Exhausted(TOO_LARGE)
@@ -186,11 +188,26 @@ class Runs:
             if not is_open(state):
                 continue
             actions = self._reduced(state, focus)
+            actions += self._ties(state, focus) if with_ties and not state.is_idle else ()
             if as_observed and not self.model.scheduler.interleaves:
                 actions = [each for each in actions if each.event is not Event.BIND]
             if is_opening := is_opening and not state.is_idle:
                 actions = [each for each in actions if each.event in _OPENING]
             stack += [(state, each, is_opening) for each in actions[::-1]]
+
+    def _ties(self, state: State, focus: Collection[str]) -> list[Action]:
+        scheduler = self.model.scheduler
+        gangs = (g for g in state.gangs.values() if g.workload in focus and scheduler.places_singly(g))
+        pods = {gang.workload: gang.left.task_groups[0] for gang in gangs if gang.left}
+        tied = set(scheduler.tied_nodes(state) if pods else ())
+        free = replace(state.base, running=tuple(state.pods.values())).free_by_node() if tied else {}
+        return [
+            Action(Event.BIND, (name,), node=node.name)
+            for name, group in pods.items()
+            for node in state.base.nodes
+            if node.name in tied and node.counted(group.pod_resource).fits_in(free[node.name])
+            if node.admits(group.constraints)
+        ]
 
     def _reduced(self, state: State, focus: Collection[str]) -> list[Action]:
         """Return the actions, with one for equal workloads and one for all workloads outside ``focus``."""

@@ -25,7 +25,7 @@ MAX_THREATS: Final = 12
 def quota(rules: Rules, runs: Runs) -> Result:
     """Decide whether maxima and guarantees are honoured. Raises Exhausted."""
     question, cluster = Question.QUOTA, rules.inventory.cluster
-    if found := [*exceeded(cluster), *impossible_guarantees(cluster)]:
+    if found := [*rules.exceeded(), *impossible_guarantees(cluster)]:
         return Result.violated(question, *found)
     if not any(queue.maximum or queue.guaranteed or queue.limits for queue in cluster.queues):
         return Result(question, Verdict.HOLDS, "no queue has an effective maximum or guarantee", by_design=True)

@@ -1,42 +1,322 @@
-"""Kueue in the transition model: an admitted Workload keeps its quota until it ends or is evicted."""
+"""Kueue in the transition model: admission and binding are separate events, and unready Workloads time out."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable
-from dataclasses import replace
+from collections import Counter, defaultdict
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 
-from reference.cluster import Settings
-from reference.dynamics import Cycle, Scheduler, State
+from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode, RunningPod, Settings, TaskGroup
+from reference.cluster.controller import PodLoss
+from reference.cluster.features import reduce_with_caveats
+from reference.cluster.flavors import Flavors, with_flavors
+from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy, WaitForPodsReady, Workload
+from reference.cluster.status import Lifetime, required_pods, without_groups
+from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
+from reference.dynamics.pods import is_transient, refreshed
 from reference.framework import PolicyRun
-from solver_placement.reservations import with_reservations
+from reference.framework.options import check_names
+from reference.framework.policy import with_gangs_on_hold
+from reference.framework.scores import HOSTNAME
+from reference.manifests.kueue.system import UNMANAGED
+from reference.schedulers.kueue.admission import Admission
+from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted
+from reference.schedulers.limits import refuse_too_many_pods
+
+BACKOFF = "requeue backoff"
+_ALL_PODS = Caveat("all pods", "Indexed Jobs, training jobs and pod groups are assumed to need all their pods at once")
+
+
+@dataclass(frozen=True, slots=True)
+class _Cycle(Cycle):
+    workloads: Mapping[str, Workload] = field(default_factory=dict)
+    """The Workloads that get or lose quota, as they are afterwards."""
+    looping: frozenset[str] = frozenset()
 
 
 class KueueScheduler(Scheduler):
-    """Admission and the placement of pods are one cycle."""
+    """The settings hold each Workload's admission, and its gang has the labels and the size that follow from it."""
 
-    def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
-        return tuple(dict.fromkeys(each.application for each in run.placement.flavors))
+    has_admission = True
+    interleaves = True
 
-    def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
-        waiting = tuple(gang.left for gang in before.gangs.values() if gang.left)
-        cluster = replace(after.base, applications=waiting)
-        settings = with_reservations(cluster, cycle.placement.flavors, cycle.placement.released).settings
-        if settings.kueue is None or not (released := set(cycle.placement.released)):
-            return settings
-        again = {each.application for each in cycle.placement.flavors}
-        workloads = (
-            replace(each, is_evicted=False, is_queued=each.name not in again) if each.name in released else each
-            for each in settings.kueue.workloads
+    def cycle(self, cluster: Cluster, known: PolicyRun | None = None, released: Sequence[RunningPod] = ()) -> Cycle:
+        """``known`` is of no use, because it lacks the topology domains of new admissions."""
+        check_names("kueue", self.options)
+        reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
+        refuse_too_many_pods(reduced)
+        withheld, looping = dict[str, str](), set[str]()
+        while True:
+            result, run = admit_and_bind(reduced, withheld)
+            caveats += result.caveats
+            # A loop has no last state. Its cohort stays as it is, and its members can neither start nor finish.
+            members = {name for loop in run.loops.values() for name in loop}
+            stopped = (w.name for w in run.workloads.values() if not w.admission and w.queue.path()[-1] in run.loops)
+            pending = result.placement.pending
+            new = {name: pending[name] for name in (*members, *stopped) if name in pending and name not in withheld}
+            looping |= members
+            if not new:
+                break
+            withheld |= new
+        if any(app.is_gang and app.members > 1 and app.queue != UNMANAGED for app in cluster.applications):
+            caveats += (_ALL_PODS,)
+        placement = with_gangs_on_hold(cluster, result.placement)
+        return _Cycle(
+            placement, caveats, _admitted(run), placement.released, workloads=_changed(run), looping=frozenset(looping)
         )
-        return replace(settings, kueue=replace(settings.kueue, workloads=tuple(workloads)))
+
+    def admit(self, cluster: Cluster) -> Cycle:
+        placement, run = admit(reduce_with_caveats(cluster, self.policy.features, "kueue")[0])
+        if run.loops:
+            return super().admit(cluster)
+        return _Cycle(placement, (), _admitted(run), placement.released, workloads=_changed(run))
+
+    def bind(self, cluster: Cluster) -> Cycle:
+        return Cycle(bind_admitted(reduce_with_caveats(cluster, self.policy.features, "kueue")[0]).placement)
+
+    def places_singly(self, gang: Gang) -> bool:
+        """Kueue chooses the nodes of a gang with a topology, so the order of its pods changes nothing."""
+        return (
+            not gang.definition.all_topology
+            if gang.status.holds_quota
+            else not _is_managed(gang) and not gang.definition.is_gang
+        )
+
+    def tied_nodes(self, state: State) -> Sequence[str]:
+        """If all pods that may need a node are equal, any choice leaves room for as many of them."""
+        gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
+        if not _preempts(_settings(state.base)):
+            gangs = [gang for gang in gangs if gang.lacks_pods]
+        groups = [group for gang in gangs for group in gang.definition.task_groups]
+        if len({(each.min_resource, each.constraints) for each in groups}) < 2:
+            return ()
+        pods = defaultdict[str, Counter[Hashable]](Counter)
+        for pod in (*state.pods.values(), *state.base.foreign):
+            pods[pod.node][pod.application or pod.lifetime, pod.resources] += 1
+        constraints, alike = {each.constraints for each in groups}, dict[Hashable, str]()
+        for node in sorted(state.base.nodes, key=lambda each: each.name):
+            if node.schedulable and any(admits := tuple(map(node.admits, constraints))):
+                zones = frozenset(pair for pair in node.labels.items() if pair[0] != HOSTNAME)
+                alike.setdefault((node.available, zones, admits, frozenset(pods[node.name].items())), node.name)
+        return list(alike.values())
+
+    def may_create(self, state: State, gang: Gang) -> bool:
+        """A job is suspended until it is admitted."""
+        return gang.status.holds_quota or gang.name not in _workloads(state)
+
+    def starts_resumed(self, cluster: Cluster) -> Collection[str]:
+        """kube-scheduler binds the pods that a ResourceQuota admits, however few."""
+        limited = {each.gang for quota in cluster.resource_quotas for each in quota.charges}
+        return limited.intersection(each.name for each in _settings(cluster).workloads)
+
+    def shared(self, state: State, gang: Gang) -> set[Hashable]:
+        settings, flavors = _settings(state.base), Flavors(_settings(state.base))
+        if (workload := flavors.workloads.get(gang.name)) is None or workload.queue not in flavors.queues:
+            return set()
+        if settings.pods_ready and settings.pods_ready.block_admission:
+            return {"blockAdmission"}
+        queue, cohort = flavors.queues[workload.queue], workload.queue.split(".")[:2]
+        if settings.fair_sharing or any(q.strict_fifo and q.name.split(".")[:2] == cohort for q in settings.queues):
+            return {(*cohort,)}
+        options = (each for pod_set in workload.pod_sets for each in flavors.options(queue, pod_set).values())
+        held = (flavor for each in workload.admission for _, flavor in each.flavors)
+        return {(*cohort, name) for name in (*held, *(flavor.name for each in options for flavor in each))}
+
+    # Admissions
+
+    def before_binding(self, state: State, cycle: Cycle) -> State:
+        if not isinstance(cycle, _Cycle):
+            return state
+        return _with_workloads(replace(state, looping=cycle.looping), list(cycle.workloads.values()))
 
     def visible_settings(self, state: State) -> Settings:
-        settings = state.base.settings
+        settings, gangs = state.base.settings, state.gangs
         if settings.kueue is None:
             return settings
-        workloads = tuple(each for each in settings.kueue.workloads if each.name in state.gangs)
-        return replace(settings, kueue=replace(settings.kueue, workloads=workloads))
+        present = (each for each in settings.kueue.workloads if each.name in gangs)
+        workloads = (replace(w, has_uncreated_pods=True) if gangs[w.name].uncreated else w for w in present)
+        return replace(settings, kueue=replace(settings.kueue, workloads=tuple(workloads)))
 
     def key(self, state: State) -> Hashable:
-        kueue = state.base.settings.kueue
-        return frozenset((w.name, w.admission) for w in kueue.workloads if w.name in state.gangs) if kueue else None
+        settings = _settings(state.base)
+        present = [each for each in settings.workloads if each.name in state.gangs]
+        held = [each for each in present if each.admission]
+        if _preempts(settings):  # the newest are preempted first
+            held.sort(key=lambda each: each.reserved_at)
+        requeued = ((each.name, each.requeues, each.backoff) for each in present if each.requeued_at or each.backoff)
+        nominated = tuple(each.name for each in present if each.is_nominated)
+        return tuple((each.name, each.admission) for each in held), tuple(requeued), nominated
+
+    # Timers
+
+    def timers(self, state: State) -> Iterator[Timer]:
+        """The timeouts of a deadlock come in any order. Any other only frees what a Workload cannot use."""
+        config, workloads = _settings(state.base).pods_ready, _workloads(state)
+        waiting = [(g, workloads[n]) for n, g in state.gangs.items() if n in workloads and g.lacks_pods]
+        unready = [(g, w) for g, w in waiting if config and w.admission and _timeout(config, w) and _is_admitted(g)]
+        holding = [(gang, workload) for gang, workload in unready if gang.pods]
+        if config and unready and not _keeps_returning(config, state, waiting):
+            # Work that may stay may also end, so a second failure beside it proves nothing.
+            is_open = any(pod.lifetime is Lifetime.UNCERTAIN for pod in (*state.pods.values(), *state.base.foreign))
+            for gang, workload in holding or unready[:1]:
+                if is_open and _has_failed_alone(state, gang.name):
+                    continue
+                seconds, now = _timeout(config, workload), state.base.taken_at or 0
+                passed = 0 if workload.is_ready or not workload.reserved_at else max(now - workload.reserved_at, 0)
+                remaining = max(seconds - passed // 1_000_000, 0)
+                yield Timer(gang.name, seconds, remaining, not holding[1:], "waitForPodsReady timeout")
+        elif not unready:
+            for _, workload in [each for each in waiting if each[1].backoff][:1]:
+                seconds = _backoff(config, workload.requeues) if config else 0
+                yield Timer(workload.name, seconds, seconds, True, BACKOFF)
+
+    def expire(self, state: State, timer: Timer) -> State:
+        name, workloads, config = timer.gang, _workloads(state), _settings(state.base).pods_ready
+        gang, workload = state.gangs[name], workloads[name]
+        if config is None or timer.name == BACKOFF:
+            state = state.changed(Step(Event.TIMEOUT, (name,), f"{name} returns to its queue after its backoff"))
+            return _with_workloads(state, [replace(workload, backoff="")])
+        # A Workload that has failed alone twice fails every time, and each of its backoffs lets the others through.
+        is_futile = timer.is_harmless and _has_failed_alone(state, name)
+        is_deactivated = config.backoff_limit is not None and workload.requeues >= config.backoff_limit
+        is_deleted = gang.status.controller is not None and gang.status.controller.on_pod_loss is PodLoss.IGNORE
+        text = f"{name} is evicted at the waitForPodsReady timeout ({timer.seconds} s)"
+        state = state.changed(Step(Event.TIMEOUT, (name,), text, count=int(timer.is_harmless)))
+        if is_futile or is_deactivated or is_deleted:
+            ending = (
+                "deactivated" if is_deactivated else "its pods are deleted" if is_deleted else "requeued, every time"
+            )
+            reason = Reason(
+                f"its pods do not all start, so it is evicted at the waitForPodsReady timeout and {ending}",
+                ReasonCode.PREEMPTED,
+            )
+            return replace(state.without_workloads([gang.workload]), failed={**state.failed, name: reason})
+        times = (max(w.requeued_at, w.reserved_at) for w in workloads.values())
+        now = 1 + max(*times, *(each.definition.created for each in state.gangs.values()), len(state.gangs))
+        until = f"its backoff of {_backoff(config, workload.requeues + 1)} s ends"
+        evicted = replace(
+            workload, admission=(), is_ready=False, requeues=workload.requeues + 1, requeued_at=now, backoff=until
+        )
+        waiting = Counter(gang.waiting) + Counter(pod.task_group for pod in gang.pods if pod.task_group)
+        state = replace(
+            state.with_gangs([replace(gang, pods=(), waiting=waiting)]), running=state.running - {gang.workload}
+        )
+        return _with_workloads(state, [evicted])
+
+
+def _settings(cluster: Cluster) -> KueueSettings:
+    return cluster.settings.kueue or KueueSettings()
+
+
+def _workloads(state: State) -> dict[str, Workload]:
+    return {each.name: each for each in _settings(state.base).workloads}
+
+
+def _preempts(settings: KueueSettings) -> bool:
+    policies = (policy for q in settings.queues for policy in (q.within_cluster_queue, q.reclaim_within_cohort))
+    return any(policy is not PreemptionPolicy.NEVER for policy in policies)
+
+
+def _is_managed(gang: Gang) -> bool:
+    return gang.definition.queue != UNMANAGED
+
+
+def _is_admitted(gang: Gang) -> bool:
+    """The timeout does not run while an admission check is pending."""
+    return gang.status.hold is None or "check" not in gang.status.hold.details
+
+
+def _has_failed_alone(state: State, name: str) -> bool:
+    """``expire`` sets the count of a timeout that no deadlock caused."""
+    return any(step.event is Event.TIMEOUT and step.gangs == (name,) and step.count for step in state.steps)
+
+
+def _timeout(config: WaitForPodsReady, workload: Workload) -> int:
+    return config.recovery_timeout_seconds if workload.is_ready else config.timeout_seconds
+
+
+def _backoff(config: WaitForPodsReady, requeues: int) -> int:
+    return min(config.backoff_base_seconds << min(max(requeues - 1, 0), 40), config.backoff_max_seconds)
+
+
+def _keeps_returning(config: WaitForPodsReady, state: State, waiting: Sequence[tuple[Gang, Workload]]) -> bool:
+    """Return whether Workloads that cannot start may take turns for ever, ahead of those that wait behind them."""
+    failing = [gang for gang, workload in waiting if workload.backoff]
+    is_covered = len(failing) * config.timeout_seconds >= config.backoff_max_seconds
+    others = [gang.definition.priority for gang, w in waiting if not w.backoff and not w.admission]
+    if config.backoff_limit is not None or not (failing and others and is_covered):
+        return False
+    return config.keeps_position or min(gang.definition.priority for gang in failing) > max(others)
+
+
+def _admitted(run: Admission) -> tuple[str, ...]:
+    return tuple(each.name for each in run.newly_admitted())
+
+
+def _changed(run: Admission) -> dict[str, Workload]:
+    names = {*run.released, *_admitted(run), *([run.blocked.name] if run.blocked else ())}
+    return {
+        name: replace(
+            each.spec,
+            admission=each.admission,
+            reserved_at=each.reserved_at,
+            is_evicted=False,
+            is_ready=False,
+            is_nominated=each is run.blocked,
+            backoff="",
+            has_uncreated_pods=False,
+        )
+        for name, each in run.workloads.items()
+        if name in names
+    }
+
+
+def _with_workloads(state: State, changed: Collection[Workload]) -> State:
+    """Record new admissions and evictions, and give the gangs the pods that their jobs then create."""
+    settings = state.base.settings
+    if not changed or settings.kueue is None:
+        return state
+    flavors = Flavors(settings.kueue)
+    limited = {each.gang for quota in state.base.resource_quotas for each in quota.charges}
+    own = [each for each in changed if each.name in state.gangs]
+    gangs = [_restarted(state.gangs[each.name], each, flavors, each.name in limited) for each in own]
+    workloads = tuple((flavors.workloads | {each.name: each for each in own}).values())
+    base = replace(state.base, settings=replace(settings, kueue=replace(settings.kueue, workloads=workloads)))
+    return replace(state.with_gangs(gangs), base=base)
+
+
+def _restarted(gang: Gang, workload: Workload, flavors: Flavors, is_limited: bool) -> Gang:
+    status = replace(gang.status, holds_quota=bool(workload.admission))
+    if gang.pods or not (gang.waiting or gang.uncreated) or (status.hold and not is_transient(status.hold)):
+        return replace(gang, status=status)
+    definition = _definition(gang.definition, workload, flavors)
+    before = Counter({group.name: group.max_pods for group in gang.definition.task_groups})
+    done = before - Counter(gang.waiting) - Counter(gang.uncreated)  # pods that have succeeded
+    missing = Counter({group.name: group.max_pods for group in definition.task_groups}) - done
+    uncreated = missing if is_limited else Counter({name: missing[name] for name in gang.uncreated if missing[name]})
+    if definition.members != gang.definition.members:
+        status = replace(status, minimum=required_pods(definition))
+    return refreshed(
+        replace(gang, definition=definition, status=status, waiting=missing - uncreated, uncreated=uncreated), {}
+    )
+
+
+def _definition(app: Application, workload: Workload, flavors: Flavors) -> Application:
+    """Return the gang with the size and the flavors of its admission, or as it asks for one."""
+    groups: dict[str, TaskGroup] = {group.name: group for group in app.task_groups}
+    assignments, dropped = {each.name: each for each in workload.admission}, []
+    for pod_set in workload.pod_sets:
+        own, names = assignments.get(pod_set.name), [name for name in pod_set.task_groups if name in groups]
+        chosen = [flavors[name] for _, name in own.flavors] if own else []
+        count = own.count if own else pod_set.count
+        for name in names:
+            group = replace(groups[name], constraints=with_flavors(pod_set.constraints, pod_set, chosen))
+            if pod_set.min_count < pod_set.count:  # partial admission
+                size = min(group.max_pods, count) if names[1:] else count
+                least = size if own else min(group.min_member if names[1:] else pod_set.min_count, size)
+                group = replace(group, min_member=least, size=size if size > least else None) if size else group
+                dropped += [name] * (not size)
+                count -= size
+            groups[name] = group
+    app = replace(app, task_groups=tuple(groups.values()), min_members=None if workload.admission else app.min_members)
+    return without_groups(app, dropped) if dropped else app

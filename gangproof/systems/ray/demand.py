@@ -119,12 +119,12 @@ class RayAnalysis:
                 advice = (
                     f"Yes. It starts once idle nodes have timed out, after {self._idle_seconds(nodes)} s of idleness."
                 )
-                return replace(answer, outlook=Outlook.WAIT, advice=advice)
+                return replace(answer, outlook=Outlook.WAIT, advice=advice, after_timeouts=tuple(nodes))
             return replace(answer, outlook=Outlook.WAIT, advice="Yes. It fits after other work finishes.")
         if fate.starts is Starts.SOMETIMES:
             good, bad = (", ".join(map(describe, each)) for each in (fate.good, fate.bad))
             advice = f"It depends on the order. It starts if: {good}. It never starts after: {bad}."
-            return replace(answer, advice=advice)
+            return replace(answer, advice=advice, depends_on_order=True)
         if fate.starts is Starts.UNKNOWN:
             return answer
         if not self.export.autoscales and self._starts_with_autoscaler(index):

@@ -147,13 +147,17 @@ class Workload:
     namespace_matches: bool = True
     uid: str = ""
     is_ready: bool = False
-    """Whether it has the condition PodsReady."""
+    """Whether all its pods have been ready since its admission."""
     requeues: int = 0
     """How often a timeout of ``WaitForPodsReady`` has evicted it."""
     requeued_at: int = 0
     """When such a timeout last evicted it, in microseconds since 1970. 0 if none did."""
-    needs_all_pods: bool = True
-    """False for a Job that is not Indexed: its pods finish one by one, and make room for the others."""
+    backoff: str = ""
+    """When it returns to its queue after that eviction. Empty if it has."""
+    is_nominated: bool = False
+    """Whether the scheduler has chosen it and only waits for ``blockAdmission``. It is then admitted first."""
+    has_uncreated_pods: bool = False
+    """Whether its gang shows only the pods that exist, so that the pod sets alone have its size."""
 
 
 @dataclass(frozen=True, slots=True)

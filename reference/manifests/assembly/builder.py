@@ -95,6 +95,8 @@ class ClusterBuilder:
         """The namespace, kind and name of each workload that has finished."""
         self.parts: dict[str, Sequence[Part]] = {}
         """The parts of each gang."""
+        self.contested_namespaces: set[str] = set()
+        """The namespaces whose ResourceQuota has no room for all jobs, although no pod is on hold for it."""
         self.resource_quotas: tuple[ResourceQuota, ...] = ()
         self._entries: dict[str, _Entry] = {}
         self._latest = max((pod.created or 0 for pod in pods), default=0)

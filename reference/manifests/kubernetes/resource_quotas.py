@@ -59,6 +59,7 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
         if (pod := part.pods[-1]).is_template and pod.workload:
             _note_object_counts(builder, gang, pod.workload.source, is_refused=pod in refused)
     namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
+    namespaces |= builder.contested_namespaces
     for source in (each for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces):
         quota, charges = _Quota(builder, source), []
         for gang, part in parts:

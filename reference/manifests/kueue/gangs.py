@@ -20,9 +20,17 @@ from reference.cluster import (
     ReasonCode,
     TopologyConstraint,
 )
+from reference.cluster.controller import PodLoss
 from reference.cluster.flavor_quota import QuotaNode, infer_assignment, quota_tree, usage_of
 from reference.cluster.flavors import Flavors
-from reference.cluster.settings.kueue import PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
+from reference.cluster.settings.kueue import (
+    PodSet,
+    PodSetAssignment,
+    PreemptionPolicy,
+    ResourceFlavor,
+    TopologyRequest,
+    Workload,
+)
 from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.assembly.gangs import Part, levels_down_to, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
@@ -41,6 +49,7 @@ from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod
 from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
 from reference.manifests.kueue.waiting import admission_gate, awaited, with_readiness
+from reference.manifests.workloads import Workload as Job
 from reference.parsing.document import Field
 
 PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
@@ -82,6 +91,7 @@ class KueueGangs:
     def read(self, units: Mapping[Pod, Unit]) -> None:
         """Add every Workload, and the gangs of the managed pods that have none yet."""
         groups, pods = Groups(self.builder.index.of(GROUP, "Workload")), list(units)
+        self._spare_suspended(units)
         singly = {id(pod.workload) for pod, unit in units.items() if unit is Unit.POD}
         for pod in pods:
             if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED and units[pod] is Unit.JOB:
@@ -115,16 +125,22 @@ class KueueGangs:
                     )
                     self.builder.notices.caveat(workload.source.field, Caveat("queue label", text))
 
+    def _spare_suspended(self, units: Mapping[Pod, Unit]) -> None:
+        """Kueue preempts a job by suspending it, and the pods that end then do not count as failures."""
+        policies = {each for q in self.queues.specs for each in (q.within_cluster_queue, q.reclaim_within_cohort)}
+        jobs: dict[int, Job] = {}
+        for pod, unit in units.items() if policies - {PreemptionPolicy.NEVER} else ():
+            if unit is Unit.JOB and (job := pod.workload) and job.controller.on_pod_loss is PodLoss.ABORT:
+                controller = replace(job.controller, on_pod_loss=PodLoss.REPLACE, loss_rule="")
+                pod.workload = jobs.setdefault(id(job), replace(job, controller=controller))
+
     def _within_resource_quotas(self, pods: Sequence[Pod]) -> Sequence[Pod]:
-        """Only admitted jobs create pods, so each job is checked alone, and competition among them is a caveat."""
+        """Only admitted jobs create pods, so each job is checked alone, and the model lets them compete."""
         together = {pod.namespace for pod in within_quotas(self.builder, pods) if _is_over_quota(pod)}
         result = [pod for pod in pods if pod.namespace not in together]
         for own in by_workload(pod for pod in pods if pod.namespace in together).values():
             result += within_quotas(self.builder, own)
-        allowed = [pod for pod in result if pod.namespace in together and not pod.hold]
-        for namespace in {pod.namespace for pod in within_quotas(self.builder, allowed) if _is_over_quota(pod)}:
-            text = f"a ResourceQuota of namespace {namespace} has no room for all its jobs: admitted ones may lack pods"
-            self.builder.notices.caveats[Caveat("ResourceQuota", text)] = None
+        self.builder.contested_namespaces = together
         return result
 
     def _stored(self, each: Object, pods: list[Pod]) -> None:
@@ -172,7 +188,6 @@ class KueueGangs:
             reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
             is_evicted=each.has_condition("Evicted"),
             uid=each.metadata.optional("uid", Field.string, ""),
-            needs_all_pods=_needs_all_pods(pods),
         )
         workload, hold = self._queued(with_readiness(workload, each), queue, local, each.namespace)
         if admission is None and gates["AdmissionGatedBy"] and (gate := admission_gate(each.annotations())):
@@ -182,7 +197,7 @@ class KueueGangs:
             hold = Reason("the Workload is not active", ReasonCode.SUSPENDED)
         status = builder.add(
             each,
-            header,
+            replace(header, is_gang=_needs_all_pods(pods)),
             parts,
             pods,
             hold=hold or awaited(each) or _lost_pods(members, sum(part.size for part in parts)),
@@ -214,6 +229,13 @@ class KueueGangs:
     def _record(self, workload: Workload, status: GangStatus) -> None:
         if workload.queue and (workload.admission or status.state is not GangState.FINISHED):
             self._workloads.append(replace(workload, name=status.name))
+        if workload.queue and not workload.admission and status.state is not GangState.FINISHED:
+            spec = self._tree[workload.queue].spec
+            options = (each for pod_set in workload.pod_sets for each in self.flavors.options(spec, pod_set).values())
+            names = {flavor.name for each in options for flavor in each}
+            for check in (each for each in spec.admission_checks if not each.flavors or names & {*each.flavors}):
+                text = f"admission check {check.name} is not modelled: new Workloads are assumed to pass it"
+                self.builder.notices.caveats[Caveat("spec.admissionChecks", text, status.name)] = None
 
     def _queued(self, workload: Workload, queue: str, local: str, namespace: str) -> tuple[Workload, Reason | None]:
         """Apply the stop policies and the namespace selector. Also return why a waiting Workload is not considered."""
@@ -295,15 +317,14 @@ class KueueGangs:
         header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
-        implied = replace(
-            implied, reserved_at=first.created or 0, is_ready=is_ready, needs_all_pods=_needs_all_pods(pods)
-        )
+        implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)
         implied, hold = self._queued(implied, queue, local, first.namespace)
         if named and not is_running:
             hold = hold or self._missing_class(named.string(), workload.source.field if workload else first.source)
         marks = workload.source.annotations() if workload and is_job else first.annotations
         if not is_running and gates["AdmissionGatedBy"] and (gate := admission_gate(marks)):
             implied, hold = replace(implied, is_queued=False), hold or gate
+        header = replace(header, is_gang=_needs_all_pods(pods))
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
 
@@ -428,10 +449,13 @@ def _by_name(entries: list[Field]) -> dict[str, Field]:
 
 
 def _needs_all_pods(pods: Sequence[Pod]) -> bool:
-    """The pods of a Job that is not Indexed cannot address each other, so they are taken to work alone."""
-    job = pods[0].workload.source if pods and pods[0].workload else None
-    is_plain = job is not None and job.group == "batch" and text_at(job.spec, "completionMode") != "Indexed"
-    return not is_plain
+    """The pods of a Job that is not Indexed cannot address each other, and Spark runs with any number of executors."""
+    workload = pods[0].workload if pods else None
+    if workload is None or workload.gang is not None:
+        return True
+    job = workload.source
+    is_indexed = text_at(job.spec, "completionMode") == "Indexed"
+    return is_indexed if job.group == "batch" else job.group != "sparkoperator.k8s.io"
 
 
 def _count(text: Field, most: int, what: str) -> int:

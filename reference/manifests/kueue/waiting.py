@@ -23,14 +23,9 @@ def admission_gate(annotations: Texts) -> Reason | None:
 
 
 def awaited(workload: Object) -> Reason | None:
-    """Return the admission check or the backoff that a Workload waits for."""
+    """Return the admission check that a Workload waits for."""
     checks = [each for each in workload.status.list_of("admissionChecks") if text_at(each, "state") != "Ready"]
     if workload.status.get("admission") is None:
-        until, condition = section(workload.status, "requeueState").get("requeueAt"), workload.condition("Requeued")
-        if until and condition and not workload.has_condition("Requeued"):
-            time, cause = until.scalar(), text_at(condition, "message")
-            text = f"it was evicted and is not requeued before {time}" + (f": {cause}" if cause else "")
-            return Reason(text, ReasonCode.SUSPENDED, until=time)
         checks = [each for each in checks if text_at(each, "state") in ("Retry", "Rejected")]
         return _check(checks[0], "") if checks else None
     return _check(checks[0], "has quota, but ") if checks and not workload.has_condition("Admitted") else None
@@ -44,11 +39,16 @@ def _check(check: Field, start: str) -> Reason:
 
 def with_readiness(workload: Workload, stored: Object) -> Workload:
     """Add the state that ``waitForPodsReady`` keeps."""
-    evicted = stored.condition("Evicted")
+    evicted, ready = stored.condition("Evicted"), stored.condition("PodsReady")
+    reserved = None if workload.admission else stored.condition("QuotaReserved")
+    until = section(stored.status, "requeueState").get("requeueAt")
+    is_out = stored.condition("Requeued") and not stored.has_condition("Requeued") and not workload.admission
     has_timed_out = evicted is not None and text_at(evicted, "reason") == "PodsReadyTimeout"
     return replace(
         workload,
-        is_ready=stored.has_condition("PodsReady"),
+        is_ready=stored.has_condition("PodsReady") or bool(ready and text_at(ready, "reason") == "WaitForRecovery"),
+        is_nominated=bool(reserved and text_at(reserved, "reason") in ("Waiting", "WaitingForPodsReady")),
+        backoff=until.scalar() if until and is_out else "",
         requeues=whole_number(section(stored.status, "requeueState").get("count"), 0),
         requeued_at=(timestamp(evicted.get("lastTransitionTime")) if evicted and has_timed_out else None) or 0,
     )

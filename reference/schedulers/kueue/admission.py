@@ -32,7 +32,8 @@ class Admission:
         self.state, self._limit = state, limit
         self.order: list[WorkloadState] = []
         """The admissions of this run. A victim can appear again."""
-        self.is_blocked = False
+        self.blocked: WorkloadState | None = None
+        """The Workload at which the limit stopped the run."""
         self.workloads = {each.name: each for each in state.holders()}
         self.lines: defaultdict[QuotaNode, list[WorkloadState]] = defaultdict(list)
         self.preemptors: dict[WorkloadState, WorkloadState | None] = {}
@@ -50,6 +51,7 @@ class Admission:
         for spec in waiting:
             self.workloads[spec.name] = state.track(spec)
             self._enqueue(self.workloads[spec.name])
+        self._nominated = {each.queue: each for each in self.workloads.values() if each.spec.is_nominated}
 
     def run(self) -> None:
         """Admit and evict until nothing changes."""
@@ -98,7 +100,7 @@ class Admission:
         seen = set()
         stopped = {queue for root in self.loops for queue in root.walk()}
         while heads := [self._head(queue) for queue, line in self.lines.items() if line and queue not in stopped]:
-            if self.is_blocked:
+            if self.blocked:
                 return
             progress = (len(self.log), *((h, self._failures.get(h), *h.next_flavor.items()) for h in heads))
             if progress in seen:
@@ -108,8 +110,12 @@ class Admission:
 
     def _head(self, queue: QuotaNode) -> WorkloadState:
         """A BestEffortFIFO queue keeps a preemptor in front until it is admitted."""
-        sticky = self._sticky.get(queue)
+        first = self._nominated.get(queue)
+        sticky = first if first and self._goes_first(first) else self._sticky.get(queue)
         return sticky if sticky is not None and sticky in self.lines[queue] else self.lines[queue][0]
+
+    def _goes_first(self, workload: WorkloadState) -> bool:
+        return workload.spec.is_nominated and workload not in self._failures
 
     def _cycle(self, heads: list[WorkloadState]) -> None:
         """Nominate every head against the same usage, then admit those that still fit."""
@@ -140,7 +146,7 @@ class Admission:
                 if not (fits and has_domains and victims.keys().isdisjoint(found.victims)):
                     continue
                 if not found.victims and len(self.order) + len(admitted) == self._limit:
-                    self.is_blocked = True
+                    self.blocked = head
                     break
                 victims |= dict.fromkeys(found.victims, head)
                 if not found.victims:
@@ -152,7 +158,9 @@ class Admission:
         self._commit(admitted, victims)
 
     def _in_order(self, nominations: Mapping[WorkloadState, Nomination]) -> Iterator[WorkloadState]:
-        settings = self.state.settings
+        settings, first = self.state.settings, [head for head in nominations if self._goes_first(head)]
+        yield from first
+        nominations = {head: each for head, each in nominations.items() if head not in first}
         if not settings.fair_sharing:
             yield from sorted(nominations, key=lambda head: (nominations[head].borrowing, head.cohort_rank(settings)))
             return

@@ -50,6 +50,8 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str]) -> Schedule
     for i, each in enumerate(run.state.holders(), first):
         if (app := left.get(each.name) or restarted.get(each.name)) and app.task_groups:
             gangs.append(replace(pods.of(app, each), submitted=i))
+    if not gangs:
+        return ScheduleResult("kubernetes", Placement((), ()))
     statuses = tuple(each for each in cluster.statuses if each.name not in run.workloads)
     result = kubernetes.schedule(replace(after, applications=tuple(gangs), statuses=statuses))
     return replace(result, placement=pods.merged(result.placement, left))

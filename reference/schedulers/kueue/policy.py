@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
+from reference.cluster.settings.kueue import KueueSettings
 from reference.errors import sample
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
@@ -16,7 +17,7 @@ from reference.framework.reasons import reworded
 from reference.schedulers import kubernetes
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.binding import bind
-from reference.schedulers.kueue.reasons import why_evicted, why_looping, why_no_quota
+from reference.schedulers.kueue.reasons import why_backing_off, why_evicted, why_looping, why_no_quota
 from reference.schedulers.kueue.state import State, WorkloadState
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
@@ -44,11 +45,33 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     check_names("kueue", options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
-    no_domain: dict[str, str] = {}
-    required = {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
-    limit = None
+    return admit_and_bind(cluster)[0]
+
+
+def admit(cluster: Cluster) -> tuple[Placement, Admission]:
+    """Run Kueue alone: reserve quota and evict, but bind no pod. A backoff may end at any time, so it is ignored."""
+    settings, limit = cluster.settings.kueue or KueueSettings(), None
+    if settings.pods_ready and settings.pods_ready.block_admission:
+        unready = {*(app.name for app in cluster.applications), *cluster.on_hold()}
+        limit = int(not any(each.admission and each.name in unready for each in settings.workloads))
+    run = _admit(cluster, (), limit)
+    if _required_topology(cluster).intersection(_without_domains(run)):  # only kube-scheduler can tell if they fit
+        run = _admit(cluster, _required_topology(cluster), limit)
+    return _with_quota(Placement((), (), evictions=tuple(sorted(_evictions(cluster, run)))), run), run
+
+
+def bind_admitted(cluster: Cluster) -> ScheduleResult:
+    """Run kube-scheduler alone, on the waiting pods of the Workloads that have quota."""
+    return bind(cluster, Admission(State(cluster), ()), ())
+
+
+def admit_and_bind(cluster: Cluster, withheld: Mapping[str, str] = {}) -> tuple[ScheduleResult, Admission]:
+    """Run both schedulers until nothing changes. ``withheld`` are Workloads to leave pending, with the reason."""
+    settings, limit, required = cluster.settings.kueue or KueueSettings(), None, _required_topology(cluster)
+    names = {app.name for app in cluster.applications}
+    left_out = {w.name: why_backing_off(w) for w in settings.workloads if w.backoff and w.name in names} | {**withheld}
     while True:
-        run = _admit(cluster, no_domain, limit)
+        run = _admit(cluster, left_out, limit)
         evictions = tuple(_evictions(cluster, run))
         bound = bind(cluster, run, {each.victim for each in evictions})
         placed = bound.placement
@@ -62,26 +85,38 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
                 break
         for name in failed:
             text = f"no topology domain has room: {placed.pending[name]}"
-            no_domain[name] = Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
+            left_out[name] = Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
     placement = replace(
-        placed,
-        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed, unready)), **no_domain}.items())),
+        _with_quota(placed, run),
+        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed, unready)), **left_out}.items())),
         evictions=tuple(sorted((*evictions, *placed.evictions))),
-        flavors=tuple(sorted(_reservations(run))),
-        released=tuple(sorted(run.released)),
     )
-    return ScheduleResult("kueue", placement, (*run.log, *bound.log), (*_caveats(cluster, run), *bound.caveats))
+    caveats = (*_caveats(cluster, run), *bound.caveats)
+    return ScheduleResult("kueue", placement, (*run.log, *bound.log), caveats), run
 
 
-def _admit(cluster: Cluster, withdrawn: Mapping[str, str], limit: int | None) -> Admission:
+def is_queued_despite(hold: Reason) -> bool:
+    """Return whether a hold concerns only the pods. Kueue ignores scheduling gates and ResourceQuotas."""
+    is_gated = hold.code is ReasonCode.GATED and not {"check", "annotation"} & hold.details.keys()
+    return is_gated or "quota" in hold.details or "transient" in hold.details
+
+
+def _with_quota(placement: Placement, run: Admission) -> Placement:
+    return replace(placement, flavors=tuple(sorted(_reservations(run))), released=tuple(sorted(run.released)))
+
+
+def _required_topology(cluster: Cluster) -> set[str]:
+    return {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
+
+
+def _admit(cluster: Cluster, withdrawn: Collection[str], limit: int | None) -> Admission:
     state = State(cluster)
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
     managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
     waiting = list(map(flavors.workload, managed))
-    # Kueue ignores scheduling gates and ResourceQuotas, and finds a wrong namespace only in the Workload's turn.
+    # Kueue finds a wrong namespace only in the Workload's turn.
     for name, hold in cluster.on_hold().items():
-        held = flavors.workloads.get(name)
-        if held and (hold.code is ReasonCode.GATED or "quota" in hold.details or not held.namespace_matches):
+        if (held := flavors.workloads.get(name)) and (is_queued_despite(hold) or not held.namespace_matches):
             waiting.append(held)
     run = Admission(state, sorted((w for w in waiting if w.name not in skipped), key=lambda w: w.name), limit)
     run.run()

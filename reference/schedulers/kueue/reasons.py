@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import resource_name, show
-from reference.cluster.settings.kueue import PreemptionPolicy
+from reference.cluster.settings.kueue import PreemptionPolicy, Workload
 from reference.errors import sample
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.assignment import Nomination, Nominator
@@ -22,6 +22,13 @@ def why_evicted(run: Admission, victim: WorkloadState) -> Reason:
     if victim.admission:
         text += f", and restarts in flavor {', '.join(sorted({flavor for flavor, _ in victim.usage}))}"
     return Reason(text, ReasonCode.PREEMPTED, preemptor=preemptor.name if preemptor else "")
+
+
+def why_backing_off(workload: Workload) -> Reason:
+    """Return the reason of a Workload that is not back in its queue after an eviction."""
+    return Reason(
+        f"it was evicted and is not requeued before {workload.backoff}", ReasonCode.SUSPENDED, until=workload.backoff
+    )
 
 
 def why_looping(loop: list[str]) -> Reason:

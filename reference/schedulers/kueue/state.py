@@ -73,7 +73,7 @@ class State:
             workload.admission, workload.usage = self.topologies.adopt(spec), usage_of(spec.admission)
             workload.reserved_at, workload.is_evicted = spec.reserved_at, spec.is_evicted
             self.admitted[workload.queue][spec.name] = workload
-        self._clock = max((spec.reserved_at for spec in held), default=0)
+        self._clock = max([cluster.taken_at or 0, *(spec.reserved_at for spec in held)])
 
     def track(self, spec: Workload) -> WorkloadState:
         """Return the state of a Workload without quota."""

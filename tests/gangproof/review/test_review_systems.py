@@ -40,7 +40,7 @@ SUBOPTIMAL = [each["problem"] for each in json.loads((ROOT / "tests/reference/ra
     ("example", "system", "policy", "checked"),
     [
         ("volcano-queues", None, "volcano", 4),
-        ("kueue-cohort", None, "kueue", 0),
+        ("kueue-cohort", None, "kueue", 4),
         ("podgroup-topology", None, "kubernetes", 4),
         ("raycluster", None, "ray", 4),
         ("spark-gangs", "coscheduling", "kubernetes", 0),

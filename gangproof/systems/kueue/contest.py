@@ -1,0 +1,214 @@
+"""The Workloads that can compete for quota and nodes in some run: those that wait, and those that they may evict."""
+
+from __future__ import annotations
+
+import itertools
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.verification.bounds import Room
+from gangproof.analysis.verification.inventory import Inventory
+from gangproof.systems.kueue.room import Pods, Rival
+from reference.cluster import PODS, Application, GangState, Resources, RunningPod
+from reference.cluster.flavor_quota import FlavorResource, QuotaNode, quota_tree, usage_of
+from reference.cluster.flavors import Flavors, with_flavors
+from reference.cluster.settings.kueue import KueueSettings, PodSet, PreemptionPolicy, ResourceFlavor, Workload
+from reference.framework.scores import HOSTNAME
+from reference.schedulers.kueue.policy import is_queued_despite
+
+_MAX_CHOICES: Final = 64
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """One gang. ``workload`` is None if Kueue does not manage it."""
+
+    app: Application
+    workload: Workload | None
+    rival: Rival
+    is_victim: bool
+    needs_admission: bool
+    is_pinned: bool
+    """Whether Kueue reserves its nodes together with its quota."""
+    has_topology: bool
+    is_understood: bool
+    """False if ``rival`` leaves out some choices of flavors."""
+
+
+class Contest:
+    """``tree`` is charged with the quota that is never released."""
+
+    def __init__(self, inventory: Inventory) -> None:
+        cluster = inventory.cluster
+        self.inventory, self.settings = inventory, cluster.settings.kueue or KueueSettings()
+        self.flavors, self.tree = Flavors(self.settings), quota_tree(self.settings.queues)
+        self.workloads = {
+            n: w for n, w in self.flavors.workloads.items() if n in inventory.gangs and w.queue in self.tree
+        }
+        unknown = (app for name, app in inventory.left.items() if name not in self.workloads and app.queue in self.tree)
+        self.workloads |= {app.name: self.flavors.workload(app) for app in unknown}
+        holds = ((w, hold) for name, w in self.workloads.items() if (hold := inventory.gangs[name].hold))
+        self.held = [w.name for w, hold in holds if w.admission or (w.is_queued and is_queued_despite(hold))]
+        """The gangs on hold that have quota or may get it, and then keep it."""
+        self.victims = self._victims()
+        evicted = {name: self._requeued(name) for name in self.victims}
+        variant = replace(
+            cluster,
+            applications=tuple((inventory.left | evicted).values()),
+            running=tuple(pod for pod in cluster.running if pod.application not in evicted),
+            statuses=tuple(
+                replace(g, definition=evicted[n], state=GangState.WAITING, succeeded=0) if n in evicted else g
+                for n, g in inventory.gangs.items()
+            ),
+        )
+        self.room = Room(Inventory(variant) if evicted else inventory)
+        self.entries = {app.name: self._entry(app) for app in variant.applications}
+        for name in {*inventory.staying, *self.held} - self.entries.keys():
+            if workload := self.workloads.get(name):
+                self.tree[workload.queue].charge(usage_of(workload.admission))
+
+    def root(self, workload: Workload) -> QuotaNode:
+        """Return the top cohort of the Workload's queue, or that queue."""
+        return self.tree[workload.queue].path()[-1]
+
+    def most_usage(self, workload: Workload, *, may_change: bool = False) -> Counter[FlavorResource]:
+        """Return the quota that it may hold in each flavor, whichever it gets."""
+        usage = usage_of(workload.admission)
+        if workload.admission and not may_change:
+            return usage
+        spec, possible = self.tree[workload.queue].spec, Counter[FlavorResource]()
+        for pod_set in workload.pod_sets:
+            charged = self.flavors.charged(spec, pod_set.request)
+            for group, options in self.flavors.options(spec, pod_set).items():
+                possible.update(
+                    {(f.name, r): charged.get(r, 0) * pod_set.count for f in options for r in group.resources}
+                )
+        return usage | possible
+
+    @cached_property
+    def crowded(self) -> set[QuotaNode]:
+        """The cohorts whose quota may not have room for all their Workloads at once."""
+        tree = quota_tree(self.settings.queues)
+        present = [
+            w for w in self.workloads.values() if w.admission or w.name in self.inventory.left or w.name in self.held
+        ]
+        usages = [(each, self.most_usage(each)) for each in present]
+        for each, usage in usages:
+            tree[each.queue].charge(usage)
+        return {self.root(each) for each, usage in usages if any(tree[each.queue].available(key) < 0 for key in usage)}
+
+    def _victims(self) -> list[str]:
+        """Return the batch Workloads with quota that a waiting one, or one of its victims, may preempt."""
+        gangs, found = self.inventory.gangs, set[str]()
+        admitted = {
+            n: w
+            for n, w in self.workloads.items()
+            if w.admission and n not in self.held and n not in self.inventory.services
+        }
+        queue = [
+            w for n, w in self.workloads.items() if not w.admission and (n in self.inventory.left or n in self.held)
+        ]
+        found.update(name for name, each in admitted.items() if each.is_evicted)
+        if self.settings.pods_ready:
+            found.update(admitted.keys() & self.inventory.left.keys())
+        queue += [admitted[name] for name in found]
+        while queue:
+            own = queue.pop()
+            spec, root, priority = self.tree[own.queue].spec, self.root(own), gangs[own.name].definition.priority
+            if (
+                root not in self.crowded
+                or spec.within_cluster_queue is spec.reclaim_within_cohort is PreemptionPolicy.NEVER
+            ):
+                continue
+            keys = self.most_usage(own, may_change=True).keys()
+            for name, other in admitted.items():
+                policy = spec.within_cluster_queue if other.queue == own.queue else spec.reclaim_within_cohort
+                limit = priority + (policy is PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY)
+                if name in found or policy is PreemptionPolicy.NEVER or self.root(other) is not root:
+                    continue
+                if policy is PreemptionPolicy.ANY or gangs[name].definition.priority < limit:
+                    if any((flavor, resource) in keys for each in other.admission for resource, flavor in each.flavors):
+                        found.add(name)
+                        queue.append(other)
+        return sorted(name for name in found if gangs[name].definition.task_groups)
+
+    def _requeued(self, name: str) -> Application:
+        app, pod_sets = self.inventory.gangs[name].definition, self.workloads[name].pod_sets
+        own = {group: each.constraints for each in pod_sets for group in each.task_groups}
+        spec, groups = self.tree[app.queue].spec, []
+        for group in app.task_groups:
+            pod_set = next((each for each in pod_sets if group.name in each.task_groups), None)
+            options = [f for each in self.flavors.options(spec, pod_set).values() for f in each] if pod_set else []
+            if pod_set and len(set(options)) > 1:  # the nodes of any of them
+                tolerations = (*own[group.name].tolerations, *(each for f in options for each in f.tolerations))
+                group = replace(group, constraints=replace(own[group.name], tolerations=tolerations))
+            groups.append(group)
+        return replace(app, task_groups=tuple(groups))
+
+    def _entry(self, app: Application) -> Entry:
+        name, workload = app.name, self.workloads.get(app.name)
+        bound = [
+            Pods(size, count, count, (({}, frozenset({node})),))
+            for (size, node), count in Counter((p.resources, p.node) for p in self._odd_pods(name, workload)).items()
+        ]
+        if workload is None:
+            own = [
+                Pods(g.pod_resource, g.max_pods, g.max_pods, (({}, self.room.eligible(g.constraints)),))
+                for g in app.task_groups
+            ]
+            has_settings = self.inventory.cluster.settings.kueue is not None  # otherwise any queue has a quota
+            return Entry(app, None, Rival(name, None, [*own, *bound]), False, False, False, False, has_settings)
+        workload, is_victim = self.flavors.workload(app), name in self.victims
+        choices = [
+            list(itertools.islice(self._choices(workload, each, is_victim), _MAX_CHOICES)) for each in workload.pod_sets
+        ]
+        pods = [self._pods(workload, each, own) for each, own in zip(workload.pod_sets, choices, strict=True)]
+        levels = [[f.levels for f in choice.values() if f.levels] for own in choices for choice in own]
+        return Entry(
+            app,
+            workload,
+            Rival(name, self.tree[workload.queue], [*pods, *bound], has_quota=bool(workload.admission)),
+            is_victim,
+            is_victim or not workload.admission,
+            bool(levels) and all(any(each[-1] == HOSTNAME for each in own) for own in levels),
+            any(levels),
+            all(len(own) < _MAX_CHOICES for own in choices),
+        )
+
+    def _odd_pods(self, name: str, workload: Workload | None) -> Iterator[RunningPod]:
+        """Yield the bound pods that no pod set describes, as when a webhook has added a container."""
+        sizes = {group: _pod(each) for each in (workload.pod_sets if workload else ()) for group in each.task_groups}
+        return (pod for pod in self.inventory.pods.get(name, ()) if sizes.get(pod.task_group) != pod.resources)
+
+    def _choices(self, workload: Workload, pod_set: PodSet, is_victim: bool) -> Iterator[dict[str, ResourceFlavor]]:
+        for each in workload.admission:
+            if each.name == pod_set.name:
+                yield {resource: self.flavors[flavor] for resource, flavor in each.flavors}
+        if is_victim or not workload.admission:
+            options = self.flavors.options(self.tree[workload.queue].spec, pod_set)
+            for chosen in itertools.product(*options.values()):
+                yield {r: flavor for group, flavor in zip(options, chosen, strict=True) for r in group.resources}
+
+    def _pods(self, workload: Workload, pod_set: PodSet, choices: list[dict[str, ResourceFlavor]]) -> Pods:
+        request, charged = _pod(pod_set), self.flavors.charged(self.tree[workload.queue].spec, pod_set.request)
+        bound = frozenset(
+            p.node for p in self.inventory.pods.get(workload.name, ()) if p.task_group in pod_set.task_groups
+        )
+        found = []
+        for choice in choices:
+            flavors = {r: flavor.name for r, flavor in choice.items() if charged.get(r) == request.amount(r)}
+            found.append(
+                (
+                    flavors,
+                    self.room.eligible(with_flavors(pod_set.constraints, pod_set, dict.fromkeys(choice.values()))),
+                )
+            )
+        least = min([pod_set.min_count, *(each.count for each in workload.admission if each.name == pod_set.name)])
+        return Pods(request, pod_set.count, least, tuple(found), bound)
+
+
+def _pod(pod_set: PodSet) -> Resources:
+    return pod_set.request + Resources({PODS: 1})

@@ -1,0 +1,267 @@
+"""Small Kueue clusters, and a search of all their runs that shares no code with gangproof.
+
+Pods ask for one CPU and some GPUs. kube-scheduler then prefers the nodes with the fewest pods, with ties at random.
+"""
+
+from __future__ import annotations
+
+from random import Random
+from typing import NamedTuple
+
+from bench.peers.kueue.clusters import config_map, kueue_object
+
+GPU = "nvidia.com/gpu"
+
+
+class Job(NamedTuple):
+    name: str
+    queue: int
+    count: int
+    size: int
+    priority: int
+    is_indexed: bool
+
+
+class Admitted(NamedTuple):
+    job: int
+    flavor: str
+    nodes: tuple[int, ...]
+    waiting: int
+    is_running: bool
+
+
+class State(NamedTuple):
+    absent: frozenset[int]
+    ages: tuple[int, ...]
+    queued: frozenset[int]
+    admitted: tuple[Admitted, ...]
+    started: frozenset[int]
+
+
+class World:
+    def __init__(self, seed):
+        random = Random(seed)
+        self.flavors = ["a", "b"] if random.random() < 0.25 else ["a"]
+        self.nodes = [
+            (self.flavors[i % len(self.flavors)], random.choice([2, 3, 4, 4])) for i in range(random.randint(2, 3))
+        ]
+        self.service = random.choice([0, 0, 1])  # GPUs on the first node
+        self.has_cohort = random.random() < 0.4
+        queues = 2 if self.has_cohort else random.randint(1, 2)
+        total = {f: sum(gpus for own, gpus in self.nodes if own == f) for f in self.flavors}
+        self.quota = [
+            {f: max(n * random.choice([2, 3, 4, 4, 4, 6]) // (4 * queues), 1) for f, n in total.items()}
+            for _ in range(queues)
+        ]
+        self.strict = [random.random() < 0.2 and not self.has_cohort for _ in range(queues)]
+        self.preempts = not self.has_cohort and len(self.flavors) == 1 and random.random() < 0.4
+        self.blocks = len(self.flavors) == 1 and random.random() < 0.15
+        self.jobs = [
+            Job(
+                f"j{i}",
+                random.randrange(queues),
+                random.randint(1, 3),
+                random.choice([1, 1, 2, 2, 3]),
+                random.choice([0, 0, 1]),
+                random.random() < 0.8,
+            )
+            for i in range(random.randint(2, 4))
+        ]
+        numbers = range(len(self.jobs))
+        state = State(frozenset(), tuple(numbers), frozenset(numbers), (), frozenset())
+        for i in numbers[: random.randint(0, len(self.jobs) - 1)]:
+            if flavor := self.flavor_for(state, i):
+                state = self.admit(state, i, flavor)
+        while following := list(self.bindings(state)):
+            state = random.choice(following)
+        self.snapshot = state
+
+    def used(self, state, queue, flavor):
+        own = (each for each in state.admitted if each.flavor == flavor and queue in (None, self.jobs[each.job].queue))
+        return sum((len(each.nodes) + each.waiting) * self.jobs[each.job].size for each in own)
+
+    def flavor_for(self, state, i):
+        job = self.jobs[i]
+        for flavor in self.flavors:
+            if self.has_cohort:
+                room = sum(each[flavor] for each in self.quota) - self.used(state, None, flavor)
+            else:
+                room = self.quota[job.queue][flavor] - self.used(state, job.queue, flavor)
+            if job.count * job.size <= room:
+                return flavor
+        return None
+
+    def admit(self, state, i, flavor):
+        new = Admitted(i, flavor, (), self.jobs[i].count, False)
+        return state._replace(queued=state.queued - {i}, admitted=(*state.admitted, new))
+
+    def after_preemption(self, state, i):
+        """Evict the lowest priorities and the newest first, then spare those that are not needed."""
+        job = self.jobs[i]
+        lower = [
+            a
+            for a in state.admitted[::-1]
+            if self.jobs[a.job].queue == job.queue and self.jobs[a.job].priority < job.priority
+        ]
+
+        def without(victims):
+            returning = {each.job for each in victims if each.waiting + len(each.nodes) == self.jobs[each.job].count}
+            return state._replace(
+                admitted=tuple(a for a in state.admitted if a not in victims), queued=state.queued | returning
+            )
+
+        for n in range(1, len(lower) + 1 if self.preempts else 0):
+            if self.flavor_for(without(victims := lower[:n]), i):
+                for each in lower[: n - 1][::-1]:
+                    if self.flavor_for(without(fewer := [v for v in victims if v != each]), i):
+                        victims = fewer
+                return without(victims)
+        return None
+
+    def admissions(self, state):
+        is_blocked = self.blocks and any(each.waiting for each in state.admitted)
+        for queue, is_strict in enumerate(self.strict):
+            line = [i for i in state.ages if i in state.queued and self.jobs[i].queue == queue]
+            for i in sorted(line, key=lambda i: -self.jobs[i].priority)[: 1 if is_strict else None]:
+                if flavor := self.flavor_for(state, i):
+                    yield from [] if is_blocked else [self.admit(state, i, flavor)]
+                    break
+                if after := self.after_preemption(state, i):
+                    yield after
+                    break
+
+    def bindings(self, state):
+        free = [gpus - self.service * (n == 0) for n, (_, gpus) in enumerate(self.nodes)]
+        pods = [int(self.service and n == 0) for n in range(len(self.nodes))]
+        for each in state.admitted:
+            for n in each.nodes:
+                free[n] -= self.jobs[each.job].size
+                pods[n] += 1
+        for each in (each for each in state.admitted if each.waiting):
+            job = self.jobs[each.job]
+            fitting = [n for n, (flavor, _) in enumerate(self.nodes) if flavor == each.flavor and free[n] >= job.size]
+            for n in (n for n in fitting if pods[n] == min(pods[m] for m in fitting)):
+                runs = each.waiting == 1 or not job.is_indexed
+                new = each._replace(nodes=tuple(sorted((*each.nodes, n))), waiting=each.waiting - 1, is_running=runs)
+                admitted = tuple(new if other == each else other for other in state.admitted)
+                yield state._replace(admitted=admitted, started=state.started | {each.job} if runs else state.started)
+
+    def endings(self, state):
+        for each in (each for each in state.admitted if each.is_running):
+            for place in range(len(each.nodes)):
+                new = each._replace(nodes=each.nodes[:place] + each.nodes[place + 1 :])
+                yield state._replace(
+                    admitted=tuple(
+                        new if a == each else a for a in state.admitted if a != each or new.nodes or new.waiting
+                    )
+                )
+
+    def search(self, *, as_observed):
+        """Return the final states, and whether an Indexed Job can be left with a part of its pods."""
+        starts = [self.snapshot]
+        if not as_observed:
+            queued = self.snapshot.queued
+            starts.append(
+                self.snapshot._replace(
+                    absent=queued, queued=frozenset(), ages=tuple(i for i in self.snapshot.ages if i not in queued)
+                )
+            )
+        stack, final, is_partial = [(each, as_observed) for each in starts], [], False
+        seen = set(stack)
+        while stack:
+            state, is_opening = stack.pop()
+            quick = [*self.admissions(state), *self.bindings(state)]
+            is_opening &= bool(quick)
+            is_partial |= not quick and any(each.nodes and not each.is_running for each in state.admitted)
+            arrivals = (
+                state._replace(absent=state.absent - {i}, queued=state.queued | {i}, ages=(*state.ages, i))
+                for i in state.absent
+            )
+            following = quick if is_opening else [*quick, *self.endings(state), *arrivals]
+            final += [] if following else [state]
+            new = {(each, is_opening) for each in following} - seen
+            seen |= new
+            stack += new
+        return final, is_partial
+
+    def is_deadlock(self, state):
+        holders = [each for each in state.admitted if each.nodes]
+        return len(holders) > 1 and any(any(self.bindings(state._replace(admitted=(each,)))) for each in holders)
+
+    def objects(self):
+        settings = {"waitForPodsReady": {"timeout": "5m", "blockAdmission": True}} if self.blocks else {}
+        settings["resources"] = {"excludeResourcePrefixes": ["memory"]}
+        found = [
+            config_map(**settings),
+            *(kueue_object("ResourceFlavor", f, {"nodeLabels": {"pool": f}}) for f in self.flavors),
+        ]
+        for n, (flavor, gpus) in enumerate(self.nodes):
+            status = {"allocatable": {"cpu": 16, "memory": "64Gi", GPU: gpus}}
+            found.append(
+                {
+                    "apiVersion": "v1",
+                    "kind": "Node",
+                    "metadata": {"name": f"n{n}", "labels": {"pool": flavor}},
+                    "status": status,
+                }
+            )
+        for q, quotas in enumerate(self.quota):
+            flavors = [
+                {"name": f, "resources": [{"name": "cpu", "nominalQuota": 99}, {"name": GPU, "nominalQuota": n}]}
+                for f, n in quotas.items()
+            ]
+            spec = {
+                "namespaceSelector": {},
+                "cohortName": "all" if self.has_cohort else None,
+                "queueingStrategy": "StrictFIFO" if self.strict[q] else "BestEffortFIFO",
+                "preemption": {"withinClusterQueue": "LowerPriority" if self.preempts else "Never"},
+                "resourceGroups": [{"coveredResources": ["cpu", GPU], "flavors": flavors}],
+            }
+            found += [
+                kueue_object("ClusterQueue", f"q{q}", spec),
+                kueue_object("LocalQueue", f"q{q}", {"clusterQueue": f"q{q}"}),
+            ]
+        if self.service:
+            spec = _pod_spec(self.service) | {"restartPolicy": "Always", "nodeName": "n0"}
+            found.append({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "service"}, "spec": spec})
+        admitted = {each.job: each for each in self.snapshot.admitted}
+        for i, job in enumerate(self.jobs):
+            found += _job_objects(job, f"2026-01-01T00:0{i}:00Z", admitted.get(i))
+        return found
+
+
+def _pod_spec(gpus):
+    amounts = {"cpu": 1, "memory": "4Gi", GPU: gpus}
+    return {
+        "restartPolicy": "Never",
+        "containers": [{"name": "c", "resources": {"requests": amounts, "limits": amounts}}],
+    }
+
+
+def _job_objects(job, created, admitted):
+    metadata = {
+        "name": job.name,
+        "creationTimestamp": created,
+        "labels": {"kueue.x-k8s.io/queue-name": f"q{job.queue}"},
+    }
+    owned = {"ownerReferences": [{"kind": "Job", "name": job.name}], "creationTimestamp": created}
+    template = {"spec": _pod_spec(job.size)}
+    spec = {"parallelism": job.count, "completions": job.count, "suspend": not admitted, "template": template}
+    spec["completionMode"] = "Indexed" if job.is_indexed else "NonIndexed"
+    yield {"apiVersion": "batch/v1", "kind": "Job", "metadata": metadata, "spec": spec}
+    pod_sets = [{"name": "main", "count": job.count, "template": template}]
+    workload = kueue_object(
+        "Workload", job.name, {"queueName": f"q{job.queue}", "priority": job.priority, "podSets": pod_sets}
+    )
+    workload["metadata"] |= owned
+    if admitted:
+        assignment = {"name": "main", "flavors": dict.fromkeys(("cpu", GPU), admitted.flavor)}
+        assignment["resourceUsage"] = {"cpu": job.count, GPU: job.count * job.size}
+        workload["status"] = {"admission": {"clusterQueue": f"q{job.queue}", "podSetAssignments": [assignment]}}
+        for k, node in enumerate((*admitted.nodes, *[None] * admitted.waiting)):
+            own = _pod_spec(job.size) | {
+                "nodeSelector": {"pool": admitted.flavor},
+                "nodeName": None if node is None else f"n{node}",
+            }
+            yield {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": f"{job.name}-{k}", **owned}, "spec": own}
+    yield workload

@@ -1,0 +1,108 @@
+"""Verdicts and outlooks for Kueue in the situations that the random clusters lack."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bench.peers.kueue.clusters import HOST
+from gangproof.analysis.diagnosis import prospects
+from gangproof.analysis.verification import verify
+from gangproof.systems.kueue.backing import unbacked_quotas
+from tests.reference.test_kueue_policy import admitted, job, queue, run, waiting
+
+TIMEOUT = {"waitForPodsReady": {"timeout": "70s"}}
+BLOCKING = {"waitForPodsReady": {"timeout": "70s", "blockAdmission": True}}
+
+
+def indexed(name, pods):
+    found = job(name, pods)
+    found["spec"] |= {"completions": pods, "completionMode": "Indexed"}
+    return found
+
+
+def answers(*objects, **settings):
+    """Return the first letters of the four verdicts, and the diagnoses. Flavor a has 8 CPUs, and b has 4."""
+    cluster = run(*objects, **settings).cluster
+    pending = {each.gang.partition("/")[2]: each for each in prospects(cluster, "kueue").pending}
+    return "".join(each.verdict.value[0] for each in verify(cluster).results), pending
+
+
+@pytest.mark.parametrize(
+    ("quota", "make", "settings", "verdicts"),
+    [(8, indexed, {}, "vvhv"), (7, indexed, {}, "hhhh"), (8, indexed, BLOCKING, "hvhh"), (8, job, {}, "hhhh")],
+)
+def test_jobs_that_fit_only_in_turn_deadlock_if_they_are_admitted_together(quota, make, settings, verdicts):
+    assert answers(*queue("q", {"b": quota}), make("i", 4), make("j", 4), **settings)[0] == verdicts
+
+
+def test_only_quota_above_the_nodes_is_reported():
+    assert [len(list(unbacked_quotas(run(*queue("q", {"a": 8, "b": n})).cluster))) for n in (4, 5)] == [0, 1]
+
+
+def test_a_timeout_frees_the_quota_of_a_job_that_cannot_start():
+    objects = [*queue("q", {"b": 5}), waiting("v", 5, 1), waiting("w", 1)]
+    assert {name: each.outlook.value for name, each in answers(*objects)[1].items()} == {"v": "never", "w": "stuck"}
+    pending = answers(*objects, **TIMEOUT)[1]
+    assert (pending["v"].outlook.value, pending["w"].outlook.value) == ("never", "wait")
+    assert pending["w"].after_timeouts == ("default/v",)
+
+
+def test_a_workload_returns_after_its_backoff():
+    status = {
+        "conditions": [{"type": "Requeued", "status": "False"}],
+        "requeueState": {"requeueAt": "2026-01-01T00:00:00Z"},
+    }
+    verdicts, pending = answers(*queue("q", {"a": 4}), waiting("w", 2) | {"status": status}, **TIMEOUT)
+    assert (verdicts, pending["w"].outlook.value) == ("hhhh", "wait")
+
+
+def test_a_job_can_get_a_second_flavor_whose_nodes_are_too_small():
+    assert answers(*queue("q", {"a": 6}), waiting("v", 6), waiting("w", 6))[0] == "hhhh"
+    assert answers(*queue("q", {"a": 6, "b": 6}), waiting("v", 6), waiting("w", 6))[0] == "hvhv"
+
+
+def test_a_topology_admits_only_what_the_nodes_hold():
+    jobs = [waiting(name, 3, topologyRequest={"required": HOST}) for name in "uvw"]
+    assert answers(*queue("q", {"b": 9}), *jobs, topology="hosts")[0] == "hhhh"
+
+
+def test_admitted_jobs_compete_for_a_resource_quota():
+    limit = {"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "rq"}, "spec": {"hard": {"pods": 4}}}
+    assert answers(*queue("q", {"a": 4}), limit, indexed("i", 4), indexed("j", 4))[0] == "hhhh"
+    assert answers(*queue("q", {"a": 8}), limit, indexed("i", 4), indexed("j", 4))[0] == "vvhv"
+
+
+def test_an_admission_check_leaves_the_start_unknown():
+    old, _ = admitted(4, admissionChecks=[{"name": "provision", "state": "Pending"}])
+    assert answers(*queue("q", {"a": 4}), old, waiting("w", 1))[0][3] == "u"
+    assert answers(*queue("q", {"a": 4}, admissionChecks=["provision"]), waiting("w", 1))[0][3] == "u"
+
+
+def test_preempted_jobs_return_and_can_deadlock():
+    own = queue("q", {"b": 6}, preemption={"withinClusterQueue": "LowerPriority"})
+    verdicts, _ = answers(*own, waiting("u", 3), waiting("v", 3), waiting("w", 4, 1))
+    assert verdicts[0] == "v"
+
+
+def test_a_preemption_loop_is_found_before_it_starts():
+    policy = {"preemption": {"withinClusterQueue": "LowerPriority", "reclaimWithinCohort": "Any"}}
+    queues = [*queue("q", {"a": 4}, **policy), *queue("r", {"a": 2}, **policy)]
+    jobs = [waiting("other", 5), waiting("small", 2, at="r"), waiting("large", 5, 1, at="r")]
+    assert answers(*queues, *jobs)[0][3] == "h"
+    assert answers(*queues, *jobs, fairSharing={})[0][3] == "v"
+
+
+@pytest.mark.parametrize(("system", "outlook"), [("kubernetes", "stuck"), ("coscheduling", "unknown")])
+def test_a_stand_in_does_not_call_a_gang_stuck(system, outlook):
+    old, pod = admitted(9)
+    cluster = run(*queue("q", {"a": 99}), old, pod, waiting("w", 8)).cluster
+    other = replace(cluster, system=system, settings=type(cluster.settings)())
+    assert [each.outlook.value for each in prospects(other, "kubernetes").pending] == ["never", outlook]
+
+
+def test_the_workload_that_block_admission_holds_goes_first():
+    held = {"status": {"conditions": [{"type": "QuotaReserved", "status": "False", "reason": "Waiting"}]}}
+    placement = run(*queue("q", {"a": 4}), waiting("v", 4, 1), waiting("w", 2) | held, **BLOCKING).placement
+    assert placement.admitted == ("default/w",)
