@@ -212,7 +212,7 @@ class Interleavings:
 
 
 class Job(NamedTuple):
-    """A gang that has arrived. It ``runs`` from getting what it needs until it has no pod left."""
+    """A gang that has arrived. It ``runs`` while it has the pods that it needs."""
 
     name: str
     pods: tuple[RunningPod, ...]
@@ -263,8 +263,8 @@ class Sessions:
         first = sum(group.max_pods for group in gang.task_groups if group.name != late)
         is_due = sum(pod.task_group != late for pod in job.pods) == first
         is_ready = whole(gang, job.pods) and (not late or any(pod.task_group == late for pod in job.pods))
-        runs = is_ready or (job.runs and bool(job.pods))
-        return job._replace(runs=runs, has_started=job.has_started or runs, has_late_pods=job.has_late_pods or is_due)
+        has_started = job.has_started or is_ready
+        return job._replace(runs=is_ready, has_started=has_started, has_late_pods=job.has_late_pods or is_due)
 
     def successors(self, state: tuple) -> Iterator[tuple]:
         jobs, coming = state
@@ -315,7 +315,6 @@ class Sessions:
             victims |= {job.name} if has_lost else set()
             if any(pod.task_group == "driver" and pod.name in evicted for pod in job.pods):
                 continue  # Spark fails without its driver
-            job = job if pods else job._replace(runs=False)
             for cell in sorted(c for c in (*placement.assignments, *placement.partial) if c.application == job.name):
                 group = next(each for each in gang.task_groups if each.name == cell.task_group)
                 for _ in range(cell.count):
