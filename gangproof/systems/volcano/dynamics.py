@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from reference.cluster import Settings
-from reference.dynamics import Cycle, Scheduler, State
+from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import PolicyRun
 from reference.schedulers.volcano import Step, StepKind
 
@@ -17,6 +17,13 @@ class VolcanoScheduler(Scheduler):
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
         return tuple(dict.fromkeys(step.job for step in steps))
+
+    def may_create(self, state: State, gang: Gang) -> bool:
+        """The Job controller waits until the PodGroup is enqueued."""
+        settings = state.base.settings.volcano
+        if gang.status.holds_quota or not settings or "enqueue" not in settings.actions:
+            return True
+        return not any(each.name == gang.name and each.awaits_enqueue for each in settings.pod_groups)
 
     def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
         """The snapshot's phase and pending pods are out of date for a gang whose pods have changed."""

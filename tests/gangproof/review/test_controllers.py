@@ -307,3 +307,11 @@ def test_running_work_ends_in_a_simulation(tmp_path):
     run = simulate_cluster(path, "kubernetes").run
     first, second = sorted(run.jobs, key=lambda each: each.name)
     assert first.started == 0 < first.ended <= second.started < second.ended
+
+
+def test_a_volcano_job_takes_no_quota_before_it_is_enqueued(tmp_path):
+    jobs = volcano_job("big", task("w", 4)), volcano_job("small", task("w", 2), queue="b")
+    objects = [node(8), volcano(), queue("a", capability={"cpu": "2"}), queue("b"), resource_quota(4), *jobs]
+    found = review(written(tmp_path / "cluster.json", objects))
+    assert found.checks[0].outcome.name == "HOLDS"
+    assert not diagnoses(found)["small"].depends_on_order
