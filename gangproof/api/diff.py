@@ -34,16 +34,16 @@ def diff(
     """Report the properties that a change breaks or heals, and the shortest run that only one side allows.
 
     A variation alone is compared with its base. A parameter goes to each spec that has it;
-    ``old_parameters`` and ``new_parameters`` are for one side.
+    ``old_parameters`` and ``new_parameters`` are for one side, and compare a single spec with itself.
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
     terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
     those of the same name.
     """
     check_limits(max_states=max_states, time_limit=time_limit)
-    if new is None and old_parameters:
-        raise UsageError("`old_parameters` needs both specs")
-    sides = [(old, new_parameters)] if new is None else [(old, old_parameters), (new, new_parameters)]
+    if new is None and (old_parameters or new_parameters):
+        new = old
+    sides = [(old, None)] if new is None else [(old, old_parameters), (new, new_parameters)]
     known = [_parameter_names(spec) for spec, _ in sides]
     for name in parameters:
         if all(name not in each for each in known):

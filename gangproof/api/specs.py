@@ -13,6 +13,7 @@ from gangproof.api.arguments import check_limits, value_text
 from gangproof.errors import UsageError
 from model.language import Machine, Variation
 from model.language.properties import BUILT_IN
+from model.language.variation import UNNAMED
 from specs._support.editions import EDITION, editions
 from specs._support.loading import build_spec, find_function, load_spec, spec_builder
 from specs._support.parameters import Parameter, parameters_of
@@ -56,13 +57,17 @@ class UnknownPropertyError(UsageError, KeyError):
     __str__ = UsageError.__str__
 
 
+class FixedParametersError(UsageError, TypeError):
+    """Parameters were given for a machine, which is already built."""
+
+
 def machine(spec: Spec, /, **parameters: object) -> Machine:
     """Build the machine of a spec. A parameter may be given as on the command line: ``policy="fair"``."""
     if not isinstance(spec, Machine | Instance):
         check_spec(spec)
         return build_spec(spec, parameters)
     if parameters:
-        raise TypeError(f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters")
+        raise FixedParametersError(f"unexpected keyword {', '.join(parameters)}: a machine already has its parameters")
     return spec if isinstance(spec, Machine) else spec.machine
 
 
@@ -73,7 +78,7 @@ def vary(spec: Spec, /, **parameters: object) -> Variation:
     the variables and helpers.
     """
     base = machine(spec, **parameters)
-    return Variation(base, base.name if isinstance(base, Variation) else f"{base.name}_changed")
+    return Variation(base, base.name.removesuffix(UNNAMED) + UNNAMED)
 
 
 def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:

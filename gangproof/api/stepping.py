@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import EllipsisType
+
 from gangproof.api.specs import Spec, machine
 from gangproof.errors import UsageError
 from model.explain.listing import Listing, listing
@@ -17,7 +19,7 @@ def show(spec: Spec, /, **parameters: object) -> Listing:
 
 def run(
     spec: Spec,
-    trace: Trace | PropertyVerdict | None = None,
+    trace: Trace | PropertyVerdict | EllipsisType | None = ...,
     /,
     *,
     step: int | None = None,
@@ -36,6 +38,8 @@ def run(
             raise UsageError(f"{trace.name} has no trace: {trace.outcome.value}, {trace.how}")
         trace = trace.trace
     if trace is None:
+        raise UsageError("the trace is None, as for a property that holds; to begin at the start, give no trace")
+    if trace is ...:
         if step is not None:
             raise UsageError("`step` needs a trace")
         return Run.start(built, start)

@@ -22,19 +22,20 @@ def difference_text(found: Difference, shown: str | None = None) -> str:
         )
         for side, each in (("old", found.old), ("new", found.new))
     ]
-    parts += [paragraph(f"{found.outcome.name}: {found.reason}.", indent="  "), ""]
+    parts += [paragraph(f"{found.outcome.name}: {found.reason}.", indent="  ")]
     if found.notable:
         rows = [(each.name, _word(each.old), _word(each.new), each.description) for each in found.notable]
-        parts += [table(["property", "old", "new", "change"], rows), ""]
+        parts += ["", table(["property", "old", "new", "change"], rows)]
     others = len(found.properties) - len(found.notable)
-    parts.append(f"{counted(others, 'other property holds', 'other properties hold')} in both.")
+    parts += ["", f"{counted(others, 'other property holds', 'other properties hold')} in both."] if others else []
     parts += [line for each in found.edits for line in _edit(each)]
     parts += warnings_text(found.warnings)
     violated = [each.name for each in found.violations]
     trace = None
     if name := shown or next(iter(violated), None):
-        parts += ["", *trace_text(found.machines[1], found.new[name])]
-        trace = found.new[name].trace
+        verdict = found[name].new or found.new[name]
+        parts += ["", *trace_text(found.machines[verdict is found.new[name]], verdict)]  # the spec that states it
+        trace = verdict.trace
     if rest := [each for each in violated if each != name]:
         parts += ["", paragraph(f"Also violated: {', '.join(rest)}; --property NAME shows the trace.")]
     return "\n".join([*parts, *(line for each in found.comparisons for line in _runs(each, trace))])

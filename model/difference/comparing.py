@@ -5,11 +5,13 @@ from __future__ import annotations
 import difflib
 import time
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 
 import numpy as np
 
 from model.difference.inclusion import Search, Side, Unfinished, Witness
 from model.difference.observing import Observer, RefinementMapping, observer
+from model.difference.restating import DEADLOCK, former, with_old_statements
 from model.difference.result import Difference, Edited, Inclusion, PropertyChange
 from model.explain.helpers import HelperWording, enabled_text
 from model.explain.listing import Part, behaviour, declarations
@@ -54,18 +56,33 @@ def difference(
         if pairs > max(max_states or 0, MAX_PAIRS):
             raise Unfinished(f"there are more than {pairs:,} pairs of states")
 
+    edits = list(_edits(old, new)) if mapping is None else []
+    redefined = {each.name for each in edits if each.kind == "property" and each.change == "changed"}
+    redefined |= {DEADLOCK for each in edits if each.kind == "terminal"}
+    # With other parameters, a property is expected to say something else.
+    is_same_scope = all(new.parameters.get(name, value) == value for name, value in old.parameters.items())
+    doubtful = redefined if is_same_scope else set()
+    _ = new.warnings  # of the machine itself, which its copy then shares
     before, after = (
         Exploration(each, max_states=max_states, max_memory=max_memory, time_limit=left(), progress=progress, stop=stop)
-        for each in (old, new)
+        for each in (old, with_old_statements(old, new, doubtful))
     )
     runs = _Runs({"old": before, "new": after}, observed, mapping is not None, check)
-    edits = list(_edits(old, new))
-    redefined = {each.name for each in edits if each.kind == "property" and each.change == "changed"}
     generated = {each.name for each in old.properties if each.is_generated}
     olds, news = ({each.name: each for each in side.verdict.properties} for side in (before, after))
+    own = {each.name for each in new.properties}
+    restated = {name: news.pop(former(name)) for name in doubtful if former(name) in news.keys() - own}
+    verdict = replace(after.verdict, properties=tuple(news.values()))
+    for name, each in restated.items():
+        if news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS:
+            news[name] = replace(each, name=name, how=f"as the old spec states it: {each.how}")
     properties = tuple(
         PropertyChange(
-            name, olds.get(name), news.get(name), name in redefined, mapping is None and name not in generated
+            name,
+            olds.get(name),
+            news.get(name),
+            name in redefined,
+            (name in doubtful - restated.keys()) if name in news else mapping is None and name not in generated,
         )
         for name in olds | news
     )
@@ -80,9 +97,9 @@ def difference(
     only_new = runs.inclusion("new", "old")
     return Difference(
         before.verdict,
-        after.verdict,
+        verdict,
         properties,
-        tuple(edits if mapping is None else ()),
+        tuple(edits),
         only_new,
         only_old,
         tuple(warnings),

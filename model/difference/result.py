@@ -27,14 +27,17 @@ class Change(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class PropertyChange:
-    """The verdicts of one property. ``is_redefined`` means that the two specs state it differently."""
+    """The verdicts of one property. ``is_redefined`` means that the two specs state it differently.
+
+    If the new spec satisfies the new statement but not the old one, ``new`` is the verdict of the old statement.
+    """
 
     name: str
     old: PropertyVerdict | None
     new: PropertyVerdict | None
     is_redefined: bool = False
-    is_required: bool = True
-    """Whether its disappearance is a loss. It is not for a generated property, or in a refinement check."""
+    is_lost: bool = False
+    """Whether the old statement matters, but was not checked in the new spec."""
 
     @property
     def change(self) -> Change:
@@ -50,9 +53,9 @@ class PropertyChange:
     @property
     def outcome(self) -> Outcome:
         """HOLDS unless the property is, or may be, worse off than before."""
-        if self.new is None:
-            return Outcome.VACUOUS if self.is_required else Outcome.HOLDS
-        if self.change is Change.UNCHANGED or self.new.outcome is Outcome.HOLDS:
+        if self.new is None or self.new.outcome is Outcome.HOLDS:
+            return Outcome.VACUOUS if self.is_lost else Outcome.HOLDS
+        if self.change is Change.UNCHANGED:
             return Outcome.HOLDS
         return Outcome.UNKNOWN if self.change is Change.UNDECIDED else self.new.outcome
 
@@ -171,7 +174,7 @@ class Difference(Displayed):
     def violations(self) -> tuple[PropertyChange, ...]:
         """The properties that only the new spec violates, those with the shortest traces first."""
         found = [each for each in self.properties if each.outcome is Outcome.VIOLATED]
-        return tuple(sorted(found, key=lambda each: _rank(self.new[each.name])))
+        return tuple(sorted(found, key=lambda each: _rank(each.new or self.new[each.name])))
 
     @property
     def outcome(self) -> Outcome:
@@ -186,7 +189,9 @@ class Difference(Displayed):
         outcome = self.outcome
         groups: dict[str, list[str]] = {}
         for each in self.properties:
-            if each.outcome is outcome and outcome is not Outcome.HOLDS:
+            if each.is_lost and each.is_redefined and each.outcome is outcome is Outcome.VACUOUS:
+                groups.setdefault("redefined, and not checked as it was", []).append(each.name)
+            elif each.outcome is outcome and outcome is not Outcome.HOLDS:
                 is_added = each.change is Change.ADDED
                 groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
         words = [f"{what}: {_few(names)}" for what, names in groups.items()]
@@ -194,12 +199,17 @@ class Difference(Displayed):
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")
             words.insert(0, f"{self.new.spec} {verb} {self.old.spec}")
         if outcome is Outcome.HOLDS:
+            redefined = [each.name for each in self.properties if each.is_redefined]
             still = [each.name for each in self.properties if each.new and each.new.outcome is Outcome.VIOLATED]
             words += [
                 "no property broke",
                 *(
                     f"{what}: {_few(names)}"
-                    for what, names in (("healed", list(self.healed)), ("still violated", still))
+                    for what, names in (
+                        ("healed", list(self.healed)),
+                        ("still violated", still),
+                        ("redefined", redefined),
+                    )
                     if names
                 ),
             ]

@@ -152,4 +152,4 @@ def explained(error: BaseException) -> str:
         return f"{error.obj.__name__} has no member {error.name}; it has {names or 'none'}"
     if isinstance(error, AttributeError) and type(error.obj).__module__.startswith("model.language"):
         return f"{error.obj!r} has no attribute {error.name}"
-    return f"{type(error).__name__}: {error}"
+    return str(error) if isinstance(error, UserError) else f"{type(error).__name__}: {error}"

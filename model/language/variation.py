@@ -23,6 +23,9 @@ from model.language.variables import Initial, VariableBase, _frozen
 
 F = TypeVar("F", bound=Callable[..., Any])
 
+UNNAMED = "_changed"
+"""The suffix of a variation that has no name of its own."""
+
 _CLAIMS = ("properties", "auxiliaries", "terminals", "initial_constraints")
 
 

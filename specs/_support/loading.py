@@ -19,8 +19,9 @@ from typing import TYPE_CHECKING, Any, Final
 
 from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
-from model.language import Machine, SpecError
+from model.language import Machine, SpecError, Variation
 from model.language.errors import explained
+from model.language.variation import UNNAMED
 from specs._support.editions import of_edition
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
@@ -86,6 +87,9 @@ def find_function(spec: str) -> Callable[..., Machine]:
     if not name and len(candidates) == 1:
         return next(iter(candidates.values()))
     offered = ", ".join(f"{path}:{n}" for n in candidates) or "none: a spec function is annotated '-> Machine'"
+    own = [n for n, each in vars(module).items() if inspect.isfunction(each) and each.__module__ == module.__name__]
+    if not name and not candidates and own:
+        raise SpecLoadError(f"{path}: name the function, as in {path}:{own[-1]}; the file has {', '.join(own)}")
     if not name:
         raise SpecLoadError(f"{path}: say which function: {offered}")
     found = getattr(module, name, None)
@@ -173,6 +177,8 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
             f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
         )
     machine.note_spec(function)
+    if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
+        machine.name = function.__name__
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}
     return machine.finish()
 

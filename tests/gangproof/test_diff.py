@@ -12,6 +12,7 @@ from junitparser import JUnitXml
 import gangproof
 from gangproof import Outcome, cli
 from gangproof.render.answers.schemas import FOLDER
+from gangproof.render.diff import difference_text
 from model.language import Machine, choose, ite, one_of, require
 from model.semantics import Semantics
 from specs.registry import SHIPPED, mutants
@@ -93,14 +94,36 @@ def test_each_kind_of_change_is_reported():
     assert gangproof.diff("gang", "gang", max_states=10).outcome is Outcome.UNKNOWN
 
 
-def test_a_weakened_property_is_not_reported_as_unchanged():
-    new = gangproof.vary("gang").drop_guard("allocate", "quota")
+def test_a_redefined_property_is_also_checked_as_it_was():
+    new = gangproof.vary("gang")
 
     @new.always
     def quota_never_exceeded():
         return new.state.total() <= 99
 
-    assert [(each.name, each.is_redefined) for each in gangproof.diff(new).notable] == [("quota_never_exceeded", True)]
+    assert (gangproof.diff(new).outcome, gangproof.diff(new)["quota_never_exceeded"].is_redefined) == (
+        Outcome.HOLDS,
+        True,
+    )
+    found = gangproof.diff("gang", new.drop_guard("allocate", "quota"))
+    assert (found.broke, found.new.outcome) == (("quota_never_exceeded",), Outcome.HOLDS)
+    assert "allocate" in difference_text(found)
+    assert gangproof.diff("gang", new_parameters={"quota": 4}).outcome is Outcome.HOLDS
+
+
+def test_a_terminal_condition_does_not_hide_a_deadlock():
+    new = gangproof.vary("gang").remove("finish")
+
+    @new.terminal
+    def anywhere():
+        return True
+
+    assert "deadlock_free" in gangproof.diff(new).broke
+
+
+def test_a_redefinition_that_cannot_be_checked_is_not_a_pass(command, tmp_path):
+    (tmp_path / "t.py").write_text(SPECS.replace("for j in Job) <= 1", "for j in Job) <= 2"))
+    assert [command("s.py:abstract", f"{name}.py:abstract")[0] for name in "st"] == [0, 4]
 
 
 def test_the_command_exits_with_1_and_writes_reports(command, tmp_path):

@@ -48,6 +48,7 @@ def test_a_counterexample_is_followed_in_the_spec_and_in_its_repair():
         (lambda run: run.do("submit", "app9"), "must be one of app1, app2"),
         (lambda run: run.do("submit", "app1", "app2"), "takes"),
         (lambda run: run.do("submit"), r"choose one of submit\(app1\), submit\(app2\)"),
+        (lambda run: gangproof.run("gang", None), "trace is None"),
         (lambda run: run.at(1), "no step 1"),
         (lambda run: run.expect("reals[app1, node1]"), "expected a condition"),
     ],

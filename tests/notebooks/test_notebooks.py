@@ -21,6 +21,11 @@ PROMISED = {
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
+    "review_a_proposal": [
+        "broke: no_partial_gang_runs.*broke: evictions_are_needed",
+        "healed: no_partial_gang_runs.*healed: evictions_are_needed",
+        "proposal: VIOLATED.*HOLDS",
+    ],
     "test_your_scheduler": [
         "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
         "largest_first reaches the optimum",

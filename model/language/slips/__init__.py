@@ -48,6 +48,7 @@ class Audit:
     failed: dict[str, tuple[Location, str]] = field(default_factory=dict)
     """The declarations that ended with an error, by name."""
     _found: tuple[str, ...] | None = None
+    _defined: set[FunctionType] = field(default_factory=set)
 
     def copy(self) -> Audit:
         """Return an audit that later declarations extend separately."""
@@ -92,8 +93,11 @@ class Audit:
 
     def warnings(self, machine: Machine) -> tuple[str, ...]:
         """Return one message for each suspicious line that is not marked as intended."""
-        if self._found is None:
-            self._found = self._warnings(machine)
+        # A notebook may define a function without its decorator after the last check.
+        cells = (values for code, values in self.scopes.values() if code.co_name == "<module>")
+        defined = {each for values in cells for each in list(values.values()) if isinstance(each, FunctionType)}
+        if self._found is None or defined != self._defined:
+            self._found, self._defined = self._warnings(machine), defined
         return self._found
 
     def _warnings(self, machine: Machine) -> tuple[str, ...]:

@@ -43,6 +43,12 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
             yield cases[0].pattern, f"match cannot see the value of {quoted(subject)}; use ite() or when()"
         case ast.Expr(value=value) if file.is_iterator(value):
             yield node, f"{quoted(value)} is lazy, so its code never runs"
+        case ast.FunctionDef(name=name, decorator_list=[_, *_] as decorators) if not file.mentions(name):
+            is_pythons = all(
+                getattr(file.value(each), "__module__", "") in ("builtins", "functools") for each in decorators
+            )
+            if is_pythons and isinstance(file.source.parents[node], ast.FunctionDef) and not name.startswith("_"):
+                yield node, f"{name} is never used, and its decorator is not one of the machine's"
         case ast.Try(body=body, handlers=handlers):
             for handler in handlers:
                 if not isinstance(_way_out(handler.body[-1]), ast.Raise):
@@ -69,7 +75,7 @@ def _way_out(statement: ast.stmt) -> ast.stmt | None:
 def _tests(node: ast.AST) -> list[ast.expr]:
     """Return the children of ``node`` whose truth Python tests."""
     match node:
-        case ast.While(test=ast.Constant(value=True)):
+        case ast.While(test=ast.Constant(value=True | 1)):
             return []
         case ast.If(test=test) | ast.IfExp(test=test) | ast.While(test=test):
             return _operands(test)
@@ -96,6 +102,10 @@ def _why_fixed(test: ast.expr, file: File) -> str | None:
             return next((_why_fixed(each, file) for each in (left, right) if isinstance(each, ast.UnaryOp)), None)
         case ast.Attribute(value=owner) if isinstance(value, enum.Enum) and isinstance(file.value(owner), type):
             return "it is a constant; compare with each member, as in among(x, A, B)"
+        case ast.Name(id=name) if _is_constant(test, file):
+            return f"{name} is always true"
+        case ast.Name() if file.always(test, lambda each: isinstance(getattr(each, "op", None), ast.Invert)):
+            return _why_fixed(file.assigned(test)[0], file)
         case ast.Constant() | ast.Lambda() | ast.Dict(keys=[ast.expr(), *_]):
             return "it is a constant"
         case ast.Tuple(elts=items) | ast.List(elts=items) | ast.Set(elts=items):
@@ -107,6 +117,16 @@ def _why_fixed(test: ast.expr, file: File) -> str | None:
     if inspect.isfunction(value) and isinstance(test, ast.Attribute) and not hasattr(value, "__gangproof_action__"):
         return "the method is not called"
     return "an iterator is always true" if file.is_iterator(test) else None
+
+
+def _is_constant(name: ast.Name, file: File) -> bool:
+    """Return whether ``name`` is a sort, an action that is always declared, or a global name for an enum member."""
+    value, owner, definition = file.value(name), file.owner(name), file.definition(name)
+    if isinstance(value, enum.Enum):
+        return owner is file.source.tree and name.id == value.name
+    if definition is not None and not file.uses(name, ast.Store):
+        return not any(map(file.is_decision, file.source.ancestors(definition)))
+    return file.is_sort(name) and name.id == getattr(value, "__name__", "")
 
 
 def _why_same_answer(left: ast.expr, op: ast.cmpop, right: ast.expr, file: File) -> str | None:

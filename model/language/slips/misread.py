@@ -106,9 +106,12 @@ def _alternatives(operands: list[ast.expr], file: File) -> Findings:
 def _call(node: ast.Call, file: File) -> Findings:
     if any(file.value(node.func) is each for each in INTROSPECTION) and node.args and file.is_symbolic(node.args[0]):
         about_language = any(
-            file.is_language(each) for given in node.args[1:] for each in getattr(given, "elts", [given])
+            file.is_language(each) or file.is_sort(each)
+            for given in node.args[1:]
+            for each in getattr(given, "elts", [given])
         )
-        if not about_language and not (file.value(node.func) is getattr and len(node.args) == 2):
+        is_asserted = any(isinstance(each, ast.Assert) for each in file.source.ancestors(node))
+        if not about_language and not is_asserted and not (file.value(node.func) is getattr and len(node.args) == 2):
             yield node, f"{quoted(node)} inspects a symbol, not its value, so it is the same in every state"
     elif file.is_language(node.func, "among", "one_of", "implies", "require"):
         yield from _repeated(node.args)

@@ -109,8 +109,15 @@ class File:
         return call.args[position] if position < len(call.args) else named
 
     def definition(self, node: ast.expr) -> ast.FunctionDef | None:
-        """Return the function of this file that ``node`` names, if there is only one of that name."""
-        found = self._definitions.get(node.id, []) if isinstance(node, ast.Name) else []
+        """Return the function of this file that ``node`` certainly names."""
+        if not isinstance(node, ast.Name) or self.owner(node) is not self.source.tree:  # a parameter or a variable
+            return None
+        around = set(self.source.ancestors(node))
+        found = [
+            each
+            for each in self._definitions.get(node.id, ())
+            if self.source.enclosing(each) in around and not isinstance(self.source.parents[each], ast.ClassDef)
+        ]
         return found[0] if len(found) == 1 else None
 
     def value(self, node: ast.AST) -> object:

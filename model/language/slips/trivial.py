@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 from model.language.errors import Location
-from model.language.expressions import After, Lookup, Quantified, Read
+from model.language.expressions import After, Expr, Lookup, Op, Quantified, Read
 from model.language.properties import PropertyKind
 from model.language.slips.names import Names
 from model.language.walking import walk
@@ -26,12 +26,34 @@ def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
         if not any(isinstance(each, Read | Lookup | Quantified) for each in parts):
             if not claim.kind.is_liveness and _may_be_excluded(claim.at, names) is False:
                 yield claim.at, f"{claim.name} reads no variable, so it says nothing about the machine"
-        elif claim.kind is PropertyKind.STEP and not any(isinstance(each, After) for each in parts):
-            yield claim.at, f"{claim.name} never uses after(), so it says nothing about a step"
-    domains = [(each.domain, each.at) for each in machine.variables]
-    for domain, at in (*domains, *((each.domain, each.at) for action in machine.actions for each in action.choices)):
-        if isinstance(domain, type) and issubclass(domain, enum.Enum):
-            yield from _aliases(domain, at, names)
+        elif claim.kind is PropertyKind.STEP:
+            if not any(isinstance(each, After) and _reads(each) for each in parts):
+                yield claim.at, f"{claim.name} reads no variable with after(), so it says nothing about a step"
+            for each in filter(_compares_with_itself, parts):
+                yield each.at, f"both sides of {each!r} are read in the same state; put after() around one of them"
+        elif claim.trigger is not None and repr(claim.trigger) == repr(claim.condition):
+            yield claim.at, f"{claim.name} says that a condition leads to itself"
+    used = [(each.domain, each.at) for each in machine.variables]
+    used += [(each.domain, each.at) for action in machine.actions for each in action.choices]
+    enums = {cls: at for cls, at in used if isinstance(cls, type) and issubclass(cls, enum.Enum)}
+    for cls, at in enums.items():
+        yield from _aliases(cls, at, names)
+    for file in names.files.values():  # the enums of parameters
+        owners = (file.value(each.value) for each in file.nodes() if isinstance(each, ast.Attribute))
+        for cls in {each for each in owners if isinstance(each, type) and issubclass(each, enum.Enum)} - enums.keys():
+            yield from _aliases(cls, None, names)
+
+
+def _reads(expr: Expr) -> bool:
+    return any(isinstance(each, Read) for each in walk(expr))
+
+
+def _compares_with_itself(expr: Expr) -> bool:
+    """A helper may be called with two equal arguments, so only the property's own comparisons count."""
+    if not isinstance(expr, Op) or expr.op not in ("==", "!=", "<", "<=", ">", ">=") or expr.origin is None:
+        return False
+    is_own = not expr.origin.is_construct and not any(each.is_helper for each in expr.origin.call.stack())
+    return is_own and _reads(expr) and repr(expr.args[0]) == repr(expr.args[1])
 
 
 def _may_be_excluded(at: Location, names: Names) -> bool | None:
@@ -46,14 +68,14 @@ def _may_be_excluded(at: Location, names: Names) -> bool | None:
     return None
 
 
-def _aliases(cls: type[enum.Enum], used_at: Location, names: Names) -> Iterator[tuple[Location, str]]:
+def _aliases(cls: type[enum.Enum], used_at: Location | None, names: Names) -> Iterator[tuple[Location, str]]:
     for name, member in cls.__members__.items():
         if name != member.name and (at := _repeated_value(cls.__name__, name, names, used_at)) is not None:
             problem = f"{cls.__name__}.{name} has the value of {member.name}, so they are one member"
             yield at, f"{problem}; for an alias, write {name} = {member.name}"
 
 
-def _repeated_value(cls: str, member: str, names: Names, default: Location) -> Location | None:
+def _repeated_value(cls: str, member: str, names: Names, default: Location | None) -> Location | None:
     """Return the line that defines ``member``, or None if it is spelt as an alias."""
     for file in names.files.values():
         classes = (each for each in file.source.parents if isinstance(each, ast.ClassDef) and each.name == cls)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import textwrap
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -112,6 +113,10 @@ DEAD = [
     {"scope": "def stop(j: Job): #!\n    require(~idle(j))\n    held[j] = 0"},
     {"scope": "def fits(k): return held[k] < 1 #!\ndef fits(k): return held[k] < 2\nm.attach([fits])"},
     {"top": "def declare(m, held): #!\n    @m.always\n    def small(): return all_(held[j] < 1 for j in Job)"},
+    {"action": "lax = ~{'strict': strict}['strict']\nif lax: #!\n    held[j] = 1"},
+    {"top": "WAITING, _, DONE = Phase", "action": "idle_phase = DONE or WAITING #!\nrequire(phase[j] == idle_phase)"},
+    {"action": "require(all_(idle(k) for k in Job or Job)) #!"},
+    {"scope": "@staticmethod\ndef small(): return all_(idle(j) for j in Job) #!"},
 ]
 CAUGHT = [
     {"action": "try:\n    if held[j] == 0: #!\n        held[j] = 1\nexcept Exception:\n    pass"},
@@ -157,6 +162,16 @@ MISREAD = [
     {"top": "NS = filter(None, [1, 2])", "action": "require(all_(held[j] != n for n in NS)) #!"},
 ]
 TRIVIAL = [
+    {
+        "scope": "n = m.scalar('n', bool, init=False)\n@m.step\ndef stays():\n"
+        "    old = n.now\n    return after(n == old) #!"
+    },
+    {"scope": "@m.step\ndef fits(): return all_(held[j] <= after(size) for j in Job) #!"},
+    {"scope": "@m.leads_to(fairness=[])\ndef ends(j: Job): return idle(j), held[j] == 0 #!"},
+    {
+        "top": "class Mode(enum.Enum):\n    A = 'a'\n    B = 'a' #!",
+        "action": "if Mode('a') is Mode.B:\n    held[j] = 1",
+    },
     {"scope": "@m.step\ndef grows(): return all_(held[j] >= 0 for j in Job) #!"},
     {"scope": "@m.step\ndef grows():\n    return all_(after(held[j]) >= after(held[j]) for j in Job) #!"},
     {"scope": "@m.always\ndef fits(): return size <= 2 #!"},
@@ -175,6 +190,9 @@ def test_the_line_of_a_slip_is_named(tmp_path: Path, parts: dict[str, str]) -> N
 
 
 SOUND = [
+    {"scope": "def limit(idle): return 1 if idle else 2", "action": "require(held[j] < limit(strict))"},
+    {"action": "assert isinstance(j, Job) and not isinstance(held[j], int)\nrequire(held[j] < 1)"},
+    {"scope": "stop = None\nif not strict:\n    @m.action\n    def stop(j: Job): held[j] = 0\nif stop: pass"},
     {"action": "fits = held[j] < size\nif not strict:\n    require(fits)"},
     {"action": "fits = held[j] < size\nif strict:\n    fits = held[j] < 1\nrequire(fits)"},
     {"action": "a, b = held[j] < 1, held[j] < 2\nrequire(a if strict else b)"},
@@ -259,6 +277,14 @@ def test_neither_check_nor_prove_holds_until_the_line_is_marked(tmp_path: Path) 
 def test_a_violation_is_still_reported(tmp_path: Path) -> None:
     spec, _ = write(tmp_path, action="room = held[j] < size\nheld[j] = 1", claim="return all_(idle(j) for j in Job)")
     assert gangproof.check(spec)["claim"].outcome is Outcome.VIOLATED
+
+
+def test_a_function_that_a_notebook_defines_after_a_check_is_found() -> None:
+    names: dict[str, Any] = {}
+    exec("from model.language import *\nm = Machine('m')\nx = m.scalar('x', bool, init=False)", names)  # noqa: S102
+    assert names["m"].warnings == ()
+    exec("def stays_false(): return ~x", names)  # noqa: S102
+    assert len(names["m"].warnings) == 1
 
 
 @pytest.mark.slow

@@ -1,0 +1,47 @@
+"""Carries the old statement of a redefined property into the new machine, so that weakening it hides no violation."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Collection
+from dataclasses import replace
+
+from model.language import Machine, Property, PropertyKind, SpecError, enabling
+from model.language.errors import standing_at
+from model.language.relinking import Relinker
+from model.language.types import domain_type
+from model.language.walking import disjunction
+
+DEADLOCK = "deadlock_free"
+
+
+def former(name: str) -> str:
+    """Return the name of the old statement of a property."""
+    return f"{name}_as_before"
+
+
+def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> Machine:
+    """Return ``new`` with the old statements of these properties, if it has the sorts and variables of ``old``."""
+    by_name = {each.name: each for each in new.variables}
+    is_comparable = all(
+        sort in new.sorts and new.sorts[sort].size == declared.size for sort, declared in old.sorts.items()
+    ) and all(
+        (same := by_name.get(each.name)) is not None
+        and (same.sorts, domain_type(same.domain)) == (each.sorts, domain_type(each.domain))
+        for each in old.variables
+    )
+    if not names or not is_comparable or any(each.name in map(former, names) for each in new.properties):
+        return new
+    claims = [each for each in old.properties if each.name in names]
+    if DEADLOCK in names:
+        with standing_at(at := new.actions[0].at):
+            goes_on = disjunction([enabling.any_enabled(new.actions), *(each.condition for each in old.terminals)])
+        claims.append(Property(DEADLOCK, "", PropertyKind.ALWAYS, goes_on, (), at))
+    variables = {id(each): by_name[each.name] for each in old.variables}
+    relinker = Relinker(new, variables, frozenset(each.name for each in old.actions))
+    extended = copy.copy(new)
+    try:
+        extended.properties = [*new.properties, *(replace(relinker.property(p), name=former(p.name)) for p in claims)]
+    except SpecError:  # it refers to an action whose parameters have changed
+        return new
+    return extended
