@@ -104,7 +104,7 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
         click.echo(changes_text(changed) if changed else review_text(review))
         if review.fixes and review.fixes.problems:
             click.echo(f"\n{fixes_text(review.fixes)}\n")
-        hint = " No fix is proposed." if fixes else ""
+        hint = " No fix is proposed. To ask for one for a gang that only waits, add --gang NAME." if fixes else ""
         if fixes and review.fixes and any(each.fixes for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
         click.echo(paragraph(f"The page is in {output}.{hint}"))
