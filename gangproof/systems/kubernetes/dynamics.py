@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 
+from gangproof.systems.kubernetes.ties import tied_nodes
 from reference.cluster import Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.dynamics import Cycle, Gang, Scheduler, State
@@ -17,6 +18,12 @@ class KubernetesScheduler(Scheduler):
 
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
         return False
+
+    def tied_nodes(self, state: State) -> Sequence[str]:
+        gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
+        if not any(gang.left and self.places_singly(gang) for gang in gangs):
+            return ()
+        return tied_nodes(state, may_evict=len({gang.definition.priority for gang in gangs}) > 1)
 
     def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
         """The new pods of a group with ``disruptionMode: all`` are evicted together with its others."""

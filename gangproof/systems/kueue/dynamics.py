@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from gangproof.systems.kubernetes.ties import tied_nodes
 from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode, RunningPod, Settings, TaskGroup
 from reference.cluster.controller import PodLoss
 from reference.cluster.features import reduce_with_caveats
@@ -17,7 +18,6 @@ from reference.dynamics.pods import is_transient, refreshed
 from reference.framework import PolicyRun
 from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
-from reference.framework.scores import HOSTNAME
 from reference.manifests.kueue.system import UNMANAGED
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitted
@@ -83,22 +83,7 @@ class KueueScheduler(Scheduler):
         )
 
     def tied_nodes(self, state: State) -> Sequence[str]:
-        """If all pods that may need a node are equal, any choice leaves room for as many of them."""
-        gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
-        if not _preempts(_settings(state.base)):
-            gangs = [gang for gang in gangs if gang.lacks_pods]
-        groups = [group for gang in gangs for group in gang.definition.task_groups]
-        if len({(each.min_resource, each.constraints) for each in groups}) < 2:
-            return ()
-        pods = defaultdict[str, Counter[Hashable]](Counter)
-        for pod in (*state.pods.values(), *state.base.foreign):
-            pods[pod.node][pod.application or pod.lifetime, pod.resources] += 1
-        constraints, alike = {each.constraints for each in groups}, dict[Hashable, str]()
-        for node in sorted(state.base.nodes, key=lambda each: each.name):
-            if node.schedulable and any(admits := tuple(map(node.admits, constraints))):
-                zones = frozenset(pair for pair in node.labels.items() if pair[0] != HOSTNAME)
-                alike.setdefault((node.available, zones, admits, frozenset(pods[node.name].items())), node.name)
-        return list(alike.values())
+        return tied_nodes(state, may_evict=_preempts(_settings(state.base)))
 
     def may_create(self, state: State, gang: Gang) -> bool:
         """A job is suspended until it is admitted."""

@@ -277,6 +277,9 @@ class Sessions:
             yield others, coming
         singly = [job for job in jobs if not self.gangs[job.name].is_gang and not job.has_started]
         yield from ((self.cycle(jobs, self.found, only=job.name)[0], coming) for job in singly if singly[1:])
+        if self.cluster.system == "kubernetes":  # any of the nodes with the best score
+            for job, node in itertools.product(singly, self.cluster.nodes[1:]):
+                yield self.cycle(jobs, self.found, only=job.name, winner=node.name)[0], coming
         after, looping = self.settle(jobs, self.found)
         yield after, coming
         if over_maximum(self.cluster, [pod for job in after for pod in job.pods]):
@@ -306,8 +309,10 @@ class Sessions:
                 return after, set().union(*(each for _, each in history[earlier.index(after) :]))
             jobs = after
 
-    def cycle(self, jobs: tuple, found: set[str], ending: tuple = (), only: str = "") -> tuple[tuple, set[str], tuple]:
-        placement, enqueued = self.scheduled(jobs, ending, only)
+    def cycle(
+        self, jobs: tuple, found: set[str], ending: tuple = (), only: str = "", winner: str = ""
+    ) -> tuple[tuple, set[str], tuple]:
+        placement, enqueued = self.scheduled(jobs, ending, only, winner)
         evicted, after, victims = {each.victim for each in placement.evictions}, [], set()
         for job in jobs:
             gang, pods = self.gangs[job.name], [pod for pod in job.pods if pod.name not in evicted]
@@ -333,7 +338,7 @@ class Sessions:
                 after.append(self.noted(new))  # YuniKorn's policy runs past its timeouts, so a broken gang is dropped
         return tuple(after), victims, tuple(pod for pod in ending if pod.name not in evicted)
 
-    def run_scheduler(self, jobs: tuple, ending: tuple, only: str) -> tuple[Any, set[str]]:
+    def run_scheduler(self, jobs: tuple, ending: tuple, only: str, winner: str) -> tuple[Any, set[str]]:
         statuses, left, settings = [], [], self.cluster.settings
         for i, job in enumerate(jobs):
             gang = replace(self.gangs[job.name], submitted=i)
@@ -353,6 +358,15 @@ class Sessions:
         cluster = replace(
             self.cluster, applications=tuple(left), running=pods, statuses=tuple(statuses), settings=settings
         )
+        if winner:  # the reference scheduler breaks ties by name
+            names = {node.name: "0" * (node.name == winner) + node.name for node in cluster.nodes}
+            nodes = tuple(replace(node, name=names[node.name]) for node in cluster.nodes)
+            cluster = replace(cluster, nodes=nodes, running=tuple(replace(p, node=names[p.node]) for p in pods))
+            placement = self.policy.schedule(cluster).placement
+            cells = tuple(
+                replace(c, node=c.node.removeprefix("0")) for c in (*placement.assignments, *placement.partial)
+            )
+            return replace(placement, assignments=(), partial=cells), set()
         result, is_volcano = self.policy.schedule(cluster), self.cluster.system == "volcano"
         return result.placement, {step.job for step in result.log if is_volcano and step.kind.name == "ENQUEUE"}
 
