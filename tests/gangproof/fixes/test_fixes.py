@@ -155,7 +155,7 @@ def test_a_fix_of_helm_values_works_when_applied(tmp_path, capsys):
 
 def test_a_change_that_the_patched_files_do_not_confirm_is_no_fix(tmp_path, monkeypatch):
     monkeypatch.setattr(Source, "reloaded", lambda source, texts: source.cluster)
-    assert [each.fixes for each in find_fixes(written(tmp_path, kueue())).problems] == [()]
+    assert [each.fixes for each in find_fixes(written(tmp_path, kueue())).problems] == [(), ()]
 
 
 def test_a_setting_of_a_derived_pod_is_not_edited(tmp_path):
@@ -186,7 +186,7 @@ def test_a_pod_group_without_pods_can_be_deleted(tmp_path):
 
 def test_no_fix_is_claimed_after_the_time_limit(tmp_path):
     problems = find_fixes(written(tmp_path, kueue()), time_limit=0).problems
-    assert [(each.fixes, each.complete) for each in problems] == [((), False)]
+    assert [(each.fixes, each.complete) for each in problems] == [((), False)] * 2
 
 
 def test_a_queue_above_its_maximum_gets_a_fix(tmp_path):
