@@ -342,6 +342,16 @@ class Model:
             gang = refreshed(replace(gang, is_resumed=True), self.labels)
         return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
 
+    def serve(self, state: State, gang: str) -> State:
+        """Give one gang the free room before the scheduler sees the others, as its node reservations would."""
+        if gang not in state.gangs or (app := state.gangs[gang].left) is None:
+            return state
+        self.before_cycle()
+        cycle = self.scheduler.cycle(replace(self.cluster_of(state), applications=(app,)))
+        if cycle.placement.evictions or not (cycle.placement.assignments or cycle.placement.partial):
+            return state
+        return self._apply(state, cycle).changed()
+
     def _bind_some(self, state: State, workload: str, count: int, first: str = "") -> State:
         apps = []
         for gang in state.members[workload][0]:

@@ -107,8 +107,17 @@ class Runs:
         names = tuple(each.subjects[0] for each in self.model.endings(state) if each.is_certain)
         return self.step(state, Action(Event.FINISH, names)) if names else state
 
-    def play(self, state: State, order: Order = Order.TOGETHER, waves: Iterable[Iterable[str]] = ()) -> Iterator[State]:
-        """Yield the idle states of one run, until it is final. The gangs in ``waves`` arrive first, and no others."""
+    def play(
+        self,
+        state: State,
+        order: Order = Order.TOGETHER,
+        waves: Iterable[Iterable[str]] = (),
+        ahead: Sequence[str] = (),
+    ) -> Iterator[State]:
+        """Yield the idle states of one run, until it is final. The gangs in ``waves`` arrive first, and no others.
+
+        The gangs in ``ahead`` are the first to get any room that becomes free.
+        """
         for wave in waves:
             yield (state := self.settle(self.submit(state, wave), order))
         state = replace(state, absent={}, failed={**state.failed, **_never_submitted(state)})
@@ -124,6 +133,8 @@ class Runs:
                 state = self.step(state, Action(Event.FINISH, tuple(each.subjects[0] for each in rest.optional)))
             else:
                 return
+            for name in ahead:
+                state = self.model.serve(state, name)
 
     def _next_ending(self, state: State, order: Order) -> Action:
         names = [each.subjects[0] for each in self.model.endings(state) if each.is_certain]
