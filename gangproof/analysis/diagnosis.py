@@ -53,6 +53,8 @@ class Diagnosis:
     """The workloads that hold most of what it lacks."""
     is_sampled: bool = False
     """Whether the outlook rests partly on sample runs, because there are too many orders to try."""
+    owner: str | None = None
+    """The Job or other object that the user created, as ``namespace/name``."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -83,6 +83,8 @@ class Outlooks:
                 )
                 pending.append(self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer))
         admitted = starting - {each.gang for each in pending}
+        owners = analysis.cluster.owners()
+        pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
         return Prospects(self._placement(admitted), tuple(pending), analysis.caveats, analysis.first_cycle)
 
     def _starts_now(self, name: str) -> bool:

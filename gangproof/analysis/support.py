@@ -27,12 +27,14 @@ _HARMLESS: Final = frozenset({
         "NodeResourcesAllocatable", "Peaks", "PodState", "PreemptionToleration", "QOSSort", "SySched",
         "TargetLoadPacking", "TopologicalSort",
     )),
+    "release victims",
     # These describe something that the model has.
     "container status", "spec.policies", "spec.runPolicy.cleanPodPolicy", "spec.shutdownAfterJobFinishes", "PodGroup",
     "pod-group label", "spec.scheduling", "pod template", "--policy", "--system", "preemption loop", "pod loss",
     "all pods",
     # These can only add room, or concern gangs that run.
     "node autoscaler", "plugin predicates", "tolerationSeconds", "foreign preemptor", "unenforced maximum",
+    "release admits",
 })  # fmt: skip
 _MODELLED_BY_CONTROLLER: Final = frozenset({
     "elastic job", "job minimum", "launcher command", "spec.elasticPolicy", "spec.launcherCreationPolicy",
@@ -44,7 +46,7 @@ _ASSUMED: Final = frozenset({
     "KubeSchedulerConfiguration", "kueue-manager-config", "missing pods", "Namespace", "other schedulers", "preemption",
     "profiles", "Queue", "queues.yaml", "replicas", "REST dump", "scheduler", "sidecar injection", "skipped files",
     "status", "submitacl", "unreadable object", "usergroupresolver", "v1alpha1", "volcano-scheduler.conf",
-    "yunikorn.apache.org/username", *(feature.value for feature in Feature),
+    "release", "yunikorn.apache.org/username", *(feature.value for feature in Feature),
 })  # fmt: skip
 """The input lacks something, and the usual default stands in. The answer holds for that default."""
 _ASSUMED_KINDS: Final = ("PriorityClass ", "WorkloadPriorityClass ", "Topology ", "volcano.sh/oversubscription-")
@@ -144,8 +146,9 @@ class Support:
         for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
             if "check" in hold.details and self._gangs[other].holds_quota:
                 return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
-        for each in self._about(name) if reason.code is ReasonCode.NO_NODE_FITS else ():
-            if each.subject == "plugin predicates":
+        for each in self._about(name):
+            is_unfiltered = each.subject == "plugin predicates" and reason.code is ReasonCode.NO_NODE_FITS
+            if is_unfiltered or each.subject == "release admits":
                 return each.text
         selectors = [
             t.selector for group in self._gangs[name].definition.task_groups for t in group.neighbours.affinity

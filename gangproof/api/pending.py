@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 from gangproof._notebook import Viewed
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
@@ -12,8 +12,9 @@ from gangproof.analysis.support import Support
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
-from gangproof.systems import default_policy
+from gangproof.systems import default_policy, release_of
 from gangproof.systems.ray.demand import RayAnalysis
+from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
@@ -45,6 +46,12 @@ class PendingReport(Viewed):
     warnings: tuple[str, ...] = ()
     last_reported: tuple[tuple[str, str], ...] = ()
     """Each starting gang that has such a message, with the message. The prediction may contradict it."""
+    release: Release | None = None
+    """The running and the modelled release of the cluster's scheduler."""
+    owner: str | None = None
+    """The owner of the gang that was asked about."""
+    display_names: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    """The owners that text shows in place of generated names."""
 
     @property
     def is_decided(self) -> bool:
@@ -79,13 +86,21 @@ def explain_pending(
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")
         request, files = load_request(paths_of(cluster))
         report = why_infeasible(request, gang, time_limit)
-        return replace(report, caveats=files.caveats, warnings=tuple(map(str, files.warnings)))
+        warnings, release = tuple(map(str, files.warnings)), release_of(RAY, request.release)
+        return replace(report, caveats=files.caveats, warnings=warnings, release=release)
     with reading(cluster, system, gang_seed) as loaded:
         if alone and gang is not None:
             report = fit_alone(loaded.cluster, gang, time_limit)
         else:
             report = why_pending(loaded.cluster, gang, policy, options, time_limit)
-    return replace(report, warnings=loaded.warnings_with(report.caveats))
+    read = loaded.cluster
+    return replace(
+        report,
+        warnings=loaded.warnings_with(report.caveats),
+        release=release_of(read.system, read.release),
+        owner=read.owners().get(report.explanation.gang) if report.explanation else None,
+        display_names=read.display_names(),
+    )
 
 
 def why_pending(

@@ -12,7 +12,8 @@ from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
 from gangproof.api.usage import Usage, usage
 from gangproof.errors import UsageError
-from gangproof.systems import run_scheduler, scheduler_of
+from gangproof.systems import release_of, run_scheduler, scheduler_of
+from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster
 from reference.framework import PolicyLike
 from reference.framework.registry import without_validation
@@ -46,6 +47,11 @@ class Scheduled(ScheduleResult, Viewed):
         """The resources of each namespace in each queue."""
         return usage(self.snapshot, self.placement)
 
+    @property
+    def release(self) -> Release | None:
+        """The running and the modelled release of the cluster's scheduler."""
+        return release_of(self.snapshot.system, self.snapshot.release)
+
 
 @dataclass(frozen=True, slots=True)
 class Autoscaled(Viewed):
@@ -55,6 +61,7 @@ class Autoscaled(Viewed):
     seconds: float
     warnings: tuple[str, ...]
     caveats: tuple[Caveat, ...]
+    release: Release | None = None
 
 
 @overload
@@ -125,4 +132,5 @@ def _autoscale(paths: Sequence[str], options: Mapping[str, object] | None) -> Au
     request, files = load_request(paths)
     started = time.monotonic()
     reply = ray.schedule(request)
-    return Autoscaled(reply, time.monotonic() - started, tuple(map(str, files.warnings)), tuple(files.caveats))
+    seconds, warnings = time.monotonic() - started, tuple(map(str, files.warnings))
+    return Autoscaled(reply, seconds, warnings, tuple(files.caveats), release_of(RAY, request.release))

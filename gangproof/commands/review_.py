@@ -88,6 +88,8 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
     failed; 2 bad input; 3 a check or the optimum is undecided.
     """
     from gangproof.fixes.report import fixes_text
+    from gangproof.render.owners import showing_owners
+    from gangproof.render.placement import release_text
     from gangproof.review.summary import changes_text, review_text
 
     fail_on_regression, fixes = options["require_pair"], options["fixes"]
@@ -101,9 +103,12 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
     if as_json:
         print_answer(result)
     else:
-        click.echo(changes_text(changed) if changed else review_text(review))
-        if review.fixes and review.fixes.problems:
-            click.echo(f"\n{fixes_text(review.fixes)}\n")
+        with showing_owners(review.subject.display_names):
+            click.echo(
+                (changes_text(changed) if changed else review_text(review)) + release_text(review.subject.release)
+            )
+            if review.fixes and review.fixes.problems:
+                click.echo(f"\n{fixes_text(review.fixes)}\n")
         hint = " No fix is proposed. To ask for one for a gang that only waits, add --gang NAME." if fixes else ""
         if fixes and review.fixes and any(each.fixes for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."

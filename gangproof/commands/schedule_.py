@@ -44,9 +44,10 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     elif isinstance(result, Scheduled):
         click.echo(schedule_text(result, options["options"].get("edition")))
     else:
+        from gangproof.render.placement import release_text
         from gangproof.render.ray import ray_text
 
-        click.echo(ray_text(result))
+        click.echo(ray_text(result) + release_text(result.release))
     if isinstance(result, Scheduled) and result.refusals:
         warn([refusals_text(result.refusals)])
         return 1

@@ -8,7 +8,8 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
-from gangproof.render.placement import caveats_text, cut
+from gangproof.render.owners import showing_owners
+from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import paragraph
 from reference.cluster import ReasonCode
 from reference.errors import sample
@@ -27,6 +28,11 @@ _SHOWN: Final = 3
 
 def pending_text(report: PendingReport) -> str:
     """Render the answer about one gang, or the summary of all."""
+    with showing_owners(report.display_names):
+        return _text(report) + release_text(report.release)
+
+
+def _text(report: PendingReport) -> str:
     parts = list(_one(report, report.explanation) if report.explanation else _summary(report))
     if report.to_launch:
         parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from gangproof.render.amounts import show_resources
 from gangproof.render.text import WIDTH, counted, paragraph, table
+from gangproof.systems.releases import Release
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
 from reference.errors import one_line, sample
@@ -116,3 +117,8 @@ def cut(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:
 def refusals_text(refusals: Sequence[Violation]) -> str:
     """Return a line for each rule that a placement breaks."""
     return "\n".join(paragraph(f"placement validation failed: {v.where}: {v.message}", indent="  ") for v in refusals)
+
+
+def release_text(release: Release | None) -> str:
+    """Return a last paragraph that names the running and the modelled release."""
+    return "\n\n" + paragraph(f"release: {release}", indent="  ") if release else ""

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from gangproof.api.schedule import Scheduled
-from gangproof.render.placement import placement_text, snapshot_text
+from gangproof.render.owners import showing_owners
+from gangproof.render.placement import placement_text, release_text, snapshot_text
 from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
 from reference.errors import sample
@@ -11,6 +12,11 @@ from reference.errors import sample
 
 def schedule_text(result: Scheduled, edition: object = None) -> str:
     """Return the placement, Volcano's shares of namespaces, the incomplete gangs and the caveats."""
+    with showing_owners(result.snapshot.display_names()):
+        return _text(result, edition) + release_text(result.release)
+
+
+def _text(result: Scheduled, edition: object) -> str:
     cluster, placement = result.snapshot, result.placement
     policy = result.policy if edition is None else f"{result.policy}, edition {edition}"
     admitted = f"{len(placement.admitted)} of {len(placement.admitted) + len(placement.pending)} gangs admitted"

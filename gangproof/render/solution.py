@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from gangproof.render.owners import showing_owners
 from gangproof.render.placement import placement_text
 from gangproof.render.text import paragraph, percent
 from solver_placement import Solution
@@ -31,4 +32,5 @@ def solution_text(solution: Solution) -> str:
     if solution.launched:
         launched = ", ".join(f"{count} {kind}" for kind, count in solution.launched.items())
         parts.append(paragraph(f"To launch: {launched}"))
-    return "\n".join(parts) + "\n\n" + placement_text(solution.cluster, solution.placement)
+    with showing_owners(solution.cluster.display_names()):
+        return "\n".join(parts) + "\n\n" + placement_text(solution.cluster, solution.placement)

@@ -6,6 +6,8 @@ import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from gangproof.render.owners import with_owners
+
 if TYPE_CHECKING:
     from fractions import Fraction
 
@@ -19,7 +21,7 @@ _MIN_WIDTH_OF_TWO = 40
 
 def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WIDTH) -> str:
     """Return a table whose last column is wrapped. An entry too long for the first column gets a line of its own."""
-    cells = [[str(x) for x in row] for row in rows]
+    cells = [[with_owners(str(x)) for x in row] for row in rows]
     widths = [max(map(len, column)) for column in zip(head, *cells, strict=True)]
     beside = sum(widths[1:-1]) + 2 * (len(widths) - 1)
     room = width - beside - (min(_MIN_WIDTH_OF_TWO, widths[-1]) if len(head) == 2 else _MIN_WIDTH)
@@ -40,7 +42,9 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
     """Wrap ``text``, and indent all lines but the first."""
-    return textwrap.fill(text, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    return textwrap.fill(
+        with_owners(text), width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False
+    )
 
 
 def counted(number: int, noun: str, plural: str = "") -> str:

@@ -7,18 +7,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from gangproof.review.subject import Subject
+from gangproof.systems import releases_of
 from gangproof.systems.kueue.backing import unbacked_quotas
 from reference.cluster import Application, Cluster
 from reference.cluster.settings.kueue import KueueSettings, PreemptionPolicy
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import sample
 from reference.manifests import System
+from reference.manifests.core.releases import version_of
 from reference.schedulers.ray import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)
 class Advisory:
-    """``exposed`` names the groups, queues or gangs. ``source`` is the project's write-up of the bug."""
+    """``exposed`` names the groups, queues or gangs. ``source`` is a write-up of the bug, or its fix."""
 
     name: str
     text: str
@@ -42,7 +44,16 @@ def advisories(subject: Subject) -> tuple[Advisory, ...]:
         )
     elif subject.system is System.VOLCANO and question.settings.volcano:
         found += _volcano(question, question.settings.volcano)
+    if isinstance(question, Cluster):
+        found += _of_release(question)
     return tuple(each for each in found if each.exposed)
+
+
+def _of_release(cluster: Cluster) -> Iterator[Advisory]:
+    if (releases := releases_of(cluster.system)) is not None:
+        for each in releases.differences_of(version := version_of(cluster.release)):
+            text = each.sentence(releases.title, version)
+            yield Advisory(f"{cluster.system}-release", text, tuple(each.exposed(cluster)), each.source)
 
 
 def _ray(request: SchedulingRequest) -> Iterator[Advisory]:
@@ -52,6 +63,8 @@ def _ray(request: SchedulingRequest) -> Iterator[Advisory]:
         if 0 < group.min_workers < group.max_workers and (group.idle_timeout_s, request.idle_timeout_s) != (None, None)
     )
     text = "Ray 2.60 can terminate idle workers below the group's minimum if a drain outlasts one autoscaler loop"
+    if (version := version_of(request.release)) and version[:2] != (2, 60):
+        text += f"; Ray {request.release} was not tried"
     yield Advisory("ray-minimum-drains", text, tuple(groups), "specs/ray/findings/minimum-drains.md")
 
 

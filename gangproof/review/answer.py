@@ -156,12 +156,12 @@ _BEST = View(
 _OUTLOOK = View(
     "GangOutlook",
     "Whether waiting helps a pending gang. message is the real scheduler's.",
-    "gang outlook advice message depends_on_order after_timeouts holders is_sampled",
+    "gang outlook advice message depends_on_order after_timeouts holders is_sampled owner",
 )
 _REVIEW = View(
     "Review",
     "The review of one input. dropped lists the rules that both placements ignore.",
-    "subject.title subject.system advisories placed.gap",
+    "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
     "placed.dropped placed.refusals cautions subject.warnings",
     At(_snapshot, SNAPSHOT),

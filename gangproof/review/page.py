@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import html
 from functools import partial
 from importlib.metadata import version
 from importlib.resources import files
@@ -14,6 +15,7 @@ from importlib.resources import files
 from gangproof.fixes.report import describe, without_fix
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
+from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
 from gangproof.render.witness import free, members, reasons
@@ -98,4 +100,6 @@ def changes_fragment(changed: Changes) -> str:
 
 def _filled(name: str, review: Review, changed: Changes | None, **more: object) -> str:
     template = environment("gangproof.review").get_template(name)
-    return template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)
+    page = template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)
+    with showing_owners({gang: html.escape(owner) for gang, owner in review.subject.display_names.items()}):
+        return with_owners(page)

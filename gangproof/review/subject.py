@@ -9,6 +9,8 @@ from pathlib import Path
 from gangproof.api.inputs import is_ray_input
 from gangproof.editing.source import Source
 from gangproof.linting import Finding, cluster_findings, ray_findings
+from gangproof.systems import release_of
+from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
@@ -37,6 +39,16 @@ class Subject:
     """False for a RayCluster without ``enableInTreeAutoscaling``."""
     caveats: tuple[Caveat, ...] = ()
     """The caveats of Ray's files. A cluster carries its own."""
+
+    @property
+    def release(self) -> Release | None:
+        """The running and the modelled release of the system."""
+        return release_of(self.system.value, self.question.release)
+
+    @property
+    def display_names(self) -> dict[str, str]:
+        """The owners that are shown in place of generated names."""
+        return self.question.display_names() if isinstance(self.question, Cluster) else {}
 
 
 class _NoNodes(InputError):

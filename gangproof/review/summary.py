@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from gangproof.analysis.verification import Verdict
+from gangproof.render.owners import with_owners
 from gangproof.render.placement import caveats_text, snapshot_text
 from gangproof.render.text import WIDTH, paragraph, percent, table
 from gangproof.review.actions import actions
@@ -106,7 +107,12 @@ def review_text(review: Review) -> str:
 def _main_problems(review: Review) -> Iterator[str]:
     def cut(text: str, lines: int) -> str:
         return textwrap.fill(
-            text, WIDTH, subsequent_indent="  ", max_lines=lines, placeholder=" ...", break_on_hyphens=False
+            with_owners(text),
+            WIDTH,
+            subsequent_indent="  ",
+            max_lines=lines,
+            placeholder=" ...",
+            break_on_hyphens=False,
         )
 
     found = [each for each in actions(review) if each.gangs or each.is_present]

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import pkgutil
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, cast
 
 from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano, yunikorn
+from gangproof.systems.autoscaling import autoscaler_caveats
 from gangproof.systems.profile import Profile
-from reference.cluster import Caveat, Cluster
+from gangproof.systems.releases import Prediction, Release, Releases
+from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.controller import Controller, PodLoss
 from reference.framework import PolicyRun, get_policy, registry
 
@@ -62,12 +64,33 @@ def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
     return (Caveat("scheduler", f"there is no reference scheduler of {cluster.system}: {policy} stands in for it"),)
 
 
+def releases_of(system: str) -> Releases | None:
+    """Return what is known about the releases of a system, or None if it is not modelled."""
+    name = PROFILES[system].releases if system in PROFILES else ""
+    return cast(Releases, pkgutil.resolve_name(name)) if name else None
+
+
+def release_of(system: str, tag: str) -> Release | None:
+    """Return the running and the modelled release of a system."""
+    releases = releases_of(system)
+    return releases.describe(tag) if releases else None
+
+
+def installation_caveats(cluster: Cluster, policy: str, schedule: Callable[[], Placement]) -> tuple[Caveat, ...]:
+    """Return what the running release and the node autoscaler mean for the gangs, under the cluster's own policy."""
+    releases, prediction = releases_of(cluster.system), Prediction(cluster, schedule)
+    if releases is None or policy != default_policy(cluster):
+        return ()
+    return (*releases.caveats(prediction), *autoscaler_caveats(prediction))
+
+
 def run_scheduler(
     cluster: Cluster, policy: str | None = None, options: Mapping[str, object] | None = None
 ) -> PolicyRun:
     """Run ``policy``, by default the cluster's own scheduler. Raises InputError for an unknown policy or option."""
     run = get_policy(policy or default_policy(cluster)).run(cluster, options)
-    return replace(run, caveats=(*stand_in_caveats(cluster, run.policy), *run.caveats, *_whole_losses(cluster, run)))
+    own = (*_whole_losses(cluster, run), *installation_caveats(cluster, run.policy, lambda: run.placement))
+    return replace(run, caveats=(*stand_in_caveats(cluster, run.policy), *run.caveats, *own))
 
 
 def _whole_losses(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:

@@ -29,3 +29,5 @@ class Profile:
     """A class like ``Races``, if the system has a search of its own."""
     policy_location: str = ""
     """Its ``Policy``, unless ``policy`` is registered already."""
+    releases: str = ""
+    """Its ``Releases``: the modelled one, and how others differ from it."""

@@ -132,6 +132,16 @@ class Cluster(Viewed):
                 return sorted(found)
         return []
 
+    def owners(self) -> dict[str, str]:
+        """Return the owner of each gang that has one."""
+        return {each.gang: each.owner for each in self.ownerships if each.owner}
+
+    def display_names(self) -> dict[str, str]:
+        """Return the owner of each gang with a generated name, unless that could be mistaken for another gang."""
+        generated = [each for each in self.ownerships if each.is_generated]
+        uses = Counter([*self.gangs(), *(each.owner for each in generated)] if generated else ())
+        return {each.gang: each.owner for each in generated if uses[each.owner] == 1}
+
     def on_hold(self) -> dict[str, Reason]:
         """Return the gangs that are pending under every policy, with the reason."""
         return {each.name: each.hold for each in self.statuses if each.hold is not None}

@@ -17,7 +17,6 @@ from reference.cluster.amounts import show
 from reference.cluster.edits import without_foreign
 from reference.cluster.features import Feature, refuse
 from reference.cluster.flavor_quota import needs_flavors
-from reference.cluster.owners import display_names
 from reference.errors import InputError, sample
 from reference.validate import validate
 from solver_placement.classes.flavors import Quota, without_summed_quota
@@ -130,7 +129,7 @@ def waiting_gang(cluster: Cluster, gang: str) -> Application:
     if meant:
         is_running = any(pod.application in meant for pod in cluster.running)
         raise InputError(f"{gang!r} {'is running, not waiting' if is_running else 'has finished'}", "", where="GANG")
-    shown = display_names(cluster.ownerships, cluster.gangs())
+    shown = cluster.display_names()
     choices = (
         f"choose a gang that waits: {sample(sorted(shown.get(n, n) for n in names))}" if names else "no gang waits"
     )

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import gangproof
+from gangproof.cli import run
 
 GROUP = "podgroup-61a314c7"
 SPEC = {"schedulerName": "volcano", "restartPolicy": "Never", "containers": [{"resources": {"requests": {"cpu": 6}}}]}
@@ -48,3 +49,15 @@ def test_any_name_selects_the_gang(name: str, snapshot: Path) -> None:
 def test_an_unknown_name_is_answered_with_the_owner(snapshot: Path) -> None:
     with pytest.raises(gangproof.UserError, match="waits: ml/nightly-1"):
         gangproof.explain_pending(snapshot, "other/nightly-1")
+
+
+@pytest.mark.parametrize("command", ["explain-pending", "schedule", "review"])
+def test_text_shows_the_owner_and_json_has_both_names(command: str, snapshot: Path, capsys) -> None:
+    page = ["-o", str(snapshot.with_name("page.html"))] if command == "review" else []
+    run([command, str(snapshot), *page])
+    for text in (capsys.readouterr().out, *(Path(each).read_text() for each in page[1:])):
+        assert "ml/nightly-1" in text
+        assert f"ml/{GROUP}" not in text
+    run([command, str(snapshot), "--json"])
+    [gang] = json.loads(capsys.readouterr().out)["outlooks" if page else "pending"]
+    assert (gang["gang"], gang["owner"]) == (f"ml/{GROUP}", "ml/nightly-1")

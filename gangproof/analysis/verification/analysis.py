@@ -18,7 +18,7 @@ from gangproof.analysis.verification.inventory import Inventory, at_worst, may_s
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.suspects import Counting, Suspects
-from gangproof.systems import profile_of, scheduler_of, stand_in_caveats
+from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import Lifetime
@@ -36,7 +36,7 @@ class Analysis:
     def __init__(
         self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
     ) -> None:
-        self.cluster, self.policy = cluster, policy
+        self.cluster, self.policy, self._known = cluster, policy, known
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         self.forecast = Forecast(self)
@@ -56,7 +56,16 @@ class Analysis:
     def caveats(self) -> tuple[Caveat, ...]:
         """The caveats of the input, and of all runs so far."""
         own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats)
-        return tuple(dict.fromkeys((*own, *self._reduced[1], *self.model.caveats)))
+        return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
+
+    @cached_property
+    def _installation_caveats(self) -> tuple[Caveat, ...]:
+        def schedule() -> Placement:
+            if self._present is not None:
+                return self.first_cycle
+            return self.model.scheduler.cycle(self.cluster, self._known).placement
+
+        return installation_caveats(self.cluster, self.policy, schedule)
 
     @property
     def support(self) -> Support:

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from typing import Literal
 
 from gangproof.api.schedule import Autoscaled
+from gangproof.systems.releases import Release
 from reference.cluster import Caveat
 from reference.schedulers.ray.reply import ReplyJson, reply_json
 
@@ -17,6 +18,7 @@ class RayAnswer(ReplyJson):
     seconds: float
     warnings: Sequence[str]
     caveats: Sequence[Caveat]
+    release: Release | None
 
 
 def ray_answer(result: Autoscaled) -> RayAnswer:
@@ -27,4 +29,5 @@ def ray_answer(result: Autoscaled) -> RayAnswer:
         "seconds": round(result.seconds, 3),
         "warnings": result.warnings,
         "caveats": result.caveats,
+        "release": result.release,
     }

@@ -129,7 +129,7 @@ _DIAGNOSIS = View(
     depends_on_order is true if it starts in some orders of events only. after_timeouts are the gangs whose timeout
     must pass first. holders have most of what it lacks. is_sampled is true if not every order was covered.""",
     _reason,
-    "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled",
+    "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled owner",
 )
 _CONSTRAINT = View("Constraint", "A constraint that blocks a gang.", "kind where what text")
 _CORRECTION = View(
@@ -154,7 +154,7 @@ PENDING = View(
     blocking is a minimal set of constraints that block it, and other_blocking are further such sets.
     last_reported has the real scheduler's last message about each admitted gang that has one.""",
     At("explanation", _EXPLANATION),
-    "caveats warnings",
+    "caveats warnings release owner",
     after="policy",
     pending=each("pending", _DIAGNOSIS),
     admitted="starting",

@@ -9,4 +9,5 @@ PROFILE = Profile(
     remedies="gangproof.systems.kubernetes.remedies:KubernetesRemedies",
     arrivals="gangproof.systems.kubernetes.arrivals:KubernetesArrivals",
     scheduler="gangproof.systems.kubernetes.dynamics:KubernetesScheduler",
+    releases="gangproof.systems.kubernetes.releases:RELEASES",
 )

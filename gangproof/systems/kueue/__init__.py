@@ -10,4 +10,5 @@ PROFILE = Profile(
     arrivals="gangproof.systems.kueue.arrivals:KueueArrivals",
     scheduler="gangproof.systems.kueue.dynamics:KueueScheduler",
     counting="gangproof.systems.kueue.suspects:KueueCounting",
+    releases="gangproof.systems.kueue.releases:RELEASES",
 )

@@ -2,4 +2,4 @@
 
 from gangproof.systems.profile import Profile
 
-PROFILE = Profile("ray", "kubernetes")
+PROFILE = Profile("ray", "kubernetes", releases="gangproof.systems.ray.releases:RELEASES")

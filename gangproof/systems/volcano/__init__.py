@@ -9,4 +9,5 @@ PROFILE = Profile(
     remedies="gangproof.systems.volcano.remedies:VolcanoRemedies",
     arrivals="gangproof.systems.volcano.arrivals:VolcanoArrivals",
     scheduler="gangproof.systems.volcano.dynamics:VolcanoScheduler",
+    releases="gangproof.systems.volcano.releases:RELEASES",
 )

@@ -10,4 +10,5 @@ PROFILE = Profile(
     arrivals="gangproof.systems.yunikorn.arrivals:YuniKornArrivals",
     scheduler="gangproof.systems.yunikorn.dynamics:YuniKornScheduler",
     races="gangproof.systems.yunikorn.placeholders.analysis:Placeholders",
+    releases="gangproof.systems.yunikorn.releases:RELEASES",
 )

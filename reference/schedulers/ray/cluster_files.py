@@ -82,6 +82,14 @@ class RayFiles:
     collected: Field | None = None
     """The cluster YAML inside a snapshot. It too gives way to another cluster."""
     autoscales: bool = True
+    ray_version: str = ""
+    """The version that a snapshot reports."""
+
+    @property
+    def release(self) -> str:
+        """The version of Ray that runs, or else the one that the cluster's spec names."""
+        stated = self.cluster and at(self.cluster.source, "spec", "rayVersion")
+        return self.ray_version or (stated.scalar() if stated else "")
 
     @property
     def warnings(self) -> tuple[InputWarning, ...]:
@@ -136,6 +144,7 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
     if SNAPSHOT in members:
         root.need(SNAPSHOT, "the version of the format").integer(1, 1, "version 1; a later one needs a newer gangproof")
         found.collected, found.autoscales = root.get("cluster"), root.optional("autoscales", Field.boolean, True)
+        found.ray_version = root.optional("ray_version", Field.scalar, "")
         for table in filter(None, map(root.get, ("placement_groups", "actors"))):
             if not found.tables.take(table):
                 raise table.error("rows with an ID and a state")

@@ -23,6 +23,7 @@ list of ``in`` or ``not_in`` conditions that must all hold. Of several selectors
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from decimal import Decimal
 from pathlib import Path
 from typing import Final
@@ -95,6 +96,7 @@ def load_request(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) 
         request, source = reader.problem(Field(files.cluster.source.document, (), {})), ""
         if root is not None:
             request, source = read_snapshot(root, request, reader.bundle), "gcs"
+    request = replace(request, release=files.release)
     return with_tables(request, files.tables, reader.bundle, source) if files.tables.rows else request, files
 
 

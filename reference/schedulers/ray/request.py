@@ -237,3 +237,5 @@ class SchedulingRequest:
     cloud_availabilities: Mapping[str, float] = field(default_factory=dict)
     arithmetic: Arithmetic = DOUBLES
     export: Export = field(default_factory=Export, compare=False)
+    release: str = field(default="", compare=False)
+    """The version of Ray that the input names, if any."""

@@ -1,0 +1,31 @@
+"""Says when a node autoscaler cannot help. It reacts only to pods that exist and that no node fits."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from gangproof.systems.releases import Prediction
+from reference.cluster import Caveat
+
+
+def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
+    """Yield a caveat for each pending gang that has no such pods, if the cluster has an autoscaler."""
+    if any(each.subject == "node autoscaler" for each in now.cluster.caveats):
+        for gang, step in (*_not_enqueued(now), *_not_admitted(now)):
+            text = f"the node autoscaler will add no node for {gang}: it has no pods to schedule until {step}"
+            yield Caveat("node autoscaler", text, gang)
+
+
+def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:
+    settings = now.cluster.settings.volcano
+    for each in settings.pod_groups if settings else ():
+        if each.awaits_enqueue and now.placement.pending.get(each.name, "").startswith("not enqueued"):
+            yield each.name, "Volcano enqueues it, and enqueue counts only the existing nodes"
+
+
+def _not_admitted(now: Prediction) -> Iterator[tuple[str, str]]:
+    if settings := now.cluster.settings.kueue:
+        refused = {app.name for app in now.pending()} - {each.application for each in now.placement.flavors}
+        for each in settings.workloads:
+            if each.name in refused and not each.admission:
+                yield each.name, "Kueue admits it"

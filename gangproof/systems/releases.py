@@ -1,0 +1,123 @@
+"""Compares the release that runs with the one that is modelled. Each system has a table of their differences."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+from functools import cached_property
+
+from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
+from reference.manifests.core.releases import Version, version_of
+
+
+class Effect(enum.Enum):
+    """How a release can differ from the model for a gang. The value is the subject of the caveat."""
+
+    BLOCKS = "release blocks"
+    """The gang may stay pending although it starts in the model."""
+    ADMITS = "release admits"
+    """The gang may start although it stays pending in the model."""
+    VICTIMS = "release victims"
+    """The gang may evict other pods than in the model."""
+
+
+class Prediction:
+    """A cluster, and what the modelled release does with it. The scheduler runs only if that is needed."""
+
+    def __init__(self, cluster: Cluster, schedule: Callable[[], Placement]) -> None:
+        self.cluster, self._schedule = cluster, schedule
+
+    @cached_property
+    def placement(self) -> Placement:
+        """The decision of the cluster's own scheduler."""
+        return self._schedule()
+
+    def evicting(self, *rules: EvictionRule) -> list[Application]:
+        """Return the gangs that start by evicting pods, under these rules or any."""
+        names = {each.preemptor for each in self.placement.evictions if not rules or each.rule in rules}
+        return [app for app in self.cluster.applications if app.name in names]
+
+    def pending(self) -> list[Application]:
+        """Return the gangs that the scheduler considers and does not start."""
+        return [app for app in self.cluster.applications if app.name in self.placement.pending]
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    """A behaviour that releases from ``since`` have until ``fixed_in``, and the model does not.
+
+    ``fixed_in`` has the first release of each branch that behaves like the model. It is empty if none does yet.
+    """
+
+    text: str
+    """Continues a sentence that starts with the release, such as "Volcano 1.13.0"."""
+    source: str
+    """The upstream commit or pull request."""
+    fixed_in: tuple[str, ...]
+    effect: Effect
+    gangs: Callable[[Prediction], Iterable[Application]]
+    """Finds the gangs that it can affect."""
+    since: str = "0.0"
+    exposed: Callable[[Cluster], Iterable[str]] = lambda cluster: ()
+    """Finds the queues whose later gangs it can affect, for an advisory."""
+
+    def applies_to(self, version: Version) -> bool:
+        """Return whether a release has this behaviour."""
+        fixes = sorted(map(version_of, self.fixed_in))
+        is_fixed = any(version >= fix and (fix == fixes[-1] or version[:2] == fix[:2]) for fix in fixes)
+        return version >= version_of(self.since) and not is_fixed
+
+    def sentence(self, title: str, version: Version) -> str:
+        """Describe it for one release, and name the nearest release without it."""
+        later = [each for each in self.fixed_in if version_of(each) > version]
+        remedy = f"{min(later, key=version_of)} changes that" if later else "no release changes that yet"
+        return f"{title} {'.'.join(map(str, version))} {self.text}; {remedy}"
+
+
+@dataclass(frozen=True, slots=True)
+class Release:
+    """The release that runs, and the one that the answer is computed for. ``running`` is None if it is unknown."""
+
+    system: str
+    running: str | None
+    modelled: str
+
+    def __str__(self) -> str:
+        runs = self.running or "(version unknown)"
+        return f"{self.system} {runs}, modelled as {self.modelled}"
+
+
+@dataclass(frozen=True, slots=True)
+class Releases:
+    """What is known about the releases of one system."""
+
+    title: str
+    modelled: str
+    checked: tuple[str, str] | None = None
+    """The first and last minor release whose history was compared with the model."""
+    differences: tuple[Difference, ...] = ()
+
+    def describe(self, tag: str) -> Release:
+        """Return the running and the modelled release."""
+        return Release(self.title, (tag.removeprefix("v") if version_of(tag) else tag) or None, self.modelled)
+
+    def differences_of(self, version: Version) -> list[Difference]:
+        """Return the differences that a release has. An unknown release has none."""
+        return [each for each in self.differences if version and each.applies_to(version)]
+
+    def caveats(self, prediction: Prediction) -> Iterator[Caveat]:
+        """Yield a caveat for each gang that the running release may treat differently."""
+        version = version_of(prediction.cluster.release)
+        if not version or not prediction.cluster.applications:
+            return
+        running = f"{self.title} {'.'.join(map(str, version))}"
+        for each in self.differences_of(version):
+            for name in dict.fromkeys(app.name for app in each.gangs(prediction)):
+                yield Caveat(each.effect.value, f"{each.sentence(self.title, version)} ({each.source})", name)
+        if self.checked and not version_of(self.checked[0])[:2] <= version[:2] <= version_of(self.checked[1])[:2]:
+            text = f"{running} was not compared with the model, which knows {' to '.join(self.checked)}"
+            yield Caveat("release", text)
+            # Most of the known differences are in this part of each scheduler.
+            for app in prediction.evicting():
+                yield Caveat(Effect.BLOCKS.value, f"{text}, and may not evict pods for {app.name}", app.name)

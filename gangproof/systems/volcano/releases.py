@@ -1,0 +1,196 @@
+"""How Volcano's releases differ from the modelled commit. Each entry was checked against upstream's tags."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from gangproof.systems.releases import Difference, Effect, Prediction, Releases
+from reference.cluster import NOTHING, PODS, Application, Cluster, EvictionRule, Queue, ReasonCode, Resources, total
+from reference.cluster.reasons import Reason
+from reference.cluster.settings.volcano import VolcanoSettings
+
+
+def _settings(now: Prediction) -> VolcanoSettings:
+    return now.cluster.settings.volcano or VolcanoSettings()
+
+
+def _is_hierarchical(now: Prediction) -> bool:
+    capacity = _settings(now).plugin("capacity")
+    return capacity is not None and capacity.hierarchy
+
+
+def _to_enqueue(now: Prediction) -> list[Application]:
+    gangs = now.cluster.gangs() if "enqueue" in _settings(now).actions else {}
+    return [app for app in now.cluster.applications if app.name in gangs and not gangs[app.name].holds_quota]
+
+
+def _minimum(app: Application) -> Resources:
+    return app.placeholder_ask if app.min_resources is None else app.min_resources
+
+
+def _behind_a_full_root(now: Prediction) -> Iterator[Application]:
+    if _is_hierarchical(now) and (evicting := {app.name for app in now.evicting()}):
+        supply, used = total(n.capacity for n in now.cluster.nodes), total(p.resources for p in now.cluster.running)
+        for app in _to_enqueue(now):
+            used += _minimum(app)
+            if app.name in evicting and any(used[name] > supply.amount(name) for name in _minimum(app)):
+                yield app
+
+
+def _queues_that_reclaim_below_the_root(cluster: Cluster) -> list[str]:
+    settings = cluster.settings.volcano or VolcanoSettings()
+    capacity = settings.plugin("capacity")
+    is_exposed = capacity and capacity.hierarchy and {"enqueue", "reclaim"} <= set(settings.actions)
+    return [each.name for each in cluster.queues.leaves() if is_exposed and each.deserved]
+
+
+def _under_an_oversubscribed_parent(now: Prediction) -> tuple[Application, ...]:
+    supply = total(node.capacity for node in now.cluster.nodes)
+
+    def is_invalid(queue: Queue, capability: Resources, deserved: Resources, guaranteed: Resources) -> bool:
+        children = queue.children
+        return (
+            not total(each.deserved for each in children).fits_in(deserved)
+            or not total(each.guaranteed for each in children).fits_in(guaranteed)
+            or any(
+                not each.maximum.fits_in(capability)
+                or is_invalid(each, Resources({**capability, **each.maximum}), each.deserved, each.guaranteed)
+                for each in children
+            )
+        )
+
+    root = now.cluster.queues.root
+    guaranteed = root.guaranteed or total(each.guaranteed for each in root.children)
+    is_stopped = _is_hierarchical(now) and is_invalid(root, root.maximum or supply, root.deserved or supply, guaranteed)
+    return now.cluster.applications if is_stopped else ()
+
+
+def _reclaiming_above_deserved(now: Prediction) -> Iterator[Application]:
+    for app in now.evicting(EvictionRule.RECLAIM) if _settings(now).plugin("capacity") else ():
+        queue = now.cluster.queues.find(app.queue)
+        after, deserved = now.cluster.queue_usage(app.queue) + app.placeholder_ask, queue.deserved if queue else NOTHING
+        if any(after[name] > deserved.amount(name) for name in app.placeholder_ask if name != PODS):
+            yield app
+
+
+def _beside_a_partly_bound_group(now: Prediction) -> Iterator[Application]:
+    inqueue = {each.name for each in _settings(now).pod_groups if each.phase == "Inqueue"}
+    queues = {pod.queue for pod in now.cluster.running if pod.application in inqueue}
+    for app in _to_enqueue(now) if queues else ():
+        queue = now.cluster.queues.find(app.queue)
+        if queue and app.queue in queues:
+            own = (each.definition for each in now.cluster.gangs().values() if each.name in inqueue)
+            counted = total(_minimum(each) for each in own if each.queue == app.queue) + _minimum(app)
+            limit = total(node.capacity for node in now.cluster.nodes).min_limit(queue.maximum)
+            if not (now.cluster.queue_usage(app.queue) + counted).fits_in_limit(limit):
+                yield app
+
+
+def _behind_a_refused_job(now: Prediction) -> list[Application]:
+    tiers = [[each.name for each in tier] for tier in _settings(now).tiers]
+    is_too_early = any(
+        not {"proportion", "capacity"}.isdisjoint(tier[: tier.index("overcommit")])
+        for tier in tiers
+        if "overcommit" in tier
+    )
+    if not is_too_early:
+        return []
+    pending = now.placement.pending
+    queues = {app.queue for app in now.pending() if Reason.of(pending[app.name]).code is ReasonCode.OVERCOMMIT}
+    return [app for app in _to_enqueue(now) if app.queue in queues and app.name not in pending]
+
+
+def _has_hard_topology(app: Application) -> bool:
+    return any(each.required for each in app.all_topology)
+
+
+def _with_topology_below_higher_priority(now: Prediction) -> list[Application]:
+    running = now.cluster.running if "preempt" in _settings(now).actions else ()
+    return [
+        app
+        for app in now.pending()
+        if app.all_topology and any(pod.queue == app.queue and pod.priority < app.priority for pod in running)
+    ]
+
+
+RELEASES: Final = Releases(
+    "Volcano",
+    "ed72c7c8 (after 1.15.1)",
+    ("1.13", "1.15"),
+    (
+        Difference(
+            "limits the root queue to the cluster's size, so a job that must evict pods is never enqueued",
+            "commit 95b765350",
+            ("1.14.2", "1.15.0"),
+            Effect.BLOCKS,
+            _behind_a_full_root,
+            exposed=_queues_that_reclaim_below_the_root,
+        ),
+        Difference(
+            "disables the capacity plugin, and with it scheduling, if child queues claim more than their parent has",
+            "commit 2110b5b3d",
+            ("1.14.0",),
+            Effect.BLOCKS,
+            _under_an_oversubscribed_parent,
+        ),
+        Difference(
+            "reclaims only if the queue deserves enough of every resource that the pod requests",
+            "commit d2380b0ae",
+            ("1.13.1", "1.14.0"),
+            Effect.BLOCKS,
+            _reclaiming_above_deserved,
+        ),
+        Difference(
+            "counts the bound pods of an Inqueue PodGroup twice, which can keep another job from being enqueued",
+            "commits 6db3122b4 and 0b82db775",
+            ("1.15.0",),
+            Effect.BLOCKS,
+            _beside_a_partly_bound_group,
+        ),
+        Difference(
+            "charges a queue for a job that overcommit then refuses, which can keep later jobs from being enqueued",
+            "commit 5be98af37",
+            (),
+            Effect.BLOCKS,
+            _behind_a_refused_job,
+        ),
+        Difference(
+            "does not schedule a job that has sub-groups but no hard networkTopology",
+            "commit 56c69011b",
+            ("1.14.1", "1.15.0"),
+            Effect.BLOCKS,
+            lambda now: [app for app in now.cluster.applications if app.composites and not _has_hard_topology(app)],
+            since="1.14.0",
+        ),
+        Difference(
+            "has no partitionPolicy or subGroupPolicy, and schedules the job without it",
+            "commit a33af068e",
+            ("1.14.0",),
+            Effect.ADMITS,
+            lambda now: [app for app in now.pending() if app.composites],
+        ),
+        Difference(
+            "ignores highestTierName in a partitionPolicy or subGroupPolicy",
+            "commit 863336447",
+            ("1.14.2", "1.15.0"),
+            Effect.ADMITS,
+            lambda now: [app for app in now.pending() if any(group.topology for group in app.task_groups)],
+            since="1.14.0",
+        ),
+        Difference(
+            "lets a job with a networkTopology preempt",
+            "commit c3aab78ca",
+            ("1.14.0",),
+            Effect.ADMITS,
+            _with_topology_below_higher_priority,
+        ),
+        Difference(
+            "can reclaim more pods than a job needs",
+            "commits 3e7386508 and 98f47f5d3",
+            ("1.15.0",),
+            Effect.VICTIMS,
+            lambda now: now.evicting(EvictionRule.RECLAIM),
+        ),
+    ),
+)
