@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 import csv
-from collections.abc import Collection, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import replace
 from typing import Final
 
 from reference.cluster import InterPodConstraints, Requirement
+from reference.manifests import collect
+from reference.manifests.core.index import Index
+from reference.manifests.core.pods import Pod
+from reference.manifests.kueue.configuration import read_configuration
+from reference.manifests.kueue.management import Management
 from reference.manifests.native.codec import codec_of
 from reference.parsing import files, tables
 from reference.parsing.document import Field
@@ -39,3 +44,11 @@ def read_native_requirement(field: Field) -> object:
 
 def requirement_json(requirement: Requirement) -> object:
     return codec_of(Requirement).write(requirement)
+
+
+def manages_unlabelled(index: Index) -> Callable[[Pod], bool]:
+    collection = collect.Collection()
+    collection.index = index
+    config = read_configuration(collection)
+    management = Management(index, config)
+    return lambda pod: config.manages_unlabelled and management.unit(pod) is not None

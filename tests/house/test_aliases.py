@@ -51,10 +51,13 @@ def test_every_alias_resolves(old):
 
 
 @pytest.mark.slow
-def test_every_released_name_imports():
+def test_every_released_name_imports_or_names_its_successor():
     gone = []
     for line in (ROOT / "tests/data/released_names.txt").read_text().splitlines()[1:]:
         path, *names = line.split()
+        moved = table().get(path, {})
+        if not (names := [name for name in names if not moved.get(name, moved.get("", "")).startswith(REMOVED)]):
+            continue
         try:
             module = import_module(path)
         except ImportError:

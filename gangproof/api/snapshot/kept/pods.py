@@ -102,7 +102,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
     **_under("scheduling.volcano.sh", "group-min-member", VALUE),
     **_under("volcano.sh", "task-spec job-name queue-name hierarchy", NAME),
     **_under("volcano.sh", "preemptable hierarchy-weights network-topology-mode network-topology-highest-tier", VALUE),
-    **_under("volcano.sh", "task-index job-retry-count job-version", VALUE),
+    **_under("volcano.sh", "task-index job-retry-count job-version closed-by-parent", VALUE),
     **_under("kueue.x-k8s.io", "workload prebuilt-workload-name pod-group-name role-hash podset-group-name", NAME),
     **_under("kueue.x-k8s.io", "job-min-parallelism pod-group-total-count podset-slice-size", VALUE),
     **_under("kueue.x-k8s.io", "podset-unconstrained-topology", VALUE),
