@@ -139,7 +139,7 @@ def _least_ask(app: Application, resource: str) -> int:
     asked = _cheapest(app, {group.name: group.min_member * size[group.name] for group in app.task_groups})
     missing = max(0, (app.min_members or 0) - app.members)
     for group in sorted(app.task_groups, key=lambda group: size[group.name]):
-        more = min(missing, group.most - group.min_member)
+        more = min(missing, group.max_pods - group.min_member)
         asked, missing = asked + more * size[group.name], missing - more
     return asked
 
@@ -265,7 +265,7 @@ class _Linter:
     def _too_small(self, group: TaskGroup, near: Sequence[TopologyConstraint], who: str) -> list[str]:
         if not (keys := together(near)):
             return []
-        key = (group.min_resource, group.constraints, group.most, tuple(keys))
+        key = (group.min_resource, group.constraints, group.max_pods, tuple(keys))
         if key not in self._largest_domain:
             self._largest_domain[key] = max(room_by_domain(self._cluster.nodes, group, keys).values(), default=None)
         best = self._largest_domain[key]

@@ -49,11 +49,11 @@ class Arrivals:
         found: dict[object, GangStatus] = {}
         for each in filter(_can_be_copied, self._batch):
             gang = each.definition
-            groups = tuple((g.min_member, g.most, g.min_resource, g.constraints) for g in gang.task_groups)
+            groups = tuple((g.min_member, g.max_pods, g.min_resource, g.constraints) for g in gang.task_groups)
             found.setdefault(
                 (gang.queue, gang.user, gang.priority, gang.style, gang.is_gang, gang.min_members, groups), each
             )
-        ranked = sorted(found.values(), key=lambda each: -sum(group.most for group in each.definition.task_groups))
+        ranked = sorted(found.values(), key=lambda each: -sum(group.max_pods for group in each.definition.task_groups))
         return {each.name: each for each in ranked}
 
     @property
@@ -150,7 +150,7 @@ class Arrivals:
         for gang in shapes:
             held, size = (
                 sum(pods[gang.name, own] for own in gang.task_groups),
-                sum(own.most for own in gang.task_groups),
+                sum(own.max_pods for own in gang.task_groups),
             )
             model.add(held >= gangs[gang.name] * (not self.reserves_whole_gangs))
             model.add(held <= gangs[gang.name] * (size - 1))
@@ -158,9 +158,9 @@ class Arrivals:
             model.add(gangs[gang.name] == 0).only_enforce_if(is_absent)
             causes = [is_absent]
             for group in gang.task_groups:
-                model.add(pods[gang.name, group] <= gangs[gang.name] * group.most)
+                model.add(pods[gang.name, group] <= gangs[gang.name] * group.max_pods)
                 for is_blocked in self._causes(model, shapes, pods, gang, group):
-                    model.add(pods[gang.name, group] < gangs[gang.name] * group.most).only_enforce_if(is_blocked)
+                    model.add(pods[gang.name, group] < gangs[gang.name] * group.max_pods).only_enforce_if(is_blocked)
                     causes.append(is_blocked)
             model.add_bool_or(causes)
         for queue in self.idle.queues:
@@ -170,7 +170,7 @@ class Arrivals:
             for name, left in self._left(queue.name, queue.maximum).items() if below else ():
                 unit = _unit(name)
                 charged = (
-                    (gangs[g.name] * own.most if self.reserves_whole_gangs else pods[g.name, own])
+                    (gangs[g.name] * own.max_pods if self.reserves_whole_gangs else pods[g.name, own])
                     * (own.pod_resource.amount(name) // unit)
                     for g in below
                     for own in g.task_groups
@@ -227,7 +227,7 @@ class Arrivals:
 
 def _can_be_copied(gang: GangStatus) -> bool:
     """A rule between pods usually selects the gang's own labels, which a copy would share."""
-    return not any(group.neighbours.minds_others for group in gang.definition.task_groups)
+    return not any(group.neighbours.has_required_rules for group in gang.definition.task_groups)
 
 
 def _unit(resource: str) -> int:

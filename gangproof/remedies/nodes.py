@@ -36,7 +36,9 @@ Join = Callable[[Node, Sequence[str]], tuple[str, Sequence[Edit]]]
 def slots(node: Node, group: TaskGroup) -> int:
     """Return how many of a group's pods fit a node without other gangs, whatever its labels and taints."""
     request = node.counted(group.pod_resource)
-    return min((max(node.available.amount(name), 0) // n for name, n in request.items() if n > 0), default=group.most)
+    return min(
+        (max(node.available.amount(name), 0) // n for name, n in request.items() if n > 0), default=group.max_pods
+    )
 
 
 def room(nodes: Sequence[Node], group: TaskGroup) -> int:
@@ -50,7 +52,7 @@ def short_groups(
     """Yield the task groups that are too large for the nodes that they may use."""
     for gang in scope.gangs:
         for group in groups_of(gang):
-            if room(scope.cluster.nodes, group) < min(group.most, max(group.min_member, gang.min_members or 1)):
+            if room(scope.cluster.nodes, group) < min(group.max_pods, max(group.min_member, gang.min_members or 1)):
                 yield gang, group
 
 
@@ -154,12 +156,12 @@ def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterato
         for node in (*models.values(), *nodes):
             if node.admits(group.constraints) and (each := slots(_fresh(scope, node), group)):
                 models[node.name] = node
-                needed[node.name] = needed.get(node.name, 0) - (-group.most // each)
+                needed[node.name] = needed.get(node.name, 0) - (-group.max_pods // each)
                 break
     for name in map(base_name, () if groups else scope.resources):
         if largest := max((n for n in nodes if n.schedulable), key=lambda n: n.capacity.amount(name), default=None):
             models[largest.name], needed[largest.name] = largest, len(nodes)
-    pods = sum(group.most for each in scope.statuses.values() for group in each.definition.task_groups)
+    pods = sum(group.max_pods for each in scope.statuses.values() for group in each.definition.task_groups)
     most = min(max(pods, 4 * len(nodes) * (not groups)), _MAX_NEW_NODES)
     if models and not is_small(cluster):
         most = min(most, max(len(nodes) // 4 // min(len(models), _MAX_NODE_TYPES), 1))

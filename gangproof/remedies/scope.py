@@ -156,7 +156,7 @@ class Scope:
 
 def _request(gang: Application) -> Resources:
     pods, least = (
-        total(group.pod_resource * group.most for group in gang.task_groups),
+        total(group.pod_resource * group.max_pods for group in gang.task_groups),
         gang.min_resources or Resources(),
     )
     return Resources({name: max(pods.amount(name), least.get(name, 0)) for name in (*pods, *least)})

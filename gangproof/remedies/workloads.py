@@ -152,7 +152,7 @@ def rollouts(scope: Scope) -> Iterator[Setting]:
 def whole_gangs(scope: Scope) -> Iterator[Setting]:
     """Yield a minimum that covers all pods, for each gang that may start with a part of them."""
     for gang in scope.with_rivals:
-        old, size = scope.statuses[gang.name].minimum, sum(group.most for group in gang.task_groups)
+        old, size = scope.statuses[gang.name].minimum, sum(group.max_pods for group in gang.task_groups)
         if old < size and scope.statuses[gang.name].state is not GangState.RUNNING:
             if what := _minimum_name(work := scope.work(gang.name)):
                 yield from number(what, old, size, size, partial(with_minimum, scope, work, Risk.CAUSE))

@@ -11,6 +11,7 @@ import functools
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof._aliases import renamed_attribute
 from reference.cluster.neighbours import ALONE, InterPodConstraints
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.resources import PODS, Resources, total
@@ -70,7 +71,7 @@ class TaskGroup:
         """The number of pods, including those above the minimum."""
         return self.min_member if self.size is None else self.size
 
-    most = max_pods  # old name
+    most = renamed_attribute("most", "max_pods")
 
     @property
     def pod_resource(self) -> Resources:

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from gangproof._aliases import renamed_attribute
 from reference.cluster.node import Requirement
 
 Selector = tuple[Requirement, ...]
@@ -86,7 +87,7 @@ class InterPodConstraints:
         """Whether the pod has a required rule about other pods."""
         return bool(self.affinity or self.anti_affinity or self.spread or self.host_ports)
 
-    minds_others = has_required_rules  # old name
+    minds_others = renamed_attribute("minds_others", "has_required_rules")
 
 
 ALONE = InterPodConstraints()

@@ -40,7 +40,7 @@ class Member:
         """Whether it has inter-pod rules."""
         return bool(self.near or self.apart or self.spread)
 
-    minds_others = has_required_rules  # old name
+    minds_others = has_required_rules  # the released name
 
 
 @dataclass(frozen=True, slots=True, order=True)

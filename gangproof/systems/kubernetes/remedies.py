@@ -41,7 +41,7 @@ class KubernetesRemedies(Remedies):
             yield one_of(recreated(text, Risk.WORKLOAD, [assign(each.spec, "disruptionMode", mode)]))
 
     def _gang_policies(self) -> Iterator[Setting]:
-        sizes = {gang.name: sum(group.most for group in gang.task_groups) for gang in self.scope.gangs}
+        sizes = {gang.name: sum(group.max_pods for group in gang.task_groups) for gang in self.scope.gangs}
         for each in self._groups(set(sizes)):
             if each.kind == "PodGroup" and "basic" in section(each.spec, "schedulingPolicy").mapping():
                 edit = assign(each.spec, "schedulingPolicy", {"gang": {"minCount": sizes[each.full_name]}})

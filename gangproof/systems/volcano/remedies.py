@@ -192,7 +192,7 @@ class VolcanoRemedies(Remedies):
     def _min_resources(self) -> Iterator[Setting]:
         """Yield minResources that are no more than the pods request, for PodGroups that users write."""
         for gang in self.scope.gangs:
-            work, asked = self.scope.work(gang.name), total(g.pod_resource * g.most for g in gang.task_groups)
+            work, asked = self.scope.work(gang.name), total(g.pod_resource * g.max_pods for g in gang.task_groups)
             if work.group is None or work.group in work.dependents or not gang.task_groups:
                 continue
             stated = section(work.group.spec, "minResources")
@@ -205,7 +205,7 @@ class VolcanoRemedies(Remedies):
     def _annotated_minimum(self) -> Iterator[Setting]:
         """Without an annotation, the PodGroup of a plain Job needs one pod. Spark's reserves room for the executors."""
         for gang in self.scope.gangs:
-            work, size = self.scope.work(gang.name), sum(group.most for group in gang.task_groups)
+            work, size = self.scope.work(gang.name), sum(group.max_pods for group in gang.task_groups)
             for spark in (each for each in work.owners if each.kind == "SparkApplication"):
                 if not text_at(spark.spec, "batchScheduler"):
                     text, edit = (
