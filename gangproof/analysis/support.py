@@ -146,6 +146,9 @@ class Support:
         for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
             if "check" in hold.details and self._gangs[other].holds_quota:
                 return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
+        for own in self._caveats.values() if reason.code is ReasonCode.PREEMPTED else ():
+            if doubt := next((each.text for each in own if each.subject == "release blocks"), ""):
+                return doubt  # the gang that evicts it may never get that far
         for each in self._about(name):
             is_unfiltered = each.subject == "plugin predicates" and reason.code is ReasonCode.NO_NODE_FITS
             if is_unfiltered or each.subject == "release admits":

@@ -46,7 +46,7 @@ def cluster_of(library: Any) -> Iterator[str]:
 
 
 def start(toy: str, folder: Path, *options: str) -> psutil.Popen:
-    """A sweep in which each process leaves its pid with the points that it builds, and whose last point waits for the file ``go``."""
+    """A sweep that records which process builds each point, and whose last point waits for the file ``go``."""
     lines = [
         "import os, pathlib, time",
         f"folder = pathlib.Path({str(folder)!r})",
