@@ -41,7 +41,9 @@ from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 NETWORK_TOPOLOGY: Final = fields("mode highestTierAllowed", highestTierName=NAME)
 GANG_POLICY: Final = fields(basic=fields(), gang=fields("minCount minGroupCount"))
 GANG_CONSTRAINTS: Final = fields(topology=fields(key=KEY))
-_MANAGED: Final = fields("suspend ttlSecondsAfterFinished", managedBy=KEY)
+DEADLINES: Final = fields("activeDeadlineSeconds preRunningDeadlineSeconds", runPolicy=fields("activeDeadlineSeconds"))
+"""The reader looks for these in a workload of any kind."""
+_MANAGED: Final = DEADLINES.plus("suspend ttlSecondsAfterFinished", managedBy=KEY)
 _CLAIM_TEMPLATES: Final = only(metadata=only(name=NAME))
 
 JOB: Final = _MANAGED.plus(
