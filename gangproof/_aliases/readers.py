@@ -14,10 +14,10 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.kueue.configuration import read_configuration
 from reference.manifests.kueue.management import Management
 from reference.manifests.native.codec import codec_of
-from reference.parsing import files, tables
+from reference.parsing import compression, tables
 from reference.parsing.document import Field
 
-MAX_BYTES: Final = dict.fromkeys(("yaml", "json", "csv"), files.MAX_BYTES)
+MAX_BYTES: Final = dict.fromkeys(("yaml", "json", "csv"), compression.MAX_BYTES)
 
 
 def header(file: str, text: str, known: Collection[str]) -> list[str]:
