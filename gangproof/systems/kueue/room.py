@@ -118,7 +118,7 @@ def _closing(free: Resources, request: Resources, others: Collection[Resources],
         users = [each for each in others if each.amount(name)]
         if amount and users and (name != PODS or PODS in free):
             rate = min(Fraction(each.amount(resource), each[name]) for each in users)
-            costs.append(math.ceil((free.amount(name) - amount + 1) * rate / step) * step)
+            costs.append(-(-(free.amount(name) - amount + 1) * rate // step) * step)
     return min(costs, default=2**80)
 
 
