@@ -17,7 +17,7 @@
 #   format           Fix and format the code with ruff
 #   generated        Rewrite the JSON schemas and the API reference
 #   notebooks        Run the notebooks and store their outputs
-#   small-scope      Recompute docs/small-scope.md
+#   small-scope      Recompute docs/designers/small-scope.md
 #   docs             Build the site in build/site and check its links
 #   bench            Run bench-explore and bench-prove
 #   bench-explore    Time `check` against the last release, Spin and Stateright
@@ -138,7 +138,7 @@ RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)-$(SEED).jsonl
 
 .PHONY: test-live
 test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)
-	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see docs/live-tests.md" >&2; exit 2; }
+	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see docs/reference/live-tests.md" >&2; exit 2; }
 	@mkdir -p $(dir $(RECORDING))
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m bench.live record $(SYSTEM) $(RECORDING) \
 		--programs $(PROGRAMS) --first $(SEED) --count $(SITUATIONS) --workers $(WORKERS) $(if $(FIXES),--fixes)

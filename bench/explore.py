@@ -1,7 +1,7 @@
 """Times `gangproof check` beside an earlier commit, Spin, Stateright and TLC: ``make bench-explore``.
 
 Every figure is a whole process, from start to exit. Peers must find the same number of states; the earlier commit is
-compared on states, transitions and verdicts. A peer that is not installed is skipped. See docs/speed.md.
+compared on states, transitions and verdicts. A peer that is not installed is skipped. See docs/reference/speed.md.
 """
 
 from __future__ import annotations

@@ -28,20 +28,12 @@ html_copy_source = False
 myst_heading_anchors = 4
 
 CHAPTERS = {
-    "Learn": [
-        "docs/tour",
-        "docs/tutorial",
-        "docs/changing-a-spec",
-        "docs/verifying",
-        "docs/comparing-how-to",
-        "docs/own-scheduler",
-        "docs/reviewing",
-        "docs/what-if",
-        "docs/notebooks",
-    ],
-    "Reference": ["docs/language", "docs/*"],
+    "Start": ["docs/tour", "docs/*"],
+    "For operators": ["docs/operators/reviewing", "docs/operators/*"],
+    "For designers": ["docs/designers/tutorial", "docs/designers/*"],
+    "Reference": ["docs/reference/*"],
     "Systems": ["specs/*/README", "specs/**"],
-    "Schedulers": ["docs/schedulers/*", "reference/**"],
+    "Schedulers": ["docs/reference/schedulers/*", "reference/**"],
     "Examples": ["examples/*/README"],
     "How it is built": ["ARCHITECTURE"],
 }

@@ -19,7 +19,8 @@ from gangproof.commands.terminal import print_answer, warn
 def command(paths: tuple[str, ...], system: str | None, as_json: bool, reports: Reports) -> int:
     """Find gangs that cannot be admitted or that can deadlock.
 
-    INPUT is manifests, a queue configuration, native JSON, or a Ray cluster YAML. docs/lint.md lists the rules.
+    INPUT is manifests, a queue configuration, native JSON, or a Ray cluster YAML.
+    docs/operators/lint.md lists the rules.
 
     Exit status: 0 no findings, 1 findings, 2 bad input.
     """

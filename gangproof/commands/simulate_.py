@@ -55,7 +55,7 @@ def command(
     """Simulate jobs on a cluster (with --policy), or random runs of a spec.
 
     With --policy, jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
-    output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/simulation.md.
+    output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/designers/simulation.md.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
     checks every step out of the states that it visits. The first violation ends the search; its trace may not be the

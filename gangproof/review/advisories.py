@@ -40,7 +40,9 @@ def advisories(subject: Subject) -> tuple[Advisory, ...]:
         text = "the quota exceeds the nodes, so Kueue can admit Workloads whose pods do not all fit"
         found += _kueue(question.settings.kueue)
         found.append(
-            Advisory("kueue-quota-above-nodes", text, tuple(unbacked_quotas(question)), "docs/schedulers/kueue.md")
+            Advisory(
+                "kueue-quota-above-nodes", text, tuple(unbacked_quotas(question)), "docs/reference/schedulers/kueue.md"
+            )
         )
     elif subject.system is System.VOLCANO and question.settings.volcano:
         found += _volcano(question, question.settings.volcano)

@@ -66,7 +66,7 @@ def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineSche
     refuse(replace(cluster, applications=()), known, who)
     for number, job in enumerate(workload.jobs):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
-            expected = f"only features that {who} supports; see docs/simulation.md"
+            expected = f"only features that {who} supports; see docs/designers/simulation.md"
             raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")
 
 

@@ -1,4 +1,4 @@
-"""The phases of each named objective. docs/objectives.md defines them."""
+"""The phases of each named objective. docs/designers/objectives.md defines them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Renders the results as docs/small-scope.md."""
+"""Renders the results as docs/designers/small-scope.md."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ RESULTS = Path(__file__).with_name("results.json")
 _HEAD = """# All small clusters
 
 This page shows where each policy misses a gang that could be placed. Every cluster and workload up to a small size is
-enumerated, up to renaming, and [solved exhaustively](../solver_placement/small_scope/truth.py). Policies break ties by
-name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
+enumerated, up to renaming, and [solved exhaustively](../../solver_placement/small_scope/truth.py). Policies break ties
+by name and age, so each case runs under every order of its nodes, gangs, groups and pods. Only cases in which some gang
 fits are counted.
 
-`make small-scope` regenerates this page and [its data](../solver_placement/small_scope/results.json), which has the
+`make small-scope` regenerates this page and [its data](../../solver_placement/small_scope/results.json), which has the
 smallest missed case of every policy. The policies are this project's reference schedulers.
 
 ## What Kubernetes promises
@@ -39,7 +39,7 @@ The counts are the cases that a policy misses in some orders, and in every order
 
 
 def page(rows: Sequence[Mapping[str, Any]]) -> str:
-    """Return docs/small-scope.md for the rows of ``results.json``."""
+    """Return docs/designers/small-scope.md for the rows of ``results.json``."""
     return "".join([_HEAD, *_promise(rows), _CONCLUSION, *(line for row in rows for line in _row(row))]).rstrip() + "\n"
 
 

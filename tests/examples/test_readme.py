@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from console_blocks import ROOT, Command, File, blocks, renewed, replaced, run, steady
 
-PAGES = ("docs/tour.md", "docs/tutorial.md", "docs/verifying.md")
+PAGES = ("docs/tour.md", "docs/designers/tutorial.md", "docs/designers/verifying.md")
 
 
 @pytest.fixture(scope="module")

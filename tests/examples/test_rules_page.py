@@ -1,4 +1,4 @@
-"""docs/rules.md lists the design rules of all specs. Run this file with Python to regenerate it."""
+"""docs/designers/rules.md lists the design rules of all specs. Run this file with Python to regenerate it."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from console_blocks import ROOT
 
 from specs._support.design_rules import RULES
 
-PAGE = ROOT / "docs" / "rules.md"
+PAGE = ROOT / "docs" / "designers" / "rules.md"
 TABLES = (
     ("Y", 30, "YuniKorn's gang scheduling design", "yunikorn/seed"),
     ("R", 19, "Ray's autoscaler v2", "ray"),
@@ -20,7 +20,7 @@ HEAD = """# Design rules
 
 Specs, mutants and `gangproof lint` cite the rules of the upstream designs by ID, such as Y11. Each spec's reference
 lists the actions and properties that model a rule, or says why it is left out. YuniKorn's current code has
-[its own table](../specs/yunikorn/current/reference.md).
+[its own table](../../specs/yunikorn/current/reference.md).
 
 `python tests/examples/test_rules_page.py` generates this page.
 """
@@ -33,7 +33,7 @@ def page() -> str:
         text = (ROOT / reference).read_text(encoding="utf-8")
         rules = re.findall(rf"^\| ({letter}\d+) \| (.*?) \|", text, re.MULTILINE)
         assert rules == [(f"{letter}{n + 1}", RULES[f"{letter}{n + 1}"]) for n in range(count)]
-        parts += [f"## {title}\n\nSee [the spec's reference](../{reference}).\n", "| ID | rule |\n|---|---|"]
+        parts += [f"## {title}\n\nSee [the spec's reference](../../{reference}).\n", "| ID | rule |\n|---|---|"]
         parts += [*(f"| {name} | {rule} |" for name, rule in rules), ""]
     return "\n".join(parts)
 

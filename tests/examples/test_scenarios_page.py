@@ -1,4 +1,4 @@
-"""docs/scenarios.md lists exactly what the readers take: given an unknown name, each says which ones it knows."""
+"""The scenarios page lists exactly what the readers take: given an unknown name, each says which ones it knows."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from gangproof.cli import run
 from reference.errors import InputError
 from reference.scenarios import systems
 
-PAGE = (ROOT / "docs" / "scenarios.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "designers" / "scenarios.md").read_text(encoding="utf-8")
 SECTIONS = {text.partition("\n")[0].lower(): text for text in PAGE.split("\n## ")[1:]}
 BEFORE: dict[str, list[Any]] = {
     "": [],

@@ -1,4 +1,4 @@
-"""What docs/simulation.md shows is what the commands print, and what it says of files can be read."""
+"""What docs/designers/simulation.md shows is what the commands print, and what it says of files can be read."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
 
 from gangproof.cli import run as gangproof
 
-PAGE = (ROOT / "docs" / "simulation.md").read_text(encoding="utf-8")
+PAGE = (ROOT / "docs" / "designers" / "simulation.md").read_text(encoding="utf-8")
 
 
 def test_every_command_prints_what_the_page_shows() -> None:

@@ -13,7 +13,7 @@ from model.explore import explore
 from model.verdict import Outcome
 from specs._support.loading import load_spec
 
-TUTORIAL = (ROOT / "docs" / "tutorial.md").read_text(encoding="utf-8")
+TUTORIAL = (ROOT / "docs" / "designers" / "tutorial.md").read_text(encoding="utf-8")
 
 
 def spec_with(property_: str, folder: Path) -> Path:

@@ -307,7 +307,7 @@ def test_a_group_that_may_be_empty_starts_after_the_gang_in_kubernetes() -> None
 
 
 def test_the_page_says_what_each_policy_knows() -> None:
-    page = (Path(__file__).parents[2] / "docs" / "schedulers.md").read_text(encoding="utf-8")
+    page = (Path(__file__).parents[2] / "docs" / "reference" / "schedulers.md").read_text(encoding="utf-8")
     assert " | ".join(f"`{policy}`" for policy in SUPPORTED_FEATURES) in page
     for feature in frozenset().union(*SUPPORTED_FEATURES.values()):
         assert (
@@ -318,7 +318,7 @@ def test_the_page_says_what_each_policy_knows() -> None:
 
 def test_the_page_names_a_test_that_exists_for_each_rule() -> None:
     tests = Path(__file__).parents[1]
-    names = ("reference/schedulers/README.md", "docs/rules.md")
+    names = ("reference/schedulers/README.md", "docs/designers/rules.md")
     page, rules = ((tests.parent / name).read_text(encoding="utf-8") for name in names)
     table = page.partition("| Rule | Test or scenario |")[2].partition("##")[0]
     assert set(re.findall(r"\b[RT]\d+", table)) == set(re.findall(r"\| ([RT]\d+) \|", rules))

@@ -1,6 +1,6 @@
 """Tiny clusters with every feature, all their valid placements, and the objective values of each.
 
-Shares nothing with the solver: objectives are computed from names, as docs/objectives.md defines them.
+Shares nothing with the solver: objectives are computed from names, as docs/designers/objectives.md defines them.
 """
 
 from __future__ import annotations

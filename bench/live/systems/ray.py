@@ -55,7 +55,7 @@ class RayCluster:
         os.environ.update(_ENVIRONMENT, HOME=str(home), RAY_TMPDIR=str(home), PATH=path)
         for folder in programs.glob("ray/lib/*/site-packages/ray/autoscaler/_private/fake_multi_node"):
             if not (folder / "example.yaml").exists():
-                sys.exit(f"Ray's wheel lacks {folder / 'example.yaml'}: see docs/live-tests.md")
+                sys.exit(f"Ray's wheel lacks {folder / 'example.yaml'}: see docs/reference/live-tests.md")
         options = f"--head --num-cpus=0 --object-store-memory={_STORE} --include-dashboard=false --disable-usage-stats"
         head = os.environ | {"RAY_CLOUD_INSTANCE_ID": _HEAD, "RAY_OVERRIDE_NODE_ID_FOR_TESTING": _HEAD}
         command = ["ray", "start", *options.split(), f"--autoscaling-config={self._file}"]

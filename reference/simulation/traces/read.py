@@ -40,7 +40,7 @@ class Trace:
 
 
 def read_trace(path: Path | str, cluster: Cluster, steps_per_second: int = STEPS_PER_SECOND) -> Trace:
-    """Read a Gavel trace, an openb pod list, or gangproof's CSV or JSON (``docs/simulation.md``).
+    """Read a Gavel trace, an openb pod list, or gangproof's CSV or JSON (``docs/designers/simulation.md``).
 
     Raises InputError with the file, line and field.
     """
@@ -65,5 +65,7 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
-    expected = "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as described in docs/simulation.md"
+    expected = (
+        "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as described in docs/designers/simulation.md"
+    )
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

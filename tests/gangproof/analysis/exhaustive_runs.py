@@ -1,4 +1,4 @@
-"""Try every run of a small cluster, by the definitions in docs/cluster-verification.md.
+"""Try every run of a small cluster, by the definitions in docs/operators/cluster-verification.md.
 
 It imports nothing from the verifier and has no bounds, heuristics or solver. Placeholder allocation is written out
 here. Everything else calls the reference scheduler in every state.

@@ -1,4 +1,4 @@
-"""The language reference, docs/language.md, from the docstrings of `model.language`; as a script it writes it anew."""
+"""The language reference, from the docstrings of `model.language`; as a script it writes it anew."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from model.language import data as data_words
 from model.language.data import BoundedSet, Channel, ElementScalar, Record, Timer
 
 ROOT: Final = Path(__file__).resolve().parents[3]
-PAGE: Final = ROOT / "docs" / "language.md"
+PAGE: Final = ROOT / "docs" / "designers" / "language.md"
 
 ENGINES: Final = frozenset(
     """attach attached cells environment_action finish initial_choices note_spec reserve show show_cell values
@@ -148,7 +148,7 @@ def left_out() -> set[str]:
 
 def _preface() -> str:
     return """Start with the [tutorial](tutorial.md). This page is generated from the docstrings of
-[model/language](../model/language/__init__.py), and [the interpreter](../model/semantics/__init__.py)
+[model/language](../../model/language/__init__.py), and [the interpreter](../../model/semantics/__init__.py)
 defines the semantics. Below, `m` is a `Machine`. An integer, a boolean or an enum member
 works wherever an expression does."""
 
@@ -187,8 +187,8 @@ def _paragraph(text: str) -> str:
     if all(line.startswith("    ") for line in lines) or lines[0].startswith("@"):
         return "```python\n" + inspect.cleandoc(text) + "\n```"
     plain = re.sub(r"`+([^`]+)`+", r"`\1`", "\n".join(lines))
-    plain = re.sub(r"`(data)\.(\w+)`", r"[\1.\2](../model/language/\1/\2.py)", plain)
-    return plain.replace("see `fairness`", "see [fairness](../model/language/fairness.py)")
+    plain = re.sub(r"`(data)\.(\w+)`", r"[\1.\2](../../model/language/\1/\2.py)", plain)
+    return plain.replace("see `fairness`", "see [fairness](../../model/language/fairness.py)")
 
 
 def _first_line(word: object) -> str:

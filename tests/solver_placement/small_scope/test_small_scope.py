@@ -49,7 +49,7 @@ def test_the_data_are_of_these_scopes_and_the_page_is_of_the_data() -> None:
     for each in ROWS:
         for counts in each["policies"].values():
             assert counts["always"] + counts["sometimes"] + counts["never"] == each["feasible"] <= each["worlds"]
-    docs = Path(__file__).resolve().parents[3] / "docs" / "small-scope.md"
+    docs = Path(__file__).resolve().parents[3] / "docs" / "designers" / "small-scope.md"
     assert docs.read_text(encoding="utf-8") == page(ROWS)
 
 
