@@ -1,4 +1,4 @@
-"""Verify a cluster at its real size. docs/cluster-verification.md defines the questions and the runs."""
+"""Verify a cluster at its real size. docs/operators/cluster-verification.md defines the questions and the runs."""
 
 from gangproof.analysis.verification.results import Event, Question, Result, Step, Verdict, Verification, Violation
 from gangproof.analysis.verification.verifier import verify

@@ -58,6 +58,10 @@ def below_minimum(analysis: Analysis, budget: Budget, evicts_between_requests: C
     if already := _already_below(analysis, budget):
         return Result.violated(question, already)
     gangs = analysis.model.snapshot.gangs
+    for name, gang in gangs.items() if analysis.model.scheduler.has_admission else ():
+        hold = gang.status.hold
+        if hold and hold.code is ReasonCode.SHORT_OF_PODS and gang.status.holds_quota and gang.status.minimum > 1:
+            raise Exhausted(f"{name} is admitted but lacks pods, and those that exist may run without the others")
     singly = [
         n for n, g in gangs.items() if g.definition.is_gang and g.status.minimum > 1 and n in rules.inventory.left
     ]
