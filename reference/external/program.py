@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import selectors
 import shlex
 import shutil
@@ -26,6 +27,9 @@ from reference.manifests.native.write import to_native
 MAX_OUTPUT: Final = 64 << 20
 _SHOWN_LINES: Final = 8
 _POLL_SECONDS: Final = 0.1
+_NOT_STARTED: Final = (126, 127)
+"""The exit statuses with which a shell, env or the dynamic linker says that it cannot run a program."""
+_NOT_FOUND: Final = re.compile(r"(?i)no such file|no module named|cannot find|could not find|unable to access")
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,10 +79,20 @@ class Program:
                 with suppress(ProcessLookupError, PermissionError):
                     os.killpg(process.pid, signal.SIGKILL)  # also the children that it left behind
         if status := process.returncode:
+            if status in _NOT_STARTED or self._lacks_file(log):
+                cause = " ".join(_last_lines(log).split()) or f"it exited with status {status}"
+                raise InputError(f"cannot run {shlex.join(self.arguments)}: {cause}", "")
             ending = f"exited with status {status}" if status > 0 else f"was killed by signal {-status}"
             raise BadOutput(ending + _last_lines(log))
         sys.stderr.write(log.decode(errors="replace"))
         return from_json(cluster, output)
+
+    def _lacks_file(self, log: bytes) -> bool:
+        """Return whether an interpreter says that the script in its arguments does not exist."""
+        lines = list(filter(_NOT_FOUND.search, log.decode(errors="replace").splitlines()))
+        absent = (each for each in self.arguments[1:] if each and not os.path.exists(each))  # noqa: PTH110 - never raises
+        names = (re.escape(each.removeprefix("./")) for each in absent)
+        return any(re.search(rf"(?<![\w.-]){name}(?![\w./-])", line) for name in names for line in lines)
 
 
 def _read(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, bytes]:
