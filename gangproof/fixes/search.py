@@ -282,13 +282,14 @@ def _rank(fix: Fix) -> tuple[object, ...]:
     A fix that makes another verdict worse counts as costly.
     """
     tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
-    returns = fix.lasting is not None and fix.lasting.verdict is Verdict.VIOLATED
+    lasts = fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
     tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
     return (
         len(_SERIOUS.intersection(fix.worsens)),
         tier,
         len(fix.worsens),
-        returns,
+        lasts is not Verdict.HOLDS,
+        lasts is Verdict.VIOLATED,
         len(fix.loses),
         fix.risk.level,
         len(fix.changes),
