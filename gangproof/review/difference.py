@@ -22,6 +22,7 @@ from reference.cluster.settings import Settings
 
 ABSENT = "absent"
 _PERMANENT = (Outlook.NEVER, Outlook.STUCK)
+_WORSE = {Outlook.WAIT: (*_PERMANENT, Outlook.EXTERNAL), Outlook.STUCK: (Outlook.NEVER,)}
 _MAX_RECHECKS = 5
 _RECHECK_SECONDS = 10.0
 
@@ -74,7 +75,7 @@ def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str =
 
 
 def _gangs(before: Review, after: Review) -> Iterator[Change]:
-    """Yield the gangs that are admitted, evicted or permanently blocked on one side only."""
+    """Yield the gangs that are admitted, evicted or permanently blocked on one side only, or whose outlook differs."""
     placements = (before.placed.greedy, after.placed.greedy)
     states = [dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements]
     running = before.placed.cluster.pods_by_gang().keys() & before.placed.cluster.gangs().keys()
@@ -84,10 +85,14 @@ def _gangs(before: Review, after: Review) -> Iterator[Change]:
         yield Change("gang", name, old, new, why, old in ("admitted", "running") and new == "pending")
     old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
     for name in sorted(old_outlooks.keys() & new_outlooks.keys()):
-        if (is_blocked := new_outlooks[name].outlook in _PERMANENT) != (old_outlooks[name].outlook in _PERMANENT):
-            sides = ("pending", "blocked") if is_blocked else ("blocked", "pending")
-            is_regression = is_blocked and old_outlooks[name].outlook is Outlook.WAIT
-            yield Change("gang", name, *sides, new_outlooks[name].reason, is_regression)
+        was, now = old_outlooks[name].outlook, new_outlooks[name].outlook
+        if (now in _PERMANENT) != (was in _PERMANENT):
+            sides = ("pending", "blocked") if now in _PERMANENT else ("blocked", "pending")
+        elif was is not now and Outlook.UNKNOWN not in (was, now):
+            sides = was.value, now.value
+        else:
+            continue
+        yield Change("gang", name, *sides, new_outlooks[name].reason, now in _WORSE.get(was, ()))
     (old_running, old_victims), (new_running, new_victims) = _victims(before), _victims(after)
     for name in sorted((old_victims.keys() ^ new_victims.keys()) & old_running & new_running):
         if name in new_victims:
