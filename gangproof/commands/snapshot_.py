@@ -5,7 +5,7 @@ from __future__ import annotations
 import shlex
 import sys
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
@@ -13,6 +13,9 @@ import gangproof
 from gangproof.commands.options import Count
 from gangproof.commands.terminal import warn
 from gangproof.render.text import paragraph, table
+
+if TYPE_CHECKING:
+    from gangproof.api.snapshot_ray import RaySnapshot
 
 _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 
@@ -40,7 +43,7 @@ _FILE = click.Path(exists=True, dir_okay=False, path_type=Path)
 @click.option("--ray", metavar="ADDRESS", help="Collect a Ray cluster instead: its GCS as HOST:PORT, or auto.")
 @click.option("--ray-config", type=_FILE, help="The cluster YAML or RayCluster.  [default: the autoscaler's own file]")
 @click.option("--ray-python", type=_FILE, help="A Python with Ray.  [default: that of the ray command]")
-def command(output: Path, ray: str | None, ray_config: Path | None, ray_python: Path | None, **options: Any) -> int:
+def command(output: Path, ray: str | None, **options: Any) -> int:
     """Collect nodes, pods, workloads, queues and scheduler configuration with kubectl, read-only.
 
     Only the fields that bear on scheduling are kept, and Secrets are never requested. A resource that you may not list
@@ -50,14 +53,12 @@ def command(output: Path, ray: str | None, ray_config: Path | None, ray_python: 
 
     Exit status: 0 written, 2 the cluster is unreachable or its nodes or pods cannot be listed.
     """
+    from gangproof.api.snapshot_ray import RaySnapshot
+
     to_stdout = output == Path("-")
-    if ray is not None:
-        if options["context"] or options["kubeconfig"] or options["anonymize"]:
-            raise click.UsageError("--context, --kubeconfig and --anonymize do not apply to --ray")
-        return _ray(ray, output, config=ray_config, python=ray_python, timeout=options["timeout"])
-    if ray_config or ray_python:
-        raise click.UsageError("--ray-config and --ray-python need --ray ADDRESS")
-    snapshot = gangproof.snapshot(None if to_stdout else output, **options)
+    snapshot = gangproof.snapshot(None if to_stdout else output, ray=ray, **options)
+    if isinstance(snapshot, RaySnapshot):
+        return _ray(snapshot, output)
     if denied := [each.resource for each in snapshot.missing if each.reason == "Forbidden"]:
         warn([paragraph(f"RBAC denied listing {', '.join(denied)}", 71, "  ")])
     warn([f"cannot list {each.resource}: {each.message}" for each in snapshot.missing if each.resource not in denied])
@@ -72,9 +73,8 @@ def command(output: Path, ray: str | None, ray_config: Path | None, ray_python: 
     return 0
 
 
-def _ray(address: str, output: Path, **options: Any) -> int:
+def _ray(snapshot: RaySnapshot, output: Path) -> int:
     to_stdout = output == Path("-")
-    snapshot = gangproof.snapshot_ray(address, None if to_stdout else output, **options)
     if not snapshot.configuration:
         warn(["the node types are missing: name the cluster YAML or the RayCluster with --ray-config"])
     if to_stdout:

@@ -220,8 +220,8 @@ def test_a_snapshot_gives_the_same_answer_without_the_providers_settings(files, 
         "placement_groups": LISTED,
         "actors": [],
     }
-    gangproof.snapshot_ray(
-        "head:6379", tmp_path / "ray.json", python=stand_in(tmp_path, f"print({json.dumps(probed)!r})")
+    gangproof.snapshot(
+        tmp_path / "ray.json", ray="head:6379", ray_python=stand_in(tmp_path, f"print({json.dumps(probed)!r})")
     )
     assert outlooks([tmp_path / "ray.json"]) == {"x": "stuck", "y": "stuck"}
     assert "hunter2" not in (tmp_path / "ray.json").read_text()
