@@ -46,8 +46,6 @@ UNKNOWN = 3
 def command(
     paths: tuple[str, ...],
     add_nodes: tuple[tuple[int, str], ...],
-    may_wait: bool,
-    no_evictions: bool,
     as_json: bool,
     **options: Any,
 ) -> int:
@@ -66,5 +64,5 @@ def command(
         print_answer(result)
     else:
         click.echo(what_if_text(result))
-    is_acceptable = result.is_acceptable(may_wait=may_wait, may_evict=not no_evictions)
+    is_acceptable = result.is_acceptable()
     return UNKNOWN if is_acceptable is None else int(not is_acceptable)

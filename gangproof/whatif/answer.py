@@ -62,7 +62,7 @@ _GANG = View(
 WHAT_IF = View(
     "WhatIfAnswer",
     "What follows from the supposed changes. changes compares the reviews before and after, if the cluster changes.",
-    "supposed policy delays requeued lost caveats warnings",
+    "supposed policy delays requeued lost unanswered caveats warnings",
     gangs=each("gangs", _GANG),
     changes=_changes,
 )

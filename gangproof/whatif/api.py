@@ -85,18 +85,22 @@ class WhatIf(Viewed):
     comparison: Changes | None
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
+    unanswered: tuple[str, ...] = ()
+    """New objects that may have pods without an answer: those of another scheduler, or of a kind that is not read."""
+    may_wait: bool = False
+    no_evictions: bool = False
 
-    def is_acceptable(self, *, may_wait: bool = False, may_evict: bool = True) -> bool | None:
+    def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
         outlooks = {each.diagnosis.outlook for each in self.gangs if each.diagnosis}
         is_worse = self.lost or (self.comparison and self.comparison.regressions and self._changes_cluster)
-        if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * may_wait} or is_worse:
+        if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * self.may_wait} or is_worse:
             return False
-        if not may_evict and any(each.evicts for each in self.gangs):
+        if self.no_evictions and any(each.evicts for each in self.gangs):
             return False
         checks = self.comparison.after.checks if self.comparison and self._changes_cluster else ()
         is_open = any(each.result.verdict is Verdict.UNKNOWN for each in checks)
-        return None if Outlook.UNKNOWN in outlooks or is_open else True
+        return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered else True
 
     @property
     def _changes_cluster(self) -> bool:
@@ -114,6 +118,8 @@ def what_if(
     gangs: Sequence[str] = (),
     durations: StrPath | None = None,
     moves: bool = False,
+    may_wait: bool = False,
+    no_evictions: bool = False,
     output: StrPath | None = None,
     time_limit: float = 30.0,
     system: str | None = None,
@@ -123,6 +129,8 @@ def what_if(
     ``add_nodes`` gives the number of copies of each node, and ``drain`` the nodes to remove, by name or ``key=value``.
     A patch is ``FILE`` or ``KIND/NAME=FILE``. The ``gangs`` also get the work that they wait for, and a start time if
     ``durations`` or the snapshot tell it. With ``moves``, a gang that does not start gets the fewest pods to move.
+    The result's ``is_acceptable()`` allows a gang that only has to wait with ``may_wait``, and no gang that evicts
+    another with ``no_evictions``.
     """
     check_system(system)
     inputs, manifests, files, drained, asked = paths_of(paths), *map(_texts, (submit, patches, drain, gangs))
@@ -160,7 +168,20 @@ def what_if(
         write_text(Path(output), render(comparison.after, comparison))
     own = tuple(each for each in caveats if not each.gang or each.gang in names)
     warnings = tuple(map(str, found.after.collection.notices.result()))
-    return WhatIf(found.texts, policy, tuple(answers), delays, found.requeued, found.lost, comparison, own, warnings)
+    return WhatIf(
+        found.texts,
+        policy,
+        tuple(answers),
+        delays,
+        found.requeued,
+        found.lost,
+        comparison,
+        own,
+        warnings,
+        found.unanswered,
+        may_wait,
+        no_evictions,
+    )
 
 
 def _texts(given: Sequence[StrPath] | StrPath) -> list[str]:

@@ -18,6 +18,7 @@ from gangproof.fixes.trials import remedies_of
 from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
 from gangproof.systems import default_policy, scheduler_of
+from gangproof.whatif.coverage import unanswered, unread_kind
 from reference.cluster import Cluster, Node
 from reference.dynamics import Model
 from reference.errors import InputError, sample
@@ -41,6 +42,8 @@ class Changed:
     texts: tuple[str, ...]
     submitted: tuple[str, ...]
     """The gangs of the submitted manifests."""
+    unanswered: tuple[str, ...]
+    """The new objects that may have pods outside these gangs."""
     requeued: tuple[str, ...] = ()
     """The gangs that lose pods with a node, and whose controllers create them again."""
     lost: tuple[str, ...] = ()
@@ -83,20 +86,26 @@ def changed(
             f"there is no workload for {after.cluster.system or 'a known scheduler'} to submit", "", submit[0]
         )
     texts += [f"submit {sample(submitted)}"] * bool(submitted)
+    left_out = tuple(unanswered(after, [each for root in (*more, *manifests) for each in _objects(root)]))
     if is_reconfigured:
         after = replace(after, cluster=as_changed(after.cluster))
-    result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted))
+    result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted), left_out)
     names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
     return _drained(result, names) if names else result
 
 
 def _documents(paths: Sequence[str]) -> list[Field]:
-    return [root for path, _ in (find_files(paths) if paths else ()) for root in read_documents(path, read_bytes(path))]
+    found = [
+        root for path, _ in (find_files(paths) if paths else ()) for root in read_documents(path, read_bytes(path))
+    ]
+    if paths and not any(map(_objects, found)):
+        raise InputError("there is no manifest or patch in it", "", paths[0])
+    return found
 
 
 def _objects(root: Field) -> list[Field]:
     is_list = isinstance(root.value, dict) and str(root.value.get("kind")).endswith("List")
-    return root.list_of("items") if is_list else [root]
+    return [each for item in root.list_of("items") for each in _objects(item)] if is_list else [root]
 
 
 def _existing(source: Source, kind: str, name: str, namespace: str | None) -> list[Object]:
@@ -145,6 +154,8 @@ def _patch(source: Source, argument: str, edits: list[Edit], more: list[Field]) 
     if (file := file or named).endswith((".diff", ".patch")):
         raise UsageError(f"`patches` takes no diff: apply {file} to a copy, and run `gangproof review BEFORE AFTER`")
     for patch in (each for root in _documents([file]) for each in _objects(root)):
+        if unread := unread_kind(patch):
+            raise patch.need("kind", "a kind").invalid(f"the kind {unread} is not read, so its effect is unknown")
         found = _named(source, patch, None)
         if named and named != file:
             kind, *namespace, name = named.split("/") if "/" in named else ("", named)
@@ -154,7 +165,10 @@ def _patch(source: Source, argument: str, edits: list[Edit], more: list[Field]) 
             raise patch.invalid(f"the patch matches {sample([each.full_name for each in found])}: name the namespace")
         if found:
             old = edited(source.collection.documents, edits)
-            edits.append(assign(found[0].field, (), _patched(_value_in(old, source, found[0]), patch)))
+            new = _patched(value := _value_in(old, source, found[0]), patch)
+            if not isinstance(new, dict) or _type_of(new, found[0]) != _type_of(value, found[0]):
+                raise patch.invalid(f"a patch cannot change the kind of {found[0].kind} {found[0].display_name}")
+            edits.append(assign(found[0].field, (), new))
             yield f"patch {found[0].kind} {found[0].display_name}"
         elif isinstance(patch.value, list):
             raise patch.invalid(f"a JSON patch does not name its object: write KIND/NAME={file}")
@@ -165,6 +179,11 @@ def _patch(source: Source, argument: str, edits: list[Edit], more: list[Field]) 
                 if patch.get("kind")
                 else f"apply {file}"
             )
+
+
+def _type_of(value: Mapping[str, Any], obj: Object) -> tuple[object, str]:
+    """The items of a typed list have no kind and API group of their own."""
+    return value.get("kind", obj.kind), str(value.get("apiVersion", f"{obj.group}/")).rpartition("/")[0]
 
 
 def _value_in(documents: Sequence[Field], source: Source, obj: Object) -> Any:

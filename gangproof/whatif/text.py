@@ -22,6 +22,7 @@ def what_if_text(result: WhatIf) -> str:
     parts += ["\n".join(_gang(each)) for each in result.gangs[:_SHOWN]]
     parts += [f"... and {len(result.gangs) - _SHOWN} more gangs; --json lists all"] * (len(result.gangs) > _SHOWN)
     effects = (
+        (result.unanswered, "No answer for {}: its kind is not read, or this scheduler does not get all its pods."),
         (result.delays, "No longer starts now: {}."),
         (result.requeued, "Loses pods, which are created again: {}."),
         (result.lost, "Loses pods that nothing creates again: {}."),

@@ -12,7 +12,7 @@ from reference.parsing.document import Field
 
 _POD_KEYS: Final = frozenset({"containers", "container", "image", "sparkConf", "predictor"})
 _DEFINITIONS: Final = ("WorkflowTemplate", "ClusterWorkflowTemplate")
-_IRRELEVANT: Final = frozenset({
+IRRELEVANT_KINDS: Final = frozenset({
     "APIService", "Certificate", "CertificateSigningRequest", "ClusterIssuer", "ClusterRole", "ClusterRoleBinding",
     "ComponentStatus", "ControllerRevision", "CustomResourceDefinition", "EndpointSlice", "Endpoints", "Event",
     "FlowSchema", "Gateway", "GatewayClass", "HTTPRoute", "Ingress", "IngressClass", "Issuer", "Lease", "NetworkPolicy",
@@ -31,7 +31,7 @@ class SkippedKinds:
 
     def add(self, field: Field, kind: str) -> None:
         """Skip an object."""
-        if kind in _IRRELEVANT:
+        if kind in IRRELEVANT_KINDS:
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
             self._notices.caveat(field, Caveat("skipped files", f"{field.document.file} has a {kind}, not objects"))

@@ -1,10 +1,12 @@
 """Questions about a changed snapshot, through the command line."""
 
 import json
+from pathlib import Path
 
 import pytest
-from fix_objects import job, node, obj, pods_of, saved, stored, volcano_conf, volcano_job, volcano_queue
+from fix_objects import job, node, obj, pod, pod_spec, pods_of, saved, stored, volcano_conf, volcano_job, volcano_queue
 
+import gangproof
 from gangproof.cli import run
 
 NOON = "2026-03-02T12:00:00Z"
@@ -58,6 +60,51 @@ def test_the_exit_status_says_whether_a_manifest_starts(ask, pods, flags, status
     )
     (gang,) = answer["gangs"]
     assert (found, gang["gang"], gang["pending"] and gang["pending"]["outlook"]) == (status, "default/x", outlook)
+
+
+def listed(*objects):
+    return {"apiVersion": "v1", "kind": "List", "items": list(objects)}
+
+
+def job_set(*schedulers):
+    jobs = [
+        {"name": f"r{i}", "template": {"spec": job("j", 1, schedulerName=s)["spec"]}} for i, s in enumerate(schedulers)
+    ]
+    return obj("jobset.x-k8s.io/v1alpha2", "JobSet", "y", spec={"replicatedJobs": jobs})
+
+
+@pytest.mark.parametrize(
+    ("second", "unanswered"),
+    [
+        (job("y", 4, cpu=1000), ["Job default/y"]),
+        (job("x", 4, cpu=1000), ["Job default/x"]),
+        (pod("y", "default-scheduler", {}), ["Pod default/y"]),
+        (obj("example.com/v1", "Training", "y", spec=pod_spec()), ["Training default/y"]),
+        (job_set("volcano", "default-scheduler"), ["JobSet default/y"]),
+        (job_set("volcano", "volcano"), []),
+        (job("y", 1, schedulerName="volcano") | {"metadata": {"generateName": "y-"}}, []),
+        (pod("y", "volcano", {}), []),
+        (obj("v1", "Service", "y"), []),
+    ],
+)
+def test_a_workload_without_an_answer_is_unknown(ask, second, unanswered):
+    objects = [*NODES, *running("old", ["n1"])]
+    status, answer = ask(objects, "--submit", "@new.json", new=listed(volcano_job("x", 1), second))
+    assert (status, answer["unanswered"]) == (3 if unanswered else 0, unanswered)
+
+
+def test_the_function_takes_the_options_that_decide_the_status(tmp_path):
+    cluster = saved(tmp_path, [*NODES, *running("old", ["n1", "n1"])])
+    new = saved(tmp_path, [volcano_job("x", 3)], "new.json")
+    answers = [gangproof.what_if(cluster, submit=[new], may_wait=each).is_acceptable() for each in (False, True)]
+    assert answers == [False, True]
+
+
+def test_a_stuck_gang_that_can_no_longer_start_alone_is_a_regression():
+    example = Path(__file__).parents[3] / "examples" / "volcano-weights" / "after"
+    found = gangproof.what_if(example, drain=["gpu-1", "gpu-2"])
+    assert ("stuck", "never") in [(each.before, each.after) for each in found.comparison.regressions]
+    assert found.is_acceptable() is False
 
 
 def test_a_manifest_names_its_victims(ask):
@@ -139,6 +186,13 @@ def test_the_fewest_moves_for_a_manifest(ask):
         (["--patch", "queue/default=@f.json"], [{"op": "remove", "path": "/spec/nothing"}]),
         (["--patch", "queue/default=@f.json"], [7]),
         (["--patch", "queue/other=@f.json"], {"spec": {}}),
+        (["--patch", "@f.json"], volcano_queue("default") | {"kind": "Queu"}),
+        (["--patch", "@f.json"], volcano_queue("default") | {"apiVersion": "scheduling.volcano.io/v1beta1"}),
+        (["--patch", "@f.json"], obj("v1", "Service", "web")),
+        (["--patch", "@f.json"], listed()),
+        (["--submit", "@f.json"], listed()),
+        (["--patch", "queue/default=@f.json"], {"kind": "Queu"}),
+        (["--patch", "queue/default=@f.json"], [{"op": "replace", "path": "/kind", "value": "Queu"}]),
         (["--gang", "mine", "--durations", "@f.json"], {"etl-*": "soon"}),
     ],
 )
