@@ -342,4 +342,5 @@ def test_the_replaced_remedies_still_edit_a_cluster():
     source = import_module("gangproof.fixes.source").Source([str(ROOT / "examples/stuck-gangs")], None)
     scope = setting.Scope(source, source.cluster.applications)
     change = next(remedies.remedies(scope))[0].at(1)
-    assert source.changed(change.edits, change.additions).queues != source.cluster.queues
+    edits = import_module("gangproof.fixes.edits").outermost(change.edits)
+    assert source.changed(edits, change.additions).queues != source.cluster.queues
