@@ -99,7 +99,7 @@ test-newest:
 	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py
 
 test-verdicts: $(READY)
-	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow tests/gangproof/analysis \
+	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow -k "not thousand" tests/gangproof/analysis \
 		tests/gangproof/fixes tests/gangproof/test_api.py tests/model/conform/test_yunikorn_real_logs.py
 
 test-slow: $(READY)

@@ -46,18 +46,19 @@ def test_a_sample(system: str) -> None:
 
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
+@pytest.mark.parametrize("count", [200, pytest.param(1000, id="thousand")])
 @pytest.mark.parametrize("system", SYSTEMS)
-def test_a_thousand_clusters(system: str) -> None:
-    found = compare(system, 1000)
+def test_many_clusters(system: str, count: int) -> None:
+    found = compare(system, count)
     holding = sum(set(each) == {Verdict.HOLDS} for each in found)
     broken, unknown = (sum(verdict in each for each in found) for verdict in (Verdict.VIOLATED, Verdict.UNKNOWN))
     print(f"\n{system}: all hold {holding}, some violated {broken}, some unknown {unknown}")
     for question, verdicts in zip(Question, zip(*found, strict=True), strict=True):
         print(question.value, dict(Counter(each.value for each in verdicts)))
         assert {Verdict.HOLDS, Verdict.VIOLATED} <= set(verdicts)
-    assert len(found) == 1000
-    assert min(holding, broken) >= 100
-    assert unknown <= 20
+    assert len(found) == count
+    assert min(holding, broken) >= count // 10
+    assert unknown <= count // 50
 
 
 @pytest.mark.parametrize(

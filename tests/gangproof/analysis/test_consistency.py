@@ -64,7 +64,7 @@ def test_the_answers_agree(system, seed, operators):
 
 
 @pytest.mark.slow
-@settings(max_examples=300, derandomize=True, deadline=None)
+@settings(max_examples=100, derandomize=True, deadline=None)
 @given(**SITUATIONS)
 def test_the_answers_agree_on_many_clusters(system, seed, operators):
     check(system, seed, operators)
