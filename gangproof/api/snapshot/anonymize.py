@@ -36,12 +36,33 @@ _RESERVED: Final = frozenset(
 )
 """The words of names and label values that mean something to a scheduler, a controller or a reader."""
 _PUBLIC_KEY: Final = re.compile(
-    r"(?!node-r(ole|estriction)\.)([\w.-]+\.)?(kubernetes\.io|k8s\.io|x-k8s\.io|volcano\.sh|yunikorn\.apache\.org"
+    r"(?!node-r(ole|estriction)\.|feature\.node\.)"
+    r"([\w.-]+\.)?(kubernetes\.io|k8s\.io|x-k8s\.io|volcano\.sh|yunikorn\.apache\.org"
     r"|kai\.scheduler|run\.ai|runai|ray\.io|kubeflow\.org|codeflare\.dev|gangproof\.dev|istio\.io|linkerd\.io"
     r"|nvidia\.com|amd\.com|google\.com|gke\.io|amazon(aws)?\.com|eksctl\.io|azure\.com|karpenter\.sh)/.*"
     r"|queue|applicationId|project|priorityClassName|component|job-name|controller-uid|istio-injection|metadata\.name"
     r"|spark-role|spark-app-selector|pod-template-hash|controller-revision-hash|pod-group\.scheduling\.sigs\.k8s\.io"
 )
+_OF_A_CLASS: Final = re.compile(
+    r".+(?=\.(storageclass\.storage|deviceclass\.resource)\.k8s\.io/)|(?<=^deviceclass\.resource\.kubernetes\.io/).+"
+)
+"""The name of a StorageClass or a DeviceClass inside the name of a resource."""
+_STANDARD_RESOURCES: Final = """
+    cpu vcore memory gpu tpu pods storage ephemeral-storage hugepages- object_store_memory podgroups workloads
+    services services.nodeports services.loadbalancers configmaps secrets persistentvolumeclaims
+    replicationcontrollers resourcequotas
+    """.split()  # noqa: SIM905 - a table of words
+_BUILT_IN_GROUPS: Final = ("", "apps", "batch", "policy", "autoscaling")
+_CONDITIONS: Final = frozenset(
+    """
+    Ready MemoryPressure DiskPressure PIDPressure NetworkUnavailable
+    PodScheduled Initialized ContainersReady PodReadyToStartContainers PodResizePending DisruptionTarget
+    Created Running Suspended Succeeded Complete Completed Failed SuccessCriteriaMet FailureTarget Available Progressing
+    Scheduled Unschedulable PodGroupScheduled Active QuotaReserved Admitted Evicted Preempted Requeued PodsReady
+    Finished
+    """.split()  # noqa: SIM905 - a table of words
+)
+"""The standard types of conditions, which include all that a reader looks for. Any controller can add others."""
 _SCHEDULERS: Final = [name.removesuffix("-scheduler") for name in SCHEDULER_NAMES]
 
 
@@ -55,6 +76,10 @@ def anonymize(objects: Objects) -> Objects:
     return {resource: list(filter(None, (redact(obj, names) for obj in own))) for resource, own in objects.items()}
 
 
+def _is_public_group(group: str) -> bool:
+    return group in _BUILT_IN_GROUPS or _PUBLIC_KEY.fullmatch(f"{group}/") is not None
+
+
 class _Anonymous(Names):
     """Passes every private text to ``name``."""
 
@@ -63,8 +88,24 @@ class _Anonymous(Names):
 
     def resource(self, text: str) -> str:
         prefix, name = re.fullmatch(r"(\s*(?:requests\.|limits\.)?)(.*)", text, re.DOTALL).groups()  # type: ignore[union-attr]
-        is_private = "/" in name and not name.startswith("count/")
-        return prefix + self.key(name) if is_private else text
+        if _OF_A_CLASS.search(name):
+            return prefix + _OF_A_CLASS.sub(lambda found: self.name(found[0]), name, count=1)
+        if name.startswith("count/"):
+            plural, dot, group = name.removeprefix("count/").partition(".")
+            is_public = plural in _STANDARD_RESOURCES or _is_public_group(group)
+            return f"{prefix}count/{plural if is_public else self.name(plural)}{dot}{self.group(group)}"
+        if "/" in name:
+            return prefix + self.key(name)
+        # Kueue excludes resources by a prefix of their names.
+        word = name.strip().lower()
+        is_standard = word.startswith("hugepages-") or any(each.startswith(word) for each in _STANDARD_RESOURCES)
+        return text if is_standard or _PUBLIC_KEY.fullmatch(f"{word}/") else prefix + self.name(name)
+
+    def group(self, text: str) -> str:
+        return text if _is_public_group(text) else self.name(text)
+
+    def condition(self, text: str) -> str:
+        return text if text in _CONDITIONS else self.name(text)
 
     def scheduler(self, text: str) -> str:
         # The readers report a misspelled name.

@@ -19,6 +19,7 @@ from reference.parsing.document import Field, value_field, yaml_fields
 
 _KUBE_SCHEDULER: Final = re.compile(rf"""(^|[{{,] *)["']?kind["']? *: *["']?{SCHEDULER_CONFIGURATION}""", re.MULTILINE)
 _TAG: Final = "tag:yaml.org,2002:"
+_WORDS: Final = (yaml.ScalarToken, yaml.AnchorToken, yaml.TagToken)
 
 
 class InvalidConfiguration(Exception):
@@ -33,12 +34,16 @@ def reduce_config_map(obj: dict[str, Any], names: Names) -> dict[str, Any] | Non
             if name in CONFIG_MAPS and key in configuration.SHIM_OPTIONS:
                 parts.setdefault("data", {})[key] = configuration.SHIM_OPTIONS[key].apply(text, names)
             elif rule := rule_of_text(key, text):
-                parts.setdefault("data", {})[key] = _reduce(text, rule, names)
+                own = key if rule is configuration.KUEUE else _file_name(key, names)
+                parts.setdefault("data", {})[own] = _reduce(text, rule, names)
         if (host := carried_config(value_field(obj))) is not None:
             part, key = map(str, host.path)
-            parts.setdefault(part, {})[key] = _packed(_reduce(unpacked_text(host), configuration.YUNIKORN, names), host)
-            if key.removesuffix(".gz") != "queues.yaml":
-                parts.setdefault("data", {})["service.policyGroup"] = obj["data"]["service.policyGroup"]
+            stated, _, packing = key.rpartition(".yaml")
+            group = configuration.POLICY_GROUP.apply(stated, names)
+            reduced = _reduce(unpacked_text(host), configuration.YUNIKORN, names)
+            parts.setdefault(part, {})[f"{group}.yaml{packing}"] = _packed(reduced, host)
+            if stated != "queues":
+                parts.setdefault("data", {})["service.policyGroup"] = group
     except InputError:
         raise InvalidConfiguration from None  # the parser's message can quote the text
     return rule_of(obj).apply(obj, names) | parts if parts or name in CONFIG_MAPS or AUTOSCALER in name else None
@@ -53,14 +58,33 @@ def rule_of_text(key: str, text: str) -> Rule | None:
     return configuration.KUBE_SCHEDULER if _KUBE_SCHEDULER.search(text) else None
 
 
+def _file_name(key: str, names: Names) -> str:
+    prefix = "volcano-scheduler" if key.startswith("volcano-scheduler") else ""
+    stem, dot, extension = key.removeprefix(prefix).rpartition(".")
+    is_extension = extension in ("conf", "yaml", "yml", "json")
+    return prefix + names.name(stem) + dot + (extension if is_extension else names.name(extension))
+
+
 def _reduce(text: str, rule: Rule, names: Names) -> str:
     documents = yaml_fields(text, "")
     kept = [rule.apply(each.value, names) for each in documents]
-    # An unchanged text gives fixes that change only one line of it.
-    if "#" not in text and kept == [each.value for each in documents]:
-        return text
     nodes = (_node(value, source) for value, source in zip(kept, documents, strict=True))
-    return str(yaml.serialize_all(nodes, allow_unicode=True, width=2**20))
+    reduced = str(yaml.serialize_all(nodes, allow_unicode=True, width=2**20))
+    # An unchanged text gives fixes that change only one line of it.
+    is_whole = kept == [each.value for each in documents] and _has_nothing_but(text, reduced)
+    return text if is_whole else reduced
+
+
+def _has_nothing_but(text: str, reduced: str) -> bool:
+    """Parsing loses comments, anchors, directives, and values that a repeated or a merged key overrides."""
+    try:
+        written, kept = (
+            {(type(token), getattr(token, "value", None)) for token in yaml.scan(each) if isinstance(token, _WORDS)}
+            for each in (text, reduced)
+        )
+    except yaml.YAMLError:  # libyaml accepts a little more
+        return False
+    return "#" not in text and "%" not in text and written <= kept
 
 
 def _node(value: Any, source: Field) -> yaml.Node:

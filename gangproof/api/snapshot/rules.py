@@ -9,12 +9,11 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any, Final, Literal
 
+from gangproof.api.snapshot.messages import without_addresses
 from reference.parsing.pruning import REMOVED
 
 Population = Literal["namespace", "user", ""]
 """The names that a regular expression in a configuration is matched against."""
-
-_URL: Final = re.compile(r"""[A-Za-z][A-Za-z0-9+.-]{0,30}://[^\s"']+""")
 
 
 class Names:
@@ -32,6 +31,14 @@ class Names:
         """Return the name of a resource, such as ``nvidia.com/gpu``."""
         return text
 
+    def group(self, text: str) -> str:
+        """Return an API group, or another domain."""
+        return text
+
+    def condition(self, text: str) -> str:
+        """Return the type of a condition."""
+        return text
+
     def scheduler(self, text: str) -> str:
         """Return a schedulerName."""
         return text
@@ -45,8 +52,8 @@ class Names:
         return text
 
     def message(self, text: str) -> str:
-        """Return a scheduler's message. It can quote the URL of an extender or a webhook, with its credentials."""
-        return _URL.sub(REMOVED, text)
+        """Return a scheduler's message."""
+        return without_addresses(text)
 
 
 class Rule(ABC):
@@ -205,6 +212,9 @@ NAMESPACE: Final = Scalar(lambda text, names: names.name(text, "namespace"))
 USER: Final = Scalar(lambda text, names: names.name(text, "user"))
 KEY: Final = Scalar(lambda text, names: names.key(text))
 RESOURCE: Final = Scalar(lambda text, names: names.resource(text))
+GROUP: Final = Scalar(lambda text, names: names.group(text))
+API_VERSION: Final = Scalar(lambda text, names: re.sub(".+(?=/)", lambda group: names.group(group[0]), text, count=1))
+CONDITION: Final = Scalar(lambda text, names: names.condition(text))
 SCHEDULER: Final = Scalar(lambda text, names: names.scheduler(text))
 MESSAGE: Final = Scalar(lambda text, names: names.message(text))
 TAG: Final = Scalar(lambda text, names: names.tag(text))

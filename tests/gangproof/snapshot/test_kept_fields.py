@@ -11,6 +11,8 @@ from typing import Any
 
 import pytest
 import yaml
+from hypothesis import Phase, given, settings
+from hypothesis import strategies as st
 from sample_clusters import ROOT, read, samples
 
 from gangproof.api.snapshot.kept import KINDS, configuration, rule_of
@@ -20,6 +22,7 @@ from reference.manifests.collect import known_kinds
 from reference.manifests.fields import TABLE
 from reference.parsing import document
 from reference.parsing.document import Field
+from reference.parsing.pruning import REMOVED
 
 HOW = "a snapshot drops these fields: add them in gangproof/api/snapshot/kept"
 CONFIGURATIONS = {
@@ -174,7 +177,10 @@ def without_messages(objects: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return json.loads(re.sub(r"https://user:\w+@example.test:", "<removed>", json.dumps(objects)))
 
 
-@pytest.mark.parametrize("name", [name for name in samples() if name.startswith(("every kind", "live"))])
+WHOLE = [name for name in samples() if name.startswith(("every kind", "live"))]
+
+
+@pytest.mark.parametrize("name", WHOLE)
 def test_no_planted_secret_survives_and_the_cluster_is_the_same(name: str) -> None:
     (objects, system), secret = samples()[name], "hunter2"
     whole = planted(objects, secret)
@@ -186,6 +192,54 @@ def test_no_planted_secret_survives_and_the_cluster_is_the_same(name: str) -> No
     assert not [each for each in expected.caveats if each.subject == "unreadable object"]
     assert read(kept, system) == expected
     assert list(map(redact, kept)) == kept
+
+
+def in_every_other_string(value: Any, kept: Any, secret: str) -> Any:
+    """Return a copy with the secret added to each string that redaction keeps in no form."""
+    if isinstance(value, dict):
+        own = kept if isinstance(kept, dict) else {}
+        return {
+            key: each if key in ("command", "args", "prefix") else in_every_other_string(each, own.get(key), secret)
+            for key, each in value.items()
+        }
+    if isinstance(value, list):
+        own = kept if isinstance(kept, list) and len(kept) == len(value) else [None] * len(value)
+        return [in_every_other_string(*pair, secret) for pair in zip(value, own, strict=True)]
+    return value + secret if value and isinstance(value, str) and kept in (None, REMOVED) else value
+
+
+def with_field(value: Any, name: str, content: Any, key: str = "") -> Any:
+    """Return a copy with one more field in each mapping whose keys the API defines."""
+    if isinstance(value, list):
+        return [with_field(each, name, content, key) for each in value]
+    if not isinstance(value, dict) or USER_KEYED.fullmatch(key) or key == "plugins":
+        return value
+    is_text = key in ("annotations", "data", "sparkConf", "rayStartParams")
+    own = {other: with_field(each, name, content, other) for other, each in value.items()}
+    return own | {name: json.dumps(content) if is_text else content}
+
+
+MARK = "hunter2"
+secrets = st.tuples(st.text(max_size=6), st.text(max_size=6)).map(MARK.join)
+new_names = st.from_regex(r"[a-z]{1,6}(Key|Token|Ref|URL)X", fullmatch=True)
+contents = st.recursive(
+    secrets,
+    lambda inner: st.lists(inner, min_size=1, max_size=2) | st.dictionaries(new_names, inner, min_size=1),
+    max_leaves=3,
+)
+
+
+@settings(max_examples=25, phases=[Phase.generate])  # shrinking whole clusters takes minutes
+@given(st.sampled_from(WHOLE), secrets, new_names, contents)
+def test_a_secret_in_every_other_string_changes_nothing(name: str, secret: str, field: str, content: Any) -> None:
+    objects, system = without_messages(planted(samples()[name][0], "x")), samples()[name][1]
+    whole = [with_field(in_every_other_string(each, redact(each) or each, secret), field, content) for each in objects]
+    assert json.dumps(whole).count(MARK) > 10 * len(objects)
+    kept = list(filter(None, map(redact, whole)))
+    assert re.findall(f".{{0,60}}{MARK}", json.dumps(kept)) == []
+    expected = read(whole, system)
+    assert expected.gangs()
+    assert read(kept, system) == expected
 
 
 def test_every_sample_is_the_same_cluster_after_redaction() -> None:

@@ -23,6 +23,7 @@ from reference.manifests import load
 from reference.manifests.fields import ANNOTATIONS
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.commands import Command, recognised
+from reference.parsing.document import yaml_fields
 from reference.parsing.pruning import prune
 
 KUBECTL = """#!/bin/sh
@@ -173,6 +174,67 @@ def test_only_a_configuration_makes_a_config_map_relevant() -> None:
     assert redact(config_map("volcano-scheduler.conf", CONFIGURATION))["data"] == {
         "volcano-scheduler.conf": CONFIGURATION
     }
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        'tiers:\n- plugins:\n  - <<: {name: extender, arguments: {extender.urlPrefix: "http://u:LEAK@h"}}\n'
+        "    arguments: {}\n",
+        "<<: [{actions: allocate}, {actions: LEAK}]\n",
+        "actions: allocate\nargs: LEAK\nargs: ''\n",
+        "actions: &LEAK allocate\n",
+        "actions: allocate # LEAK\n",
+        "%TAG !e! tag:LEAK,2000:\n---\nactions: allocate\n",
+        "actions: allocate\n--- &LEAK\n",
+    ],
+)
+def test_text_that_parsing_loses_is_not_kept(text: str) -> None:
+    kept = redact(config_map("volcano-scheduler.conf", text))["data"]["volcano-scheduler.conf"]
+    assert "LEAK" not in kept
+    assert yaml_fields(kept, "")[0].value == yaml_fields(text, "")[0].value
+
+
+def kept_message(message: str) -> str:
+    pod = make("v1", "Pod", "p", "ml", status={"conditions": [{"type": "PodScheduled", "message": message}]})
+    return redact(pod)["status"]["conditions"][0]["message"]
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        'Post "ext.corp/filter?token=LEAK"',
+        'Post "ext.corp/LEAK"',
+        'parse "u:two LEAK words@ext.corp"',
+        '"u:LEAK@ext.corp:8888"',
+        '"u:LEAK and more@ext.corp"',
+        "https://u:it's'LEAK@ext.corp",
+        "ext.corp/hooks/LEAK",
+        "ext.corp?LEAK",
+        "key=LEAK",
+        "Authorization: Bearer LEAK",
+        '{"token": "LEAK"}',
+    ],
+)
+def test_a_message_loses_addresses_and_credentials(address: str) -> None:
+    kept = kept_message(f"extender failed: {address} was refused")
+    assert "LEAK" not in kept
+    assert kept.startswith("extender failed: ")
+    assert kept.endswith(" was refused")
+    assert kept_message(kept) == kept
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "0/3 nodes are available: 1 node(s) had untolerated taint {node-role.kubernetes.io/control-plane: }, "
+        "2 Insufficient nvidia.com/gpu. preemption: 0/3 nodes are available: 3 No preemption victims found.",
+        "exceeded quota: budget, requested: requests.cpu=500m,nvidia.com/gpu=2, used: memory=1.5Gi",
+        'pod group "ml/train" is not ready, 2/3 tasks in gang unschedulable; request > maximum capacity (3 > 2)',
+    ],
+)
+def test_an_ordinary_message_is_kept(message: str) -> None:
+    assert kept_message(message) == message
 
 
 def test_a_compressed_configuration_is_reduced_too() -> None:

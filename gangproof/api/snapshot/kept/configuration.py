@@ -74,8 +74,10 @@ YUNIKORN: Final = fields(
 _NAMESPACES: Final = Scalar(
     lambda text, names: ",".join(names.pattern(p, "namespace") if p.strip() else p for p in text.split(","))
 )
+POLICY_GROUP: Final = Scalar(lambda text, names: text if text == "queues" else names.name(text))
 SHIM_OPTIONS: Final[dict[str, Rule]] = {
-    **each_of("service.policyGroup service.disableGangScheduling", VALUE),
+    "service.policyGroup": POLICY_GROUP,
+    **each_of("service.disableGangScheduling", VALUE),
     **each_of("admissionController.filtering.generateUniqueAppId", VALUE),
     **each_of("admissionController.filtering.processNamespaces", _NAMESPACES),
     **each_of("admissionController.filtering.bypassNamespaces", _NAMESPACES),
@@ -130,10 +132,18 @@ KUBE_SCHEDULER: Final = fields(
         ),
     ),
 )
+
+
+def _framework(text: str, names: Names) -> str:
+    """An external framework is written as Kind.version.group."""
+    parts = text.split(".", 2)
+    return ".".join([*parts[:2], *map(names.group, parts[2:])])
+
+
 KUEUE: Final = fields(
     "apiVersion kind manageJobsWithoutQueueName",
     managedJobsNamespaceSelector=SELECTOR,
-    integrations=fields("frameworks externalFrameworks"),
+    integrations=fields("frameworks", externalFrameworks=Scalar(_framework)),
     featureGates=Map(VALUE, NUMBER),
     fairSharing=fields("enable preemptionStrategies"),
     waitForPodsReady=fields(

@@ -21,6 +21,7 @@ from gangproof.api.snapshot.kept.pods import (
 )
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
+    API_VERSION,
     KEY,
     NAME,
     PRESENCE,
@@ -39,7 +40,7 @@ from reference.manifests.core.devices import SELECTOR as DEVICE_SELECTOR
 from reference.manifests.core.objects import CORE
 from reference.parsing.pruning import REMOVED
 
-_HEADER: Final = only("apiVersion kind", metadata=UNLABELLED_METADATA)
+_HEADER: Final = only("kind", apiVersion=API_VERSION, metadata=UNLABELLED_METADATA)
 _LABELLED: Final = _HEADER.plus(metadata=METADATA)
 _OTHER: Final = _LABELLED.plus(spec=fields())
 _PRIORITY_CLASS: Final = _HEADER.plus("value globalDefault preemptionPolicy")

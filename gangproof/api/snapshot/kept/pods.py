@@ -7,6 +7,8 @@ from typing import Any, Final
 
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
+    API_VERSION,
+    CONDITION,
     KEY,
     MESSAGE,
     NAME,
@@ -129,7 +131,7 @@ UNLABELLED_METADATA: Final = only(
     **each_of("name generateName uid", NAME),
     namespace=NAMESPACE,
     annotations=ANNOTATIONS,
-    ownerReferences=only("apiVersion kind controller", name=NAME, uid=NAME),
+    ownerReferences=only("kind controller", apiVersion=API_VERSION, name=NAME, uid=NAME),
 )
 METADATA: Final = UNLABELLED_METADATA.plus(labels=LABELS)
 
@@ -139,9 +141,11 @@ def conditions(with_message: str = "") -> Struct:
     types = with_message.split()
 
     def finish(condition: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
+        if kept.get("type") != condition.get("type"):  # a private type has private reasons
+            kept.pop("reason", None)
         return kept if condition.get("type") in types else {key: kept[key] for key in kept if key != "message"}
 
-    return replace(only("type status reason lastTransitionTime", message=MESSAGE), finish=finish)
+    return replace(only("status reason lastTransitionTime", type=CONDITION, message=MESSAGE), finish=finish)
 
 
 def _with_image_and_command(container: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:

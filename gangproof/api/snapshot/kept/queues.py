@@ -8,6 +8,7 @@ from gangproof.api.snapshot.kept.pods import LABELS, SELECTOR, TAINT, TEMPLATE, 
 from gangproof.api.snapshot.kept.workloads import GANG_CONSTRAINTS, GANG_POLICY, NETWORK_TOPOLOGY
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
+    GROUP,
     KEY,
     MESSAGE,
     NAME,
@@ -60,7 +61,7 @@ _CLUSTER_QUEUE: Final = _QUOTAS.plus(
 _WORKLOAD: Final = fields(
     "priority priorityClassSource active maximumExecutionTimeSeconds",
     **each_of("queueName priorityClassName", NAME),
-    priorityClassRef=fields("group kind", name=NAME),
+    priorityClassRef=fields("kind", group=GROUP, name=NAME),
     podSets=fields(
         "count minCount",
         name=NAME,

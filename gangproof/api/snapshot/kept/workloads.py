@@ -19,6 +19,8 @@ from gangproof.api.snapshot.kept.pods import (
 )
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
+    CONDITION,
+    GROUP,
     KEY,
     NAME,
     PRESENCE,
@@ -55,7 +57,9 @@ JOB: Final = _MANAGED.plus(
     successPolicy=fields(rules=fields("succeededIndexes succeededCount")),
     podFailurePolicy=fields(
         rules=fields(
-            "action", onExitCodes=fields("operator values", containerName=NAME), onPodConditions=fields("type status")
+            "action",
+            onExitCodes=fields("operator values", containerName=NAME),
+            onPodConditions=fields("status", type=CONDITION),
         )
     ),
 )
@@ -158,7 +162,8 @@ _SPARK_ROLE: Final = fields(
     gpu=fields("quantity", name=RESOURCE),
 )
 _SPARK: Final = fields(
-    "type mode suspend memoryOverheadFactor batchScheduler",
+    "type mode suspend memoryOverheadFactor",
+    batchScheduler=SCHEDULER,
     **each_of("driver executor", _SPARK_ROLE),
     sparkConf=Selected(_spark_setting, _spark_key),
     nodeSelector=LABELS,
@@ -180,7 +185,7 @@ _KUBEFLOW: Final = fields(
 _REPLICAS: Final = Map(NAME, fields("replicas restartPolicy", template=TEMPLATE))
 _TRAIN_JOB: Final = _MANAGED.plus(
     "activeDeadlineSeconds",
-    runtimeRef=fields("kind apiGroup", name=NAME),
+    runtimeRef=fields("kind", apiGroup=GROUP, name=NAME),
     trainer=fields("numNodes", resourcesPerNode=RESOURCES),
     labels=LABELS,
     annotations=ANNOTATIONS,
