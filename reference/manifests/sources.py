@@ -58,8 +58,6 @@ class _Reader:
     def read(self, path: Path, is_named: bool) -> bool:
         self._progress.stage(f"Reading {path}")
         try:
-            if not is_named and path.is_symlink() and not path.exists():
-                return self._skip_unreadable(path, f"{path} is a broken link")
             return self._read(path, read_bytes(path), is_named)
         except EmptyFileError:
             if is_named:

@@ -185,8 +185,8 @@ class Session:
         if queue not in self._queue_keys:
             each = self.queues[queue]
             orders = (p.queue_order(each) for p in self.at(Point.QUEUE_ORDER))
-            self._queue_keys[queue] = (*orders, each.created, *self.ties.queue(queue))
-        return self._queue_keys[queue]
+            self._queue_keys[queue] = (*orders, each.created)
+        return (*self._queue_keys[queue], *self.ties.queue(queue))
 
     def namespace_key(self, namespace: str, queue: str | None) -> Key:
         """Return a namespace's sort key within ``queue``, or across all queues for None."""

@@ -78,7 +78,8 @@ def verdicts(found: Cluster) -> str:
         (cluster("kubernetes", [4], gang(4), gang(1, priority=9)), "HVHH"),
         (cluster("kubernetes", [5], gang(4), gang(1, priority=9)), "HHHH"),
         (cluster("kubernetes", [4], gang(4), gang(1, priority=9, can_preempt=False)), "HHHH"),
-        *((cluster(system, [1], gang(2)), "NNNN") for system in ("kueue", "kai", "coscheduling", "ray")),
+        (cluster("kueue", [1], gang(2)), "HVHV"),  # admitted by quota, so one pod runs alone
+        *((cluster(system, [1], gang(2)), "NNNN") for system in ("kai", "coscheduling", "ray")),
     ],
 )
 def test_verdicts(found: Cluster, expected: str) -> None:

@@ -53,7 +53,7 @@ def test_own_checks_and_policy(example: str, system: str | None, policy: str, ch
     assert (found.placed.policy, len(found.checks)) == (policy, checked)
     # If serve arrives second, it preempts batch below its minCount.
     broken = [c.result.gangs for c in found.checks if c.outcome is not Outcome.HOLDS]
-    assert broken == ([("ns/batch",)] if example == "podgroup-topology" else [])
+    assert broken == {"podgroup-topology": [("ns/batch",)], "raycluster": [("huge",)]}.get(example, [])
     assert review_text(found).count("NOT CHECKED") == len(found.not_checked) == 4 - checked
     assert found.placed.greedy.admitted
     assert found.placed.refusals == ()

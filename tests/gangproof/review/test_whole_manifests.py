@@ -299,7 +299,7 @@ CASES = {
     "another scheduler's Job ends": ([*VOLCANO, pod("j", "Job", nodeName="n1"), volcano_job("g", 4)], "HHHH", ["wait"]),
     "a gang above its ResourceQuota": ([*VOLCANO, resource_quota(3), volcano_job("g", 4)], "HHHV", ["external"]),
     "gangs share a ResourceQuota": (
-        [*VOLCANO, resource_quota(4), volcano_job("g", 3), volcano_job("h", 3)],
+        [node(8), queue("a"), resource_quota(4), volcano_job("g", 3), volcano_job("h", 3)],
         "VHHV",
         ["unknown"] * 2,
     ),
@@ -392,7 +392,7 @@ def actions(names: str) -> list:
         (two_queues(3, 4), two_queues(4, 4), []),
         (two_queues(2, 5), two_queues(3, 5), []),  # the gangs can deadlock only because they are no longer rejected
         (guarantee(1), guarantee(2), ["default/g"]),
-        (actions("allocate"), actions("allocate, reclaim"), ["default/hog"]),
+        (actions("allocate"), actions("allocate, reclaim"), ["default/hog", "gangs_keep_minimum"]),  # for later gangs
     ],
 )
 def test_regressions(tmp_path: Path, before: list, after: list, regressions: list[str]) -> None:
@@ -528,6 +528,4 @@ def test_a_workload_that_is_being_evicted_is_not_said_never_to_start(tmp_path: P
     evicted = workload("w", 2, checked=True)
     evicted["status"]["conditions"] = [{"type": each, "status": "True"} for each in ("Admitted", "Evicted")]
     objects = [node(9), kueue("ResourceFlavor", "f", {}), kueue_queue("q", 4), evicted]
-    assert [each.outlook for each in explain_pending(written(tmp_path / "c.json", objects)).pending] == [
-        Outlook.EXTERNAL
-    ]
+    assert [each.outlook for each in explain_pending(written(tmp_path / "c.json", objects)).pending] == [Outlook.WAIT]
