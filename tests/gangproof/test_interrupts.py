@@ -17,8 +17,9 @@ from model.explore import Exploration
 from specs._support.loading import load_spec
 
 ROOT = Path(__file__).resolve().parent.parent.parent
-# `interrupted` gets a signal when it is built for the second time.
+# `interrupted` gets a signal when its mutants are generated.
 SPEC = """
+import importlib
 import os
 import signal
 import threading
@@ -26,15 +27,18 @@ from specs.gang import gang
 from specs.yunikorn import yunikorn
 from model.language import Machine, require
 
-builds = []
-
 def large():
     return gang(apps=5, size=2, nodes=3, capacity=4, quota=8)
 
 def interrupted():
-    builds.append(None)
-    if len(builds) == 2:
+    vacuity = importlib.import_module("model.explore.vacuity")
+    generate = vacuity.generic_mutants
+
+    def signalled(machine):
         os.kill(os.getpid(), signal.SIGTERM)
+        return generate(machine)
+
+    vacuity.generic_mutants = signalled
     return gang()
 
 def soon_interrupted():
@@ -147,7 +151,7 @@ def test_the_default_checkpoint_is_in_the_working_directory_and_resumes(tmp_path
 
 
 def test_a_signal_ends_the_mutants_too(tmp_path: Path) -> None:
-    """The spec is built for the mutants when the machine itself has been explored."""
+    """The mutants are generated when the machine itself has been explored."""
     (tmp_path / "spec.py").write_text(SPEC)
     status, out, err = run(tmp_path, "spec.py:interrupted", "--vacuity", "--json")
     found = json.loads(out)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import ast
 import itertools
+import json
 import re
+import runpy
 from fractions import Fraction
 from pathlib import Path
 from typing import Any
@@ -174,7 +177,7 @@ def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
     @machine.always
     def closed_form() -> Expr:
         """For every pair of requests that there is."""
-        whole = s.session == s.session
+        whole = s.session == s.session  # intended: the empty conjunction
         for mine, other in itertools.product((0, 2, 4), repeat=2):
             right = int(deserved(3, weights, (mine, other))[0] * everyone)
             whole = whole & all_(
@@ -220,13 +223,41 @@ def test_one_pod_beside_many_gets_its_place() -> None:
 
 
 FINDINGS = sorted(FOLDER.glob("**/findings/*.md"))
+IN_A_NOTEBOOK = {"broken_gang_keeps_pods": "pairs", "safe_bundle_evicts_too_many": "elastic"}
+"""The findings in a notebook's variation of a spec, each with the notebook's name for the machine that it varies."""
 
 
 def test_there_are_findings() -> None:
-    assert len(FINDINGS) == 8
+    assert len(FINDINGS) == 10
+    assert IN_A_NOTEBOOK.keys() <= {file.stem for file in FINDINGS}
 
 
-@pytest.mark.parametrize("file", FINDINGS, ids=lambda file: file.stem)
+def definitions_of(notebook: Path, machine: str, script: Path) -> dict[str, Any]:
+    """Run only the notebook's imports, its functions, and the assignment to ``machine``."""
+    cells = json.loads(notebook.read_text(encoding="utf-8"))["cells"]
+    code = ast.parse("\n".join("".join(cell["source"]) for cell in cells if cell["cell_type"] == "code"))
+    kept = [
+        ast.unparse(each)
+        for each in code.body
+        if isinstance(each, ast.Import | ast.ImportFrom | ast.FunctionDef)
+        or (isinstance(each, ast.Assign) and ast.unparse(each.targets[0]) == machine)
+    ]
+    script.write_text("\n".join(kept), encoding="utf-8")
+    return runpy.run_path(str(script))
+
+
+@pytest.mark.parametrize("file", [each for each in FINDINGS if each.stem in IN_A_NOTEBOOK], ids=lambda file: file.stem)
+def test_the_notebooks_variation_violates_it_until_it_is_repaired(file: Path, tmp_path: Path) -> None:
+    text, base = file.read_text(encoding="utf-8"), IN_A_NOTEBOOK[file.stem]
+    (link,) = re.findall(r"\]\((\S+\.ipynb)\)", text)
+    (name,) = re.findall(r"violates\s`(\w+)`", text)
+    notebook = definitions_of(file.parent / link, base, tmp_path / "proposal.py")
+    proposal = notebook["gang_aware"](notebook[base])
+    assert explore(proposal)[name].outcome is Outcome.VIOLATED
+    assert explore(notebook["repaired"](proposal))[name].outcome is Outcome.HOLDS
+
+
+@pytest.mark.parametrize("file", [f for f in FINDINGS if f.stem not in IN_A_NOTEBOOK], ids=lambda file: file.stem)
 def test_current_code_violates_it_without_a_fault(file: Path) -> None:
     text = file.read_text(encoding="utf-8")
     spec, parameters = re.findall(r"^    gangproof check (\w+) (.+)$", text, re.MULTILINE)[0]

@@ -76,7 +76,7 @@ def test_a_message_into_a_full_channel_is_a_fault_with_a_trace(order: Order) -> 
 
 @pytest.mark.parametrize("order", Order)
 def test_a_blocking_channel_overflows_without_its_guard(order: Order) -> None:
-    mutant = mutated(lambda: pipe(order, 2, 1, 1), drop_guard("send", "<="))
+    mutant = mutated(lambda: pipe(order, 2, 1, 1), drop_guard("send", "channel.send"))
     assert outcome(pipe(order, 2, 1, 1), "values_in_range") is Outcome.HOLDS
     assert outcome(mutant, "values_in_range") is Outcome.VIOLATED
 

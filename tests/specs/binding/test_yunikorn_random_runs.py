@@ -4,12 +4,13 @@ invariants."""
 from __future__ import annotations
 
 import itertools
+import random
 from collections import Counter
 from collections.abc import Sequence
 
 import pytest
+from hypothesis import currently_in_test_context, settings
 from hypothesis import event as note
-from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import (
     RuleBasedStateMachine,
@@ -19,7 +20,7 @@ from hypothesis.stateful import (
     rule,
     run_state_machine_as_test,
 )
-from yunikorn_walk import machine_for, new_core, parameters
+from yunikorn_walk import Parameters, machine_for, new_core, parameters
 
 from reference.schedulers.yunikorn import Core, Environment, Event, EventName
 from specs.yunikorn.binding import Follower, environment_for
@@ -78,7 +79,10 @@ class Side(RuleBasedStateMachine):
     @initialize(data=st.data(), thrift=st.integers(1, 3))
     def start(self, data: st.DataObject, thrift: int) -> None:
         """``thrift`` limits an application's real pods, so that some placeholders remain for the clean-up."""
-        machine = machine_for(data.draw(self.scopes))
+        self.begin(data.draw(self.scopes), thrift)
+
+    def begin(self, scope: Parameters, thrift: int) -> None:
+        machine = machine_for(scope)
         self.core, self.follower, self.environment = new_core(machine), Follower(machine), environment_for(machine)
         self.thrift = thrift
         self.look()
@@ -136,7 +140,8 @@ class Side(RuleBasedStateMachine):
         record = self.core.apply(events[choice % len(events)])
         for name, _ in self.follower.follow(self.core, record):
             SEEN[name] += 1
-            note(name)
+            if currently_in_test_context():
+                note(name)
         self.look()
 
     @invariant()
@@ -155,9 +160,28 @@ def every_action() -> set[str]:
     return {a.name for a in machine_for(parameters(queues=Queues.TWO_LEAVES)).actions}
 
 
+def walk(scope: Parameters, seed: int) -> None:
+    """Apply the rules of `Side` in an order that depends only on ``seed``."""
+    rnd, side = random.Random(seed), Side()
+    side.begin(scope, thrift=rnd.randint(1, 3))
+    for _ in range(40):
+        if not side.events:
+            return
+        rules = [side.happen, side.wind_down]
+        if any(e.name not in TIMEOUTS for e in side.events):
+            rules += [side.go_on] * 3
+        if side.closings():
+            rules += [side.close_a_node] * 3
+        rnd.choice(rules)(rnd.randrange(2**16))
+        side.the_core_keeps_its_invariants()
+
+
 def test_every_event_is_an_enabled_step_of_the_spec() -> None:
-    SEEN.clear()
     run_state_machine_as_test(Side, settings=settings(max_examples=50, stateful_step_count=40))
+    # Hypothesis draws constants from whichever modules are imported, so only the seeded walks count for coverage.
+    SEEN.clear()
+    for seed, scope in enumerate([*GANGS_MEET, *OTHERS] * 5):
+        walk(scope, seed)
     print("steps of the spec that were taken:", dict(sorted(SEEN.items())))
     assert every_action() <= set(SEEN), f"never taken: {sorted(every_action() - set(SEEN))}"
 

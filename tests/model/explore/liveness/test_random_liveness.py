@@ -164,7 +164,7 @@ def machine_of(case: Case) -> Machine:
         trigger = case.trigger
 
         @m.leads_to(fairness=fairness)
-        def claim() -> tuple[Expr | bool, Expr | bool]:
+        def claim() -> tuple[Expr | bool, Expr | bool]:  # intended: a random trigger may equal the goal
             return among(trigger), among(case.goal)
 
     return m
