@@ -157,6 +157,9 @@ class Analysis:
         model = self.model
         if model.scheduler.has_admission or model.controllers.competing(self.start):
             return True
+        held = [g for g in self.start.gangs.values() if g.uncreated and not model.scheduler.may_create(self.start, g)]
+        if held[1:]:  # they may race for a ResourceQuota once they are enqueued
+            return True
         return model.scheduler.interleaves and bool(model.interleaved(self.start))
 
     def present(self, budget: Budget) -> State:
