@@ -100,6 +100,8 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
         app = gang.definition
         labels = next((each.neighbours for each in (*app.task_groups, *bound.get(name, ()))), None)
         key = _job_of(labels, app.namespace) if labels else None
+        if key is None and gang.state is GangState.RUNNING:  # a task group may have only its placeholders' labels
+            key = next(filter(None, (_job_of(pod.neighbours, app.namespace) for pod in bound[name][:1])), None)
         if key is None and app.application_id and gang.controller and gang.controller.may_need is not Needs.ANY_POD:
             key = homes[app.counts_as] = "application", app.counts_as
         homes[name] = key = key or ("gang", name)

@@ -9,6 +9,10 @@ from review_objects import VOLCANO, node, obj, queue, resource_quota, written, y
 
 from gangproof import explain_pending, schedule, simulate_cluster, to_json
 from gangproof.review import review
+from gangproof.systems import scheduler_of
+from reference.cluster import Reason
+from reference.dynamics import Model
+from reference.manifests import load
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
 CLASSES = [
@@ -315,3 +319,14 @@ def test_a_volcano_job_takes_no_quota_before_it_is_enqueued(tmp_path):
     found = review(written(tmp_path / "cluster.json", objects))
     assert found.checks[0].outcome.name == "HOLDS"
     assert not diagnoses(found)["small"].depends_on_order
+
+
+def test_a_running_gang_is_known_as_spark_by_its_pods(tmp_path):
+    """The task groups of YuniKorn have no Spark labels. With them, it can finish after it loses one executor."""
+    _, *pods = running(yunikorn_job("etl", 3, 3), 3)
+    for pod, role in zip(pods, ("driver", "executor", "executor"), strict=True):
+        pod["metadata"]["labels"] = {**pod["metadata"]["labels"], "spark-app-selector": "etl", "spark-role": role}
+    cluster = load(written(tmp_path / "cluster.json", [node(4), yunikorn_conf(a=9), pods])).cluster
+    model = Model(cluster, scheduler_of("yunikorn-current"))
+    after = model.lose(model.initial, {"default/etl-2"}, Reason("evicted"))
+    assert [each.subjects for each in model.endings(after)] == [("etl",)]
