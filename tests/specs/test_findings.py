@@ -29,7 +29,7 @@ def text(name: str) -> str:
 
 def test_the_index_lists_every_page_by_its_title() -> None:
     index = (ROOT / "docs/designers/findings.md").read_text(encoding="utf-8")
-    listed = set(re.findall(r"\[([^]]+)\]\(\.\./(specs/\S+/findings/\S+\.md)\)", index))
+    listed = set(re.findall(r"\[([^]]+)\]\(\.\./\.\./(specs/\S+/findings/\S+\.md)\)", index))
     assert listed == {(text(n).splitlines()[0][2:], path.relative_to(ROOT).as_posix()) for n, path in PAGES.items()}
 
 
