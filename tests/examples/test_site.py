@@ -35,6 +35,6 @@ def test_a_small_site_has_its_contents_and_reports_broken_links(tmp_path: Path) 
 def test_the_whole_site_is_written(tmp_path: Path) -> None:
     assert build(ROOT, tmp_path) == (0, "")
     index = (tmp_path / "README.html").read_text(encoding="utf-8")
-    for page in ("docs/tutorial", "docs/language", "specs/yunikorn/README", "ARCHITECTURE"):
+    for page in ("docs/designers/tutorial", "docs/designers/language", "specs/yunikorn/README", "ARCHITECTURE"):
         assert f'href="{page}.html"' in index
         assert (tmp_path / f"{page}.html").is_file()
