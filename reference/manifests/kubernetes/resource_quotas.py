@@ -82,8 +82,8 @@ def _note_object_counts(builder: ClusterBuilder, gang: str, workload: Object, *,
                 text = "counts finished pods until they are deleted"
             elif kind in _GROUPS or (kind in _DEPENDENTS and workload.group not in ("batch", "apps")):
                 is_type = "." in key and not key.startswith("count/")  # such as services.nodeports
-                is_full = not is_type and str(used.get(key, 0)) == str(hard.value)
-                text = f"has no room in {key} for what its controller may create" * is_full
+                if not is_type and str(used.get(key, 0)) == str(hard.value):
+                    text = f"has no room in {key} for what its controller may create"
             if text:
                 builder.notices.caveat(hard, Caveat("object count", f"ResourceQuota {source.full_name} {text}", gang))
 

@@ -123,22 +123,18 @@ def _pods_ready(config: Field, release: Release, index: Index) -> WaitForPodsRea
     if not (_is_enabled(config, "waitForPodsReady") or is_seen or (release >= (0, 19) and not is_old)):
         return None
     is_held = any(text_at(c, "reason") == "Waiting" for each in workloads if (c := each.condition("QuotaReserved")))
-    timeout = _seconds(stated.get("timeout"), 0) or (300 if is_old else 1800)
+    timeout = stated.optional("timeout", duration_seconds, 0) or (300 if is_old else 1800)
     strategy = section(stated, "requeuingStrategy")
     limit = strategy.get("backoffLimitCount")
     return WaitForPodsReady(
         timeout,
         stated.optional("blockAdmission", Field.boolean, is_old or (is_held and not config.value)),
-        _seconds(stated.get("recoveryTimeout"), 0 if release and release < (0, 16) else timeout),
+        stated.optional("recoveryTimeout", duration_seconds, 0 if release and release < (0, 16) else timeout),
         one_of(strategy, "timestamp", "Eviction", "Creation") == "Creation",
         None if limit is None else whole_number(limit, 0),
         whole_number(strategy.get("backoffBaseSeconds"), 60),
         whole_number(strategy.get("backoffMaxSeconds"), 3600),
     )
-
-
-def _seconds(stated: Field | None, default: int) -> int:
-    return default if stated is None else duration_seconds(stated)
 
 
 def _transformation(stated: Field) -> Transformation:
