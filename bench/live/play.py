@@ -134,7 +134,7 @@ class Run:
             self._wait_for_timeout()
         self._rest(PERSISTENT + 1, lambda: all(kind == "timed_out" for kind, _ in self._since))
         if self._is_early:
-            raise UnusableError("a timeout fired before the running work had finished")
+            raise UnusableError("a timeout fired before the cluster had come to rest")
 
     def deadlock(self) -> list[str]:
         """Return the gangs that were left partly placed, if there are several and each starts without the others."""
@@ -252,17 +252,17 @@ class Run:
             if kind == "timed_out":
                 if now - since < self.situation.timeout - TIMER_MARGIN:
                     continue
-                self._expire(name)
+                self._expire(name, is_at_rest=is_at_rest)
             elif now - since < PERSISTENT or not is_at_rest:
                 continue
             if self._stage != "before":
                 self.seen[kind].add(name)
 
-    def _expire(self, name: str) -> None:
+    def _expire(self, name: str, *, is_at_rest: bool) -> None:
         self._has_expired = True
         if self._stage in ("now", "work"):
             self._note(f"the timeout of {name} is due")
-            self._is_early = bool(self._can_finish())
+            self._is_early = bool(self._can_finish()) or not is_at_rest
             self._note_stuck()
             self._stage = "timeout"
 
