@@ -253,9 +253,10 @@ class Collection:
             )
             return
         obj = Object(field, kind, group, number)
-        if "resource_version" in obj.metadata.mapping():
+        metadata = obj.metadata.mapping()
+        if "resource_version" in metadata:
             raise field.invalid("the Python client's field names are not read: use sanitize_for_serialization")
-        if obj.metadata.get("name") is None and (prefix := text_at(obj.metadata, "generateName")):
+        if metadata.get("name") is None and (prefix := text_at(obj.metadata, "generateName")):
             # The name must not depend on other objects, so that two inputs can be compared.
             names = (
                 f"{prefix}{i}" for i in self._generated.setdefault((kind, obj.namespace, prefix), itertools.count(1))
@@ -399,5 +400,4 @@ def _objects(
 
 
 def _version(obj: Field, inherited: str) -> str:
-    version = obj.get("apiVersion")
-    return version.string() if version else inherited
+    return obj.optional("apiVersion", Field.string, inherited)

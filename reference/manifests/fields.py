@@ -259,8 +259,7 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
         return
     spec = section(obj, "spec").mapping()
     for rule, consequence in row.not_modelled.items():
-        path, _, value = rule.partition("=")
-        steps = path.split(".")
+        path, steps, value = _parsed(rule)
         if steps[0] in spec and _is_set(spec, steps, value):
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
             yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}")
@@ -277,6 +276,12 @@ def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:
             if isinstance(each, dict) and path[0] in each and _is_set(each, path, wanted):
                 return True
     return isinstance(value, dict) and _is_set(value.get(path[0]), path[1:], wanted)
+
+
+@functools.cache
+def _parsed(rule: str) -> tuple[str, list[str], str]:
+    path, _, value = rule.partition("=")
+    return path, path.split("."), value
 
 
 @functools.cache

@@ -177,6 +177,17 @@ class Field:
         value = (self.value if type(self.value) is dict else self.mapping()).get(key)
         return None if value is None else Field(self.document, self.path + (key,), value)  # noqa: RUF005 - faster
 
+    def peek(self, *path: str) -> object:
+        """Return the plain value at ``path``, or None if a step is absent. This creates no fields."""
+        value = self.value
+        for key in path:
+            if type(value) is not dict:
+                inner = self.get(path[0])  # leads to the error about the step that is not a mapping
+                return inner.peek(*path[1:]) if inner else None
+            if (value := value.get(key)) is None:
+                break
+        return value
+
     def need(self, key: str, expected: str) -> Field:
         """Return the required member ``key``."""
         found = self.get(key)
@@ -218,12 +229,12 @@ class Field:
 
     def list_of(self, key: str) -> list[Field]:
         """Return the elements of the list ``key``, which may be absent."""
-        member = self.get(key)
-        return member.elements() if member else []
+        value = (self.value if type(self.value) is dict else self.mapping()).get(key)
+        return [] if value is None else self.child(key, value).elements()
 
     def mappings_of(self, key: str) -> list[dict[str, object]]:
         """Return the mappings in the list ``key`` as plain values. This is faster than ``list_of``."""
-        value = self.mapping().get(key)
+        value = (self.value if type(self.value) is dict else self.mapping()).get(key)
         if type(value) is list and _ONLY_DICT.issuperset(map(type, value)):
             return value
         return [] if value is None else [each.mapping() for each in self.list_of(key)]

@@ -41,8 +41,8 @@ from reference.manifests.core.objects import Object, is_stored, timestamp, whole
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.core.templates import at
-from reference.manifests.core.volumes import ExclusiveClaims, has_local_data, volume_affinity
+from reference.manifests.core.templates import at, text_at
+from reference.manifests.core.volumes import ExclusiveClaims, volume_ties
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
@@ -389,8 +389,8 @@ class ClusterBuilder:
         shape, status = self.shapes.of(pod), pod.source.get("status")
         constraints = shape.constraints
         # A pod that is moved must stay where its volumes are, and in the domains that its gang requires.
-        has_volumes = "volumes" in pod.spec.mapping()
-        if has_volumes and (near := volume_affinity(pod.source, pod.namespace, self.index)) is not None:
+        near, has_local_data = volume_ties(pod.spec, pod.namespace, self.index)
+        if near is not None:
             constraints = replace(constraints, affinity_terms=read_constraints(near, self.notices).affinity_terms)
         is_daemon = bool(pod.owners) and pod.owners[0][0] in ("DaemonSet", "Node")
         if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
@@ -412,9 +412,9 @@ class ClusterBuilder:
             is_terminating=pod.is_terminating,
             created=pod.created or 0,
             started=(timestamp(status.get("startTime")) if status else None) or 0,
-            priority_class=pod.spec.optional("priorityClassName", Field.string, ""),
+            priority_class=text_at(pod.spec, "priorityClassName"),
             lifetime=self._lifetime(pod),
-            is_pinned=is_daemon or (has_volumes and has_local_data(pod.spec, pod.namespace, self.index)),
+            is_pinned=is_daemon or has_local_data,
             is_bare=_is_bare(pod),
             controller=_in_role(pod.workload.controller, pod.role) if pod.workload and not group else None,
         )

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from reference.cluster.resources import Resources
+import functools
+
+from reference.cluster.resources import NOTHING, Resources
 from reference.manifests.quantity import INT64_MAX, QuantityError, QuantityOverflowError, base_name, kubernetes_amount
 from reference.parsing.document import Field
 
@@ -22,13 +24,29 @@ def amount_of(field: Field, name: str, *, is_limit: bool = False) -> int:
 
 def kubernetes_resources(field: Field | None, *, is_limit: bool = False) -> Resources:
     """Read a resource list such as ``{cpu: 500m, memory: 1Gi}``, which may be absent."""
+    if field is None:
+        return NOTHING
+    stated = field.mapping("a mapping of resources to quantities")
+    texts = tuple((name, text) for name, text in stated.items() if type(text) is str)
+    if len(texts) == len(stated) and (known := _plain(texts)) is not None:
+        return known
     amounts: dict[str, int] = {}
-    for name, quantity in field.members("a mapping of resources to quantities") if field else ():
+    for name, quantity in field.members():
         base = base_name(name)
         if base in amounts:
             raise quantity.invalid("cpu and vcore are the same resource: set only one", of_key=True)
         amounts[base] = amount_of(quantity, name, is_limit=is_limit)
     return Resources(amounts)
+
+
+@functools.lru_cache(maxsize=1024)
+def _plain(stated: tuple[tuple[str, str], ...]) -> Resources | None:
+    """A cluster has few different lists. None leaves one with a mistake to the reader that can locate it."""
+    try:
+        amounts = {base_name(name): kubernetes_amount(text, name) for name, text in stated}
+    except QuantityError:
+        return None
+    return Resources(amounts) if len(amounts) == len(stated) else None
 
 
 def largest(first: Resources, second: Resources) -> Resources:

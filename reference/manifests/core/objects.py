@@ -8,6 +8,7 @@ from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final
 
+from reference.manifests.core.templates import text_at
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
@@ -19,6 +20,7 @@ _CLUSTER_SCOPED: Final = frozenset({
     "Topology", "WorkloadPriorityClass",
 })  # fmt: skip
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_MICROSECOND: Final = timedelta(microseconds=1)
 
 
 class Texts(Mapping[str, Field]):
@@ -47,8 +49,8 @@ class Texts(Mapping[str, Field]):
     def first(self, *keys: str) -> Field | None:
         """Return the value of the first key that is set."""
         for key in keys:
-            if self.raw.get(key):
-                return self[key]
+            if (text := self.raw.get(key)) and self._field:
+                return self._field.child(key, text)
         return None
 
 
@@ -59,6 +61,8 @@ def texts(metadata: Field | None, kind: str) -> Texts:
 
 def object_name(metadata: Field, number: int) -> str:
     """Return ``name``, or else ``generateName`` followed by ``number``."""
+    if type(name := metadata.peek("name")) is str and name:
+        return name
     generated = metadata.get("generateName")
     if metadata.get("name") is None and generated:
         return f"{generated.name()}{number}"
@@ -67,8 +71,7 @@ def object_name(metadata: Field, number: int) -> str:
 
 def namespace_of(metadata: Field) -> str:
     """Return the namespace, or ``default``."""
-    namespace = metadata.get("namespace")
-    return (namespace.string() if namespace else "") or "default"
+    return text_at(metadata, "namespace") or "default"
 
 
 def created_at(metadata: Field) -> int | None:
@@ -85,7 +88,7 @@ def timestamp(field: Field | None) -> int | None:
         time = datetime.fromisoformat(field.string(expected))
         if time.tzinfo is None:
             raise field.error(expected)
-        return (time - _EPOCH) // timedelta(microseconds=1)
+        return (time - _EPOCH) // _MICROSECOND
     except (ValueError, OverflowError):
         raise field.error(expected) from None
 
@@ -113,12 +116,15 @@ class Object:
     @property
     def name(self) -> str:
         """``metadata.name``, or ``generateName`` and the object's number."""
-        return object_name(self.metadata, self.number)
+        name = self.field.peek("metadata", "name")
+        return name if type(name) is str and name else object_name(self.metadata, self.number)
 
     @property
     def namespace(self) -> str:
         """Its namespace. The API server drops that of a cluster-scoped object, which Helm and kustomize often set."""
-        return "default" if self.kind in _CLUSTER_SCOPED else namespace_of(self.metadata)
+        if self.kind in _CLUSTER_SCOPED:
+            return "default"
+        return text_at(self.field, "metadata", "namespace") or namespace_of(self.metadata)
 
     @property
     def full_name(self) -> str:
@@ -164,6 +170,8 @@ class Object:
 
     def condition(self, kind: str) -> Field | None:
         """Return the status condition of that type."""
+        if self.field.peek("status", "conditions") is None:
+            return None
         return next((each for each in self.status.list_of("conditions") if each.mapping().get("type") == kind), None)
 
     def has_condition(self, kind: str) -> bool:

@@ -12,7 +12,7 @@ from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.manifests.core.objects import Texts, created_at, namespace_of, object_name, texts
 from reference.manifests.core.requests import CONTAINER_STATUSES
-from reference.manifests.core.templates import section
+from reference.manifests.core.templates import section, text_at
 from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
 
@@ -178,8 +178,7 @@ class Pod:
     @property
     def message(self) -> str:
         """The scheduler's message in the PodScheduled condition."""
-        status = self.source.get("status")
-        for condition in status.list_of("conditions") if status else ():
+        for condition in section(self.source, "status").list_of("conditions"):
             if condition.mapping().get("type") == "PodScheduled":
                 return condition.optional("message", Field.string, "")
         return ""
@@ -187,12 +186,11 @@ class Pod:
     @property
     def nominated_node(self) -> str:
         """The node that preemption has cleared for it, if any."""
-        status = self.source.get("status")
-        return status.optional("nominatedNodeName", Field.string, "") if status else ""
+        return text_at(self.source, "status", "nominatedNodeName")
 
     def label(self, *keys: str) -> Field | None:
         """Return the first of these labels on its workload, or else on the pod."""
-        return (self.workload.source.labels().first(*keys) if self.workload else None) or self.labels.first(*keys)
+        return (self.workload.labels.first(*keys) if self.workload else None) or self.labels.first(*keys)
 
     def annotation(self, *keys: str) -> Field | None:
         """Return the first of these annotations on the pod, or else on its workload."""
@@ -204,9 +202,8 @@ def read_pod(obj: Field, number: int) -> Pod:
     """Read a Pod object."""
     metadata = obj.need("metadata", "metadata with a name")
     pod = _read(obj, namespace_of(metadata), object_name(metadata, number), number, created_at(metadata))
-    status = obj.get("status")
-    phase = status.optional("phase", Field.string, "") if status else ""
-    pod.node = pod.spec.optional("nodeName", Field.string, "")
+    phase = text_at(obj, "status", "phase")
+    pod.node = text_at(pod.spec, "nodeName")
     pod.is_terminating = metadata.get("deletionTimestamp") is not None
     if phase == "Succeeded":
         pod.state = PodState.SUCCEEDED
@@ -235,7 +232,7 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
 def _read(obj: Field, namespace: str, name: str, number: int, created: int | None) -> Pod:
     metadata, spec = obj.get("metadata"), obj.need("spec", "the pod's spec")
     labels, annotations = texts(metadata, "labels"), texts(metadata, "annotations")
-    scheduler = spec.optional("schedulerName", Field.string, "")
+    scheduler = text_at(spec, "schedulerName")
     pod = Pod(obj, spec, namespace, name, number, created, labels, annotations, scheduler)
     for gate in spec.list_of("schedulingGates"):
         text = gate.need("name", "the gate's name").name()

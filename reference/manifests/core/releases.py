@@ -8,7 +8,7 @@ import re
 from reference.manifests.core.images import scheduler_image
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE
-from reference.manifests.core.templates import section, text_at
+from reference.manifests.core.templates import text_at
 from reference.parsing.document import ManifestError
 
 Version = tuple[int, ...]
@@ -23,11 +23,12 @@ def running_tag(index: Index, system: str) -> str:
     found: list[tuple[int, int, str]] = []
     for obj in (*index.of(CORE, "Pod"), *index.of("apps", "Deployment", "StatefulSet")):
         with contextlib.suppress(ManifestError):  # the object's own reader reports it
-            spec = obj.spec if obj.kind == "Pod" else section(obj.spec, "template", "spec")
-            for each in spec.mappings_of("containers"):
-                image = scheduler_image(each.get("image"))
+            path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
+            containers = obj.field.peek(*path, "containers")
+            for each in containers if isinstance(containers, list) else ():
+                image = scheduler_image(each.get("image")) if isinstance(each, dict) else None
                 if image and image.system == system and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
-                    found.append((0 if spec.get("nodeName") else 1, obj.created or 0, image.tag))
+                    found.append((1 if obj.field.peek(*path, "nodeName") is None else 0, obj.created or 0, image.tag))
     for labels in (each.labels().raw for each in index.of(CORE, "ConfigMap") if system and system in each.name):
         if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
             found.append((2, 0, version))

@@ -28,13 +28,13 @@ def effective_request(spec: Field, status: Field | None = None) -> Resources:
             peak = largest(peak, sidecars)
         else:
             peak = largest(peak, sidecars + _requests(container.get("resources")))
-    result = dict(largest(main + sidecars, peak))
+    result = largest(main + sidecars, peak) if peak else main
     if (pod_level := spec.get("resources")) is not None:
         # A pod-level limit is the default request only for cpu and memory that no container requests.
         limits = kubernetes_resources(pod_level.get("limits"))
-        result |= {name: limit for name, limit in limits.items() if name not in result or name not in (VCORE, MEMORY)}
-        result |= kubernetes_resources(pod_level.get("requests"))
-    return Resources(result) + kubernetes_resources(spec.get("overhead"))
+        defaults = {name: limit for name, limit in limits.items() if name not in result or name not in (VCORE, MEMORY)}
+        result = Resources({**result, **defaults, **kubernetes_resources(pod_level.get("requests"))})
+    return result + kubernetes_resources(spec.get("overhead"))
 
 
 def effective_limits(spec: Field) -> Resources:
@@ -80,5 +80,5 @@ def _requests(resources: Field | None) -> Resources:
     """The API server uses a limit as the default request."""
     if resources is None:
         return NOTHING
-    limits = kubernetes_resources(resources.get("limits"))
-    return Resources({**limits, **kubernetes_resources(resources.get("requests"))})
+    limits, requests = kubernetes_resources(resources.get("limits")), kubernetes_resources(resources.get("requests"))
+    return requests if all(name in requests for name in limits) else Resources({**limits, **requests})

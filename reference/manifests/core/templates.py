@@ -12,20 +12,20 @@ _REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 
 def at(field: Field, *path: str) -> Field | None:
     """Return the value at ``path``, or None if a step is absent."""
-    return section(field, *path[:-1]).get(path[-1])
+    value = field.peek(*path)
+    return None if value is None else Field(field.document, field.path + path, value)
 
 
 def section(field: Field, *path: str) -> Field:
     """Return the mapping at ``path``, which is empty if a step is absent."""
-    for key in path:
-        field = field.get(key) or field.child(key, {})
-    return field
+    value = field.peek(*path)
+    return Field(field.document, field.path + path, {} if value is None else value)
 
 
 def text_at(field: Field, *path: str) -> str:
     """Return the text at ``path``, or the empty string."""
-    found = at(field, *path)
-    return found.string() if found else ""
+    value = field.peek(*path)
+    return value if type(value) is str else "" if value is None else section(field, *path).string()
 
 
 def patched(field: Field, **members: object) -> Field:

@@ -12,7 +12,7 @@ from reference.cluster import Caveat, Reason, ReasonCode
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.core.templates import merged, patched, section, text_at
+from reference.manifests.core.templates import at, merged, patched, section, text_at
 from reference.parsing.document import Field
 
 CLAIM: Final = (CORE, "PersistentVolumeClaim")
@@ -28,42 +28,41 @@ def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: b
 
     Pass ``restricts_nodes=False`` for Kueue, which chooses flavors and domains without looking at volumes.
     """
-    spec, applied = section(pod, "spec"), list[Field]()
-    for mount, name in _claims(spec):
+    spec, applied = section(pod, "spec"), set[int]()
+    for position, name in _claims(spec).items():
         claim = index.find(*CLAIM, name, namespace)
-        if claim is None or (volume := index.find(*VOLUME, text_at(claim.spec, "volumeName"))) is None:
+        if claim is None or (volume := _volume(claim, index)) is None:
             continue
-        if terms := section(volume.spec, "nodeAffinity", "required").list_of("nodeSelectorTerms"):
+        if terms := _node_terms(volume):
             if not restricts_nodes:
                 continue
             spec = _restricted(spec, terms)
         # The scheduler may also limit how many disks a node attaches, and how many pods use one.
-        if any(mode.string() in _SHARED for mode in claim.spec.list_of("accessModes")):
-            applied.append(mount)
+        if any(mode.string() in _SHARED for mode in section(claim.field, "spec").list_of("accessModes")):
+            applied.add(position)
     if applied:
-        paths = {each.path for each in applied}
-        spec = patched(spec, volumes=[each.value for each in spec.list_of("volumes") if each.path not in paths])
+        spec = patched(spec, volumes=[each for i, each in enumerate(spec.mappings_of("volumes")) if i not in applied])
     return pod if spec.value is pod.mapping().get("spec") else patched(pod, spec=spec.value)
 
 
-def volume_affinity(pod: Field, namespace: str, index: Index) -> Field | None:
-    """Return a spec with the pod's affinity and that of its volumes, or None if these allow every node."""
-    spec = section(with_volumes(pod, namespace, index), "spec")
-    is_same = spec.mapping().get("affinity") is section(pod, "spec").mapping().get("affinity")
-    return None if is_same else spec
+def volume_ties(spec: Field, namespace: str, index: Index) -> tuple[Field | None, bool]:
+    """Return a bound pod's spec with the affinity of its volumes, or None if these allow every node.
 
-
-def has_local_data(spec: Field, namespace: str, index: Index) -> bool:
-    """Return whether a bound pod uses a directory of its node, or a claim whose volume is not in the input."""
-    if any("hostPath" in each for each in spec.mappings_of("volumes")):
-        return True
-    claims = (index.find(*CLAIM, name, namespace) for _, name in _claims(spec))
-    return not all(claim and index.find(*VOLUME, text_at(claim.spec, "volumeName")) for claim in claims)
+    Also return whether it has local data: a directory of its node, or a claim whose volume is not in the input.
+    """
+    near, is_local = None, any("hostPath" in each for each in spec.mappings_of("volumes"))
+    for name in _claims(spec).values():
+        claim = index.find(*CLAIM, name, namespace)
+        if claim is None or (volume := _volume(claim, index)) is None:
+            is_local = True
+        elif terms := _node_terms(volume):
+            near = _restricted(near or spec, terms)
+    return near, is_local
 
 
 def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the scheduler does not consider a pod of a live cluster."""
-    for _, name in _claims(section(pod, "spec")) if is_stored(pod) else ():
+    for name in _claims(section(pod, "spec")).values() if is_stored(pod) else ():
         if (claim := index.find(*CLAIM, name, namespace)) is not None:
             problem = _problem(claim, index)
         else:  # a claim counts as missing only if the input lists the claims of the namespace
@@ -97,19 +96,31 @@ class ExclusiveClaims:
                 yield Caveat(_EXCLUSIVE, text)
 
     def _used_by(self, pod: Pod) -> list[tuple[str, str]]:
-        keys = ((pod.namespace, name) for _, name in _claims(pod.spec)) if self._users and pod.is_active else ()
+        keys = ((pod.namespace, name) for name in _claims(pod.spec).values()) if self._users and pod.is_active else ()
         return [key for key in dict.fromkeys(keys) if key in self._users]
 
 
-def _claims(spec: Field) -> Iterator[tuple[Field, str]]:
-    for each in spec.list_of("volumes"):
-        if "persistentVolumeClaim" in each.mapping():
-            yield each, text_at(each, "persistentVolumeClaim", "claimName")
+def _claims(spec: Field) -> dict[int, str]:
+    """Return the names of the claims, by their position in ``volumes``."""
+    return {
+        i: text_at(Field(spec.document, (*spec.path, "volumes", i), each), "persistentVolumeClaim", "claimName")
+        for i, each in enumerate(spec.mappings_of("volumes"))
+        if "persistentVolumeClaim" in each
+    }
+
+
+def _volume(claim: Object, index: Index) -> Object | None:
+    return index.find(*VOLUME, text_at(claim.field, "spec", "volumeName"))
+
+
+def _node_terms(volume: Object) -> list[Field]:
+    terms = at(volume.field, "spec", "nodeAffinity", "required", "nodeSelectorTerms")
+    return terms.elements() if terms else []
 
 
 def _problem(claim: Object, index: Index) -> str:
-    phase, name = text_at(claim.status, "phase"), text_at(claim.spec, "storageClassName")
-    if claim.metadata.get("deletionTimestamp"):
+    phase, name = text_at(claim.field, "status", "phase"), text_at(claim.field, "spec", "storageClassName")
+    if at(claim.field, "metadata", "deletionTimestamp"):
         return "is being deleted"
     if phase == "Lost":
         return "has lost its volume"

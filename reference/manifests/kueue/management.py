@@ -52,13 +52,13 @@ class Management:
     def unit(self, pod: Pod) -> Unit | None:
         """Return what Kueue queues for this pod, or None if it ignores the pod."""
         job = pod.workload
-        if _MANAGED in pod.labels or f"{pod.namespace}/{pod_group(pod)}" in self._groups.objects:
+        if pod.labels.raw.get(_MANAGED) or f"{pod.namespace}/{pod_group(pod)}" in self._groups.objects:
             return Unit.POD
         if self._groups.owning(pod) or WORKLOAD in pod.annotations:
             return Unit.JOB if job else Unit.POD
         if job is not None and self._is_enabled(job.source.kind):
             is_new = job.suspended or not is_stored(job.source.field)
-            if QUEUE_NAME in job.source.labels():
+            if QUEUE_NAME in job.labels:
                 is_checked = self._config.gates["ManagedJobsNamespaceSelectorAlwaysRespected"]
                 return Unit.JOB if not is_checked or self._selects(pod.namespace) else None
             if pod.is_waiting and is_new and self._needs_no_label(pod, is_stored(job.source.field)):

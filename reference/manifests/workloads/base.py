@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Final
 
 from reference.cluster import Caveat, Reason, Resources, total
 from reference.cluster.controller import Controller
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import Object
+from reference.manifests.core.objects import Object, Texts
 from reference.manifests.core.requests import effective_request
 from reference.parsing.document import Field
 
@@ -66,7 +67,7 @@ class GangRequest:
     """Volcano's networkTopology, or Kubernetes' schedulingConstraints."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Workload:
     """Pods that belong together. Most objects are one workload, and a LeaderWorkerSet is one for each group."""
 
@@ -105,6 +106,11 @@ class Workload:
     def full_name(self) -> str:
         """``namespace/name``."""
         return f"{self.source.namespace}/{self.name}"
+
+    @cached_property
+    def labels(self) -> Texts:
+        """The labels of its object."""
+        return self.source.labels()
 
 
 Adapter = Callable[[Object, Index], Iterable[Workload]]
