@@ -100,8 +100,15 @@ class Requirement:
                 return have > want if self.operator is Operator.GT else have < want
 
 
+class _Hashed:
+    """A slot for a cached hash. It is no field, so it is neither compared nor stored."""
+
+    __slots__ = ("_hash",)
+    _hash: int
+
+
 @dataclass(frozen=True, slots=True)
-class Constraints:
+class Constraints(_Hashed):
     """A pod's nodeSelector, tolerations and node affinity.
 
     If there are ``affinity_terms``, a node must meet all requirements of at least one.
@@ -112,6 +119,14 @@ class Constraints:
     affinity_terms: tuple[tuple[Requirement, ...], ...] = ()
     preferred_terms: tuple[tuple[int, tuple[Requirement, ...]], ...] = ()
     """Preferred node affinity, as weight and requirements."""
+
+    def __hash__(self) -> int:
+        try:
+            return self._hash
+        except AttributeError:
+            value = hash((self.node_selector, self.tolerations, self.affinity_terms, self.preferred_terms))
+            object.__setattr__(self, "_hash", value)
+            return value
 
 
 ANYWHERE = Constraints()
