@@ -61,7 +61,7 @@ class Nodes:
         self._refusals: dict[Constraints, list[str | None]] = {}
         # The nodes that freed resources, in order, and for each pod that fitted nowhere the length of that list then.
         # Only later entries need to be checked again.
-        self._given: list[str] = []
+        self._given: list[int] = []
         self._no_room: dict[Pod, int] = {}
         self._surveys: dict[Pod, _Survey] = {}
         self._reserved: set[int] = set()
@@ -143,11 +143,11 @@ class Nodes:
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
     ) -> Iterator[str]:
         """Yield the unreserved nodes that can take a pod, best first."""
-        pod = (resources, constraints)
-        roomy = self._with_room(*pod)
-        first = next(roomy, None) if self._may_have_room(pod) else None
-        if first is None:
-            self._no_room[pod] = len(self._given)
+        if self.are_full(resources, constraints):
+            return
+        roomy = self._with_room(resources, constraints)
+        if (first := next(roomy, None)) is None:
+            self._no_room[resources, constraints] = len(self._given)
             return
         others = self.around.filter(neighbours, constraints)
         for node in itertools.chain((first,), roomy):
@@ -155,10 +155,18 @@ class Nodes:
                 yield node
         self._awaited.update(company(neighbours))
 
-    def _may_have_room(self, pod: Pod) -> bool:
-        """Return False if the pod fitted nowhere, and fits on no node that has freed resources since."""
-        looked = self._no_room.pop(pod, None)
-        return looked is None or any(n in self.index and self.fits(n, *pod) for n in set(self._given[looked:]))
+    def are_full(self, resources: Resources, constraints: Constraints) -> bool:
+        """Return True if the pod fitted nowhere, and fits on no unreserved node that has freed resources since."""
+        pod = (resources, constraints)
+        if (looked := self._no_room.get(pod)) is None or looked == len(self._given):
+            return looked is not None
+        allowed = self._admits(constraints)
+        for i in set(self._given[looked:]) - self._reserved:
+            if allowed[i] and short_of(resources, self._free[i]) is None:
+                del self._no_room[pod]
+                return False
+        self._no_room[pod] = len(self._given)
+        return True
 
     def _with_room(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
         allowed, request = self._admits(constraints), dict(resources.items())
@@ -210,7 +218,7 @@ class Nodes:
         """Undo ``reserve``."""
         self._reserved.discard(self.index[node])
         self._touch(self.index[node])
-        self._given.append(node)
+        self._given.append(self.index[node])
 
     def best_to_reserve(self, resources: Resources) -> str | None:
         """Return the unreserved node with the lowest FitInScore.
@@ -268,7 +276,7 @@ class Nodes:
         self._states[i].change(resources, -1)
         self._touch(i)
         self._unsorted.add(i)
-        self._given.append(node)
+        self._given.append(i)
         self.around.change(node, neighbours, -1)
 
     def cordon(self, node: str) -> None:

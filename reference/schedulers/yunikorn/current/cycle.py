@@ -16,7 +16,7 @@ from reference.schedulers.yunikorn.current.allocate import allocate, park
 from reference.schedulers.yunikorn.current.application import Application, Request
 from reference.schedulers.yunikorn.current.messages import AllocationResponse, TerminationType
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
-from reference.schedulers.yunikorn.current.preemption import can_preempt, try_preemption
+from reference.schedulers.yunikorn.current.preemption import RETRY_MS, can_preempt, try_preemption
 from reference.schedulers.yunikorn.current.queue import QueueState
 from reference.schedulers.yunikorn.current.reservations import (
     can_take,
@@ -125,21 +125,22 @@ def _of_application(
     partition: PartitionState, app: Application, room: Resources | None, limit: Resources | None, preempts: bool
 ) -> Result | None:
     tried: object = None
-    allowed = has_quota = False
+    may_preempt = has_quota = False
+    now, reservations = partition.now, app.reservations
     for request in app.waiting:
-        kind, result = (request.kind, request.key in app.reservations), None
+        kind = (request.shape, request.task_group, request.placeholder, request.created, request.key in reservations)
         if kind != tried or partition.predicates is not None:  # otherwise it fails like the previous ask
             tried = kind
-            allowed, has_quota = (
-                not app.can_replace(request) and (limit is None or fits(request, limit)),
-                fits(request, room),
-            )
+            allowed = not app.can_replace(request) and (limit is None or request.resources.fits_in_limit(limit))
+            has_quota = room is None or request.resources.fits_in_limit(room)
+            may_preempt = allowed and preempts and now - request.created >= app.queue.config.preemption_delay_ms
             if allowed and has_quota:
-                result = (required_node if request.required_node else _on_some_node)(partition, app, request)
-        if result is None and allowed and preempts and request.preemption_checked != partition.now:
-            result = try_preemption(partition, app.queue, request, nodes_tried=has_quota)
-        if result is not None:
-            return result
+                if result := (required_node if request.required_node else _on_some_node)(partition, app, request):
+                    return result
+        checked = request.preemption_checked
+        if may_preempt and (checked is None or (checked != now and not (now - checked) % RETRY_MS)):
+            if result := try_preemption(partition, app.queue, request, nodes_tried=has_quota):
+                return result
     return None
 
 

@@ -7,6 +7,7 @@ from dataclasses import fields, replace
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
+from reference.schedulers.yunikorn.current.application import Application
 from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
 from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
@@ -77,6 +78,15 @@ class ClusterPartition(Partition):
         self._is_adding = False
         if self.nodes.index:
             self._update_maximum()
+
+    def add_usage(self, app: Application, resources: Resources) -> None:
+        """Only limits read the usage of users, and a cluster's limits do not change."""
+        if self.users.has_limits:
+            super().add_usage(app, resources)
+
+    def drop_usage(self, app: Application, resources: Resources, ended: bool) -> None:
+        if self.users.has_limits:
+            super().drop_usage(app, resources, ended)
 
     def remove_node(self, name: str) -> Removed:
         """Remove a node. Its running pods still count in their queues, but not against the other nodes."""

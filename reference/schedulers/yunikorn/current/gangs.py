@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import ClassVar, Final
 
-from reference.cluster import NOTHING, Application, Cluster, RunningPod, TaskGroup, total
+from reference.cluster import NOTHING, Application, Cluster, Constraints, RunningPod, TaskGroup, total
 from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
@@ -171,6 +171,8 @@ class Gangs:
         self._gang_of: dict[str, Gang] = {}
         self._pod_names: dict[str, str] = {}
         self._has_originator: set[str] = set()
+        self._constraints: dict[Constraints, Constraints] = {}
+        """Equal ones are shared, which makes lookups fast."""
 
     # Events from outside
 
@@ -289,7 +291,9 @@ class Gangs:
         now = self.partition.now
         for leaf in self.partition.queues.values():
             preempts = can_preempt(self.partition, leaf)
-            for ask in (ask for app in leaf.waiting for ask in app.waiting):
+            asks = (ask for app in leaf.waiting for ask in app.waiting)
+            unlike = {(a.created, a.preemption_checked, a.triggered_preemption, a.can_preempt, a.required_node): a for a in asks}
+            for ask in unlike.values():
                 if ask.created + RESERVATION_DELAY_MS >= now:
                     yield ask.created + RESERVATION_DELAY_MS + 1
                 if preempts and (due := next_attempt(leaf, ask, now + 1)) is not None:
@@ -448,8 +452,9 @@ class Gangs:
         if pods:
             gang.groups = {group.name: group for group in whole.task_groups}
         for group in left.values():
-            defined = gang.groups.get(group.name, group)
-            gang.groups[group.name] = replace(group, min_member=defined.min_member, size=defined.size)
+            if (defined := gang.groups.get(group.name, group)) is not group:
+                defined = replace(group, min_member=defined.min_member, size=defined.size)
+            gang.groups[group.name] = defined
             gang.real_pods[group.name] = group.max_pods
         for name, group in gang.groups.items():
             useless = (app.name, name) in self._undersized
@@ -508,23 +513,24 @@ class Gangs:
     def _ask(self, gang: Gang, group: TaskGroup, count: int, placeholder: bool) -> None:
         app = gang.application
         name, size = app.counts_as, group.pod_resource
-        for key in itertools.islice(self._keys, count):
-            self._gang_of[key] = gang
-            gang.asks.append(key)
-            message = Allocation(
-                key,
-                name,
-                size,
-                task_group=group.name,
-                placeholder=placeholder,
-                priority=app.priority if placeholder or group.priority is None else group.priority,
-                required_node=self._required_nodes.get(app.name, ""),
-                originator=self._is_originator(name, placeholder),
-                constraints=group.constraints,
-                neighbours=group.neighbours,
-                can_preempt=app.can_preempt,
-            )
-            self.partition.update_allocation(message)
+        if not (keys := list(itertools.islice(self._keys, count))):
+            return
+        self._gang_of.update(dict.fromkeys(keys, gang))
+        gang.asks += keys
+        message = Allocation(
+            keys[0],
+            name,
+            size,
+            task_group=group.name,
+            placeholder=placeholder,
+            priority=app.priority if placeholder or group.priority is None else group.priority,
+            required_node=self._required_nodes.get(app.name, ""),
+            originator=self._is_originator(name, placeholder),
+            constraints=self._constraints.setdefault(group.constraints, group.constraints),
+            neighbours=group.neighbours,
+            can_preempt=app.can_preempt,
+        )
+        self.partition.add_asks(message, keys[1:])
 
 
 _WHY = {

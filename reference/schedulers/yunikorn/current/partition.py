@@ -6,6 +6,8 @@ impossible event, such as the release of an unknown allocation, is ignored or re
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from reference.cluster import Node
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.schedulers.yunikorn.current import cycle, releases, timers
@@ -131,6 +133,16 @@ class Partition(PartitionState):
             self._ask(app, self._request(message))
         self.settle()
         return True
+
+    def add_asks(self, message: Allocation, keys: Sequence[str]) -> None:
+        """Add a new ask like ``message`` for each further key. Only the first can be the originator."""
+        if self.update_allocation(message) and keys:
+            app = self.applications[message.application]
+            requests = [self._request(message) for _ in keys]
+            for request, key in zip(requests, keys, strict=True):
+                request.key, request.originator = key, False
+                self.new_request(app, request)
+            self.make_pending(app, *requests)
 
     def _why_not(self, message: Allocation) -> str | None:
         app = self.applications.get(message.application)

@@ -196,13 +196,16 @@ class PartitionState:
         if request.placeholder:
             app.data_of(request.task_group).count += 1
 
-    def make_pending(self, app: Application, request: Request) -> None:
-        """Add ``request`` to the pending asks."""
-        shape = (request.resources, request.required_node, request.constraints, request.neighbours)
-        request.shape = self._shapes.setdefault(shape, len(self._shapes))
-        app.add_waiting(request)
-        app.pending = app.pending + request.resources
-        app.queue.change_pending(request.resources)
+    def make_pending(self, app: Application, request: Request, *equal: Request) -> None:
+        """Add ``request`` to the pending asks, and others that differ only in their keys."""
+        key = (request.resources, request.required_node, request.constraints, request.neighbours)
+        shape = self._shapes.setdefault(key, len(self._shapes))
+        for each in (request, *equal):
+            each.shape = shape
+            app.add_waiting(each)
+        size = request.resources * (1 + len(equal)) if equal else request.resources
+        app.pending = app.pending + size
+        app.queue.change_pending(size)
         app.queue.index(app)
 
     def stop_pending(self, app: Application, request: Request) -> None:
@@ -294,6 +297,7 @@ class PartitionState:
             app.allocated = app.allocated + request.resources
         app.submitted = min(app.submitted, request.created)
         app.allocations[request.key] = request
+        app.queue.hosts.setdefault(request.priority, set()).add(request.node)
         app.queue.index(app)
 
     def drop(self, app: Application, request: Request, ended: bool) -> None:

@@ -46,6 +46,9 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
     if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
     ask.preemption_checked = partition.now
+    if (unused := leaf.unused_guarantee()) and any(n > unused.get(name, n) for name, n in ask.resources.items()):
+        ask.obstacle = Obstacle.GUARANTEE_USED  # no victim changes a leaf's own guarantee
+        return None
     own_node = partition.applications[ask.application].reservations.get(ask.key)
     key, state = (leaf, ask.shape, ask.priority, own_node), (partition.epoch, partition.nodes.changes)
     known = partition.failed_preemptions.get(key)
@@ -113,7 +116,7 @@ class _Guarantees:
 def _search(partition: PartitionState, leaf: QueueState, ask: Request) -> _Search:
     searches = cast(dict[object, _Search], partition.until_pods_change)
     if (key := (leaf, ask.priority, ask.resources)) not in searches:
-        searches[key] = _Search(partition, leaf, ask.resources, _candidates(partition, leaf, ask))
+        searches[key] = _Search(partition, leaf, ask)
     return searches[key]
 
 
@@ -154,6 +157,14 @@ class _Candidates:
         return any(self)
 
     @cached_property
+    def hosts(self) -> set[str]:
+        """The nodes that may have one."""
+        found: set[str] = set()
+        for leaf, ceiling in self._ceilings.items():
+            found.update(*(nodes for priority, nodes in leaf.hosts.items() if priority <= ceiling))
+        return found
+
+    @cached_property
     def in_order(self) -> list[Request]:
         return sorted(self, key=_victim_order)
 
@@ -191,8 +202,9 @@ class _Candidates:
 class _Search:
     """The attempts of equal asks. Its results hold until a pod changes, whatever nodes are reserved."""
 
-    def __init__(self, partition: PartitionState, leaf: QueueState, wanted: Resources, candidates: _Candidates) -> None:
-        self._partition, self._leaf, self._wanted, self._candidates = partition, leaf, wanted, candidates
+    def __init__(self, partition: PartitionState, leaf: QueueState, ask: Request) -> None:
+        self._partition, self._leaf, self._wanted = partition, leaf, ask.resources
+        self._candidates = _candidates(partition, leaf, ask)
         self._plans: dict[str, _Plan | None] = {}
         self._failures: dict[str, Obstacle] = {}
 
@@ -259,7 +271,7 @@ class _Search:
             if not partition.nodes.lacking(node, ask.resources):
                 yield _Plan(node, [], 0 if self._candidates.on(node) else _NO_VICTIMS)
         larger: list[_Plan] = []
-        for node in usable:
+        for node in filter(self._candidates.hosts.__contains__, usable):
             plan = plans[node] if node in plans else plans.setdefault(node, self._plan_on(node))
             if plan and len(plan.victims) == 1:
                 yield plan

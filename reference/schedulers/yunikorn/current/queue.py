@@ -63,8 +63,7 @@ class InOrder:
         self._apps.insert(at, app)
 
     def discard(self, app: Application) -> None:
-        key = self._key_of.pop(app.id, None)
-        if key is not None:
+        if (key := self._key_of.pop(app.id, None)) is not None:
             at = bisect.bisect_left(self._keys, key)
             del self._keys[at], self._apps[at]
 
@@ -111,6 +110,8 @@ class QueueState:
     _unused: dict[str, int] | None = None
     _left: Resources | None = field(default=None, repr=False, kw_only=True)
     _shares_of: dict[Resources, float] = field(default_factory=dict, repr=False, kw_only=True)
+    hosts: dict[int, set[str]] = field(default_factory=dict, repr=False, kw_only=True)
+    """By priority, the nodes that have had a pod of this leaf."""
 
     @property
     def name(self) -> str:
@@ -267,8 +268,7 @@ class QueueState:
             for i in range(end, 0, -1):
                 later, earlier = children[i], children[i - 1]
                 rank, other = self._rank_of(later, maxima[i]), self._rank_of(earlier, maxima[i - 1])
-                more_pending = earlier.pending.fits_in(later.pending) and not later.pending.fits_in(earlier.pending)
-                if not (rank < other or (rank == other and more_pending)):
+                if rank > other or (rank == other and not _has_more_pending(later, earlier)):
                     break
                 children[i - 1], children[i] = later, earlier
         return children
@@ -305,7 +305,7 @@ class QueueState:
 
     def fair_maximum(self) -> Resources:
         """GetFairMaxResource: return the root's maximum, overridden by each lower queue on the path."""
-        return _overridden(*(queue.config.maximum for queue in reversed(self.path())))
+        return _overridden(*[queue.config.maximum for queue in reversed(self.path())])
 
     def by_fairness(self, apps: Iterable[Application]) -> list[Application]:
         """Sort the applications of a fair leaf: by priority, then by the smaller shares of the guarantee."""
@@ -330,6 +330,10 @@ _least: Final = functools.lru_cache(maxsize=1024)(Resources.min_limit)
 def _overridden(root: Resources | None, *lower: Resources | None) -> Resources:
     maxima = (root, *lower) if root else ()
     return Resources({name: amount for each in maxima if each for name, amount in each.items()})
+
+
+def _has_more_pending(queue: QueueState, other: QueueState) -> bool:
+    return other.pending.fits_in(queue.pending) and not queue.pending.fits_in(other.pending)
 
 
 def _by_pending(queues: Iterable[QueueState]) -> list[QueueState]:

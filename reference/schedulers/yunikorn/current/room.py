@@ -37,8 +37,8 @@ def passes(partition: PartitionState, request: Request, node: str, replaces: boo
 
     Those rules come from its task group, and were checked for the placeholder.
     """
-    suits = replaces or partition.nodes.suits(node, request.constraints, request.neighbours)
-    allowed = suits and partition.nodes.admits(node, request.constraints)
+    nodes, constraints = partition.nodes, request.constraints
+    allowed = nodes.admits(node, constraints) and (replaces or nodes.suits(node, constraints, request.neighbours))
     return allowed and (partition.predicates is None or partition.predicates(request, node))
 
 
@@ -57,4 +57,6 @@ def choices(partition: PartitionState, request: Request) -> Iterator[str]:
 
 def first_node(partition: PartitionState, request: Request) -> str | None:
     """Return the first of ``choices``, or None."""
+    if partition.nodes.are_full(request.resources, request.constraints):
+        return None
     return next(choices(partition, request), None)
