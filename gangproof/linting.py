@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from reference.cluster import (
@@ -30,7 +31,9 @@ from reference.manifests import LoadResult, Place, PlaceOf, System, load
 from reference.parsing.files import small_files
 from reference.parsing.pipes import pipes_read_once
 from reference.schedulers.domains import room_by_domain, together
-from reference.schedulers.ray.cluster_files import RayNodes, read_files
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray.cluster_files import RayNodes
 
 Places = Mapping[tuple[PlaceOf, str], Place]
 
@@ -95,6 +98,8 @@ def lint(paths: Sequence[str], system: str | None = None) -> Linted:
 
 def lint_ray(paths: Sequence[str]) -> Linted:
     """Check the node types in the files for Ray's autoscaler. Raises InputError."""
+    from reference.schedulers.ray.cluster_files import read_files
+
     files = read_files(paths)
     return Linted(tuple(ray_findings(files.cluster)) if files.cluster else (), files.warnings)
 

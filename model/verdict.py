@@ -5,14 +5,16 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from warnings import warn
 
-from model.coverage import Unseen
 from model.json_types import PropertyJson, TraceJson, VerdictJson
 from model.notebook import Displayed
 from model.trace import Trace
-from model.vacuity import Vacuity
+
+if TYPE_CHECKING:
+    from model.coverage import Unseen
+    from model.vacuity import Vacuity
 
 
 class Outcome(enum.Enum):

@@ -10,97 +10,15 @@ is used instead, because it proves packing problems sooner.
 from __future__ import annotations
 
 import enum
-import threading
-import time
-from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor, wait
-from dataclasses import dataclass, field, replace
-from fractions import Fraction
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from ortools.sat.python import cp_model
 
+from solver_placement.effort import Effort
+
 STEP = 0.1
 """Deterministic seconds of a second attempt that count as one step."""
-
-
-class Watch:
-    """Receives progress, and can stop the solver from another thread. The best solution so far is then returned."""
-
-    def __init__(self, tell: Callable[[int, int], None] | None = None) -> None:
-        self.stopped = False
-        self.phase = "weight"
-        """The objective that the reported values belong to."""
-        self._tell = tell
-        self._running: cp_model.CpSolver | None = None
-
-    def stop(self) -> None:
-        """Stop the current run and prevent further ones."""
-        self.stopped = True
-        if (running := self._running) is not None:
-            running.stop_search()
-
-    def tell(self, weight: int, bound: int) -> None:
-        """Report the best value so far and its bound."""
-        if self._tell is not None:
-            self._tell(weight, bound)
-
-    def solve(self, solver: cp_model.CpSolver, model: cp_model.CpModel, progress: _Progress | None = None) -> int:
-        """Run ``solver``, so that ``stop`` can end it, and Ctrl-C raises KeyboardInterrupt."""
-        # CP-SAT's handler stops only this run and does not restore Python's, so the next Ctrl-C would kill.
-        solver.parameters.catch_sigint_signal = False
-        self._running = solver
-        try:
-            if threading.current_thread() is not threading.main_thread():
-                return int(solver.solve(model, progress))
-            with ThreadPoolExecutor(1) as pool:
-                running = pool.submit(solver.solve, model, progress)
-                try:
-                    while not running.done():
-                        wait([running], timeout=0.1)
-                finally:
-                    while not running.done():  # a search that has not started ignores the request
-                        solver.stop_search()
-                        wait([running], timeout=0.01)
-                return int(running.result())
-        finally:
-            self._running = None
-
-
-@dataclass(frozen=True, slots=True)
-class Effort:
-    """The budget and settings of a search.
-
-    ``deadline`` is a ``time.monotonic`` value. ``patience`` limits the first attempt, in CP-SAT's deterministic
-    seconds. ``fewest_nodes`` is False if only the weight matters. A phase ends within ``gap`` of its bound, or after
-    ``steps`` search steps. ``all_linear`` keeps every constraint in the linear program, which is slower but proves
-    more.
-    """
-
-    deadline: float
-    workers: int = 2
-    seed: int = 0
-    patience: float = 2.0
-    fewest_nodes: bool = True
-    all_linear: bool = False
-    gap: Fraction = Fraction(0)
-    steps: int | None = None
-    watch: Watch = field(default_factory=Watch)
-
-    def left(self) -> float:
-        """Return the seconds until the deadline, or 0 after a stop request."""
-        return 0.0 if self.watch.stopped else max(0.0, self.deadline - time.monotonic())
-
-    def reached(self, value: float, bound: int) -> bool:
-        """Return whether ``value`` is within the gap of ``bound``."""
-        return abs(bound - value) <= self.gap * abs(bound)
-
-    def for_weight(self) -> Effort:
-        """Return the budget of the first phase: three quarters of the time if a second phase follows."""
-        return self.until(0.75 * self.left()) if self.fewest_nodes else self
-
-    def until(self, seconds: float) -> Effort:
-        """Return a copy that ends at most ``seconds`` from now."""
-        return replace(self, deadline=min(self.deadline, time.monotonic() + seconds))
 
 
 class Outcome(enum.Enum):

@@ -2,6 +2,7 @@
 
 The default objectives are the admitted weight, then the number of nodes. Every placement rule is modelled exactly. The
 default objectives without inter-pod rules use one of ``METHODS``; all else uses ``phases.lexicographic``.
+The models are imported where they are used, because loading OR-Tools takes longer than solving most small problems.
 """
 
 # float: seconds only
@@ -13,6 +14,7 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import partial
 from types import MappingProxyType
+from typing import TYPE_CHECKING
 
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature, features, reduce_to, refuse
@@ -23,19 +25,17 @@ from solver_placement.classes.contradictions import contradictions
 from solver_placement.classes.launches import Offer, offer
 from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
-from solver_placement.classes.question import Question
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.classes.sizes import check_sizes
-from solver_placement.disruption import may_move, with_moves
-from solver_placement.engine import Effort, Watch
-from solver_placement.formulations.cpsat import NodeModel
-from solver_placement.formulations.patterns import PatternModel, all_patterns
-from solver_placement.methods.bound import nodes_bound, weight_bound
-from solver_placement.methods.exact import Found, node_variables, two_phases
+from solver_placement.effort import Effort, Watch
+from solver_placement.methods.counting import is_optimal
+from solver_placement.methods.found import Found
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search, search_on
-from solver_placement.objectives.names import OBJECTIVES
-from solver_placement.phases.lexicographic import Lexicographic
+from solver_placement.objectives import OBJECTIVES
+
+if TYPE_CHECKING:
+    from solver_placement.phases.lexicographic import Lexicographic
 
 Method = Callable[[Problem, Packing, Effort], Found]
 """Improves a starting packing, and never returns a worse one."""
@@ -85,6 +85,9 @@ def supported_features(objectives: Iterable[str] = (), *, launch: bool = False) 
 
 def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
     """Solve over all maximal patterns of each node class. Raise ProblemTooLarge if there are too many."""
+    from solver_placement.formulations.patterns import PatternModel, all_patterns
+    from solver_placement.methods.exact import two_phases
+
     patterns = all_patterns(problem)
     if patterns is None:
         raise ProblemTooLarge(TOO_MANY_PATTERNS)
@@ -93,6 +96,9 @@ def by_patterns(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 def by_nodes(problem: Problem, start: Packing, effort: Effort) -> Found:
     """Solve with one variable for each pod class and node."""
+    from solver_placement.formulations.cpsat import NodeModel
+    from solver_placement.methods.exact import two_phases
+
     return two_phases(problem, NodeModel(problem), bounded(problem, start, effort), effort)
 
 
@@ -109,7 +115,15 @@ def by_relaxation(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 
 def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
-    """Try an exact model briefly if one is small, then search."""
+    """Try to prove ``start`` optimal by counting, then an exact model briefly if one is small, then search."""
+    if is_optimal(problem, start, fewest_nodes=effort.fewest_nodes):
+        weight = problem.weight(start)
+        effort.watch.tell(weight, weight)
+        return Found(start, weight, start.nodes_used() if effort.fewest_nodes else 0)
+    from solver_placement.formulations.cpsat import NodeModel
+    from solver_placement.formulations.patterns import PatternModel, all_patterns
+    from solver_placement.methods.exact import node_variables, two_phases
+
     patterns = all_patterns(problem)
     if patterns is None and node_variables(problem) > FEW_NODE_VARIABLES:
         return search(problem, start, effort)
@@ -124,6 +138,8 @@ def auto(problem: Problem, start: Packing, effort: Effort) -> Found:
 
 def bounded(problem: Problem, start: Packing, effort: Effort) -> Found:
     """Return ``start`` with the relaxation's bounds on the weight, and on the nodes needed for its weight."""
+    from solver_placement.methods.bound import nodes_bound, weight_bound
+
     bound = problem.everything
     if problem.weight(start) < bound:
         bound = weight_bound(problem, effort.until(0.2 * effort.left()))
@@ -181,11 +197,13 @@ def solve(
     if method not in METHODS:
         raise ValueError(f"unknown method {method!r}; there are {', '.join(sorted(METHODS))}")
     refuse(cluster, KNOWS_LAUNCHES if launch else SUPPORTED_FEATURES, "the solver")
-    if "moves" in objectives and (cluster.disruption_budgets or any(map(may_move, cluster.foreign))):
-        known = tuple(starts)
-        same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=known)
-        same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch, first=first)
-        return with_moves(cluster, lambda lifted, seconds: same(lifted, time_limit=seconds), time_limit)
+    if "moves" in objectives:
+        from solver_placement.disruption import may_move, with_moves
+
+        if cluster.disruption_budgets or any(map(may_move, cluster.foreign)):
+            same = partial(solve, method=method, workers=workers, seed=seed, gap=gap, steps=steps, starts=tuple(starts))
+            same = partial(same, fewest_nodes=fewest_nodes, objectives=objectives, launch=launch, watch=watch)
+            return with_moves(cluster, lambda lifted, left: same(lifted, time_limit=left, first=first), time_limit)
     began = time.monotonic()
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives)
@@ -198,7 +216,7 @@ def solve(
         placement, phases = _plain(lowered, method, starts, effort)
     else:
         names = names[:1] if names == DEFAULT and not fewest_nodes else names
-        placement, phases = _in_phases(Question(offered, names, first), names, method, starts, effort)
+        placement, phases = _in_phases(offered, first, names, method, starts, effort)
         phases = phases[bool(first) :]
     placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
     weights = {app.name: max(app.weight, 0) for app in cluster.applications}
@@ -241,7 +259,7 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
     if not all(gang.pods for gang in problem.gangs):
         # A composite can be satisfied with no pods, which column generation cannot price.
         names = DEFAULT if effort.fewest_nodes else DEFAULT[:1]
-        return Lexicographic(Question(Offer(cluster), names), names, method, starts).solve(effort)
+        return _lexicographic(Offer(cluster), frozenset(), names, method, starts).solve(effort)
     found = Found(problem.empty(), 0, 0)
     if problem.gangs:
         start = greedy_start(problem)
@@ -256,13 +274,27 @@ def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: E
     return problem.invert(found.packing, left_out(phases[0].proven)), phases if effort.fewest_nodes else phases[:1]
 
 
+def _lexicographic(
+    offered: Offer, first: frozenset[str], names: Sequence[str], method: str, starts: Iterable[Placement]
+) -> Lexicographic:
+    from solver_placement.classes.question import Question
+    from solver_placement.phases.lexicographic import Lexicographic
+
+    return Lexicographic(Question(offered, names, first), names, method, starts)
+
+
 def _in_phases(
-    question: Question, names: Sequence[str], method: str, starts: Iterable[Placement], effort: Effort
+    offered: Offer,
+    first: frozenset[str],
+    names: Sequence[str],
+    method: str,
+    starts: Iterable[Placement],
+    effort: Effort,
 ) -> Answer:
     """Solve for any objectives. A large admission problem starts from a solution that ignores inter-pod rules."""
-    phases = Lexicographic(question, names, method, starts)
-    if names[0] == "admission" and not question.first and not phases.exact and not phases.first_is_proven:
-        plain, _ = reduce_to(as_resources(question.cluster), frozenset(Feature) - NEIGHBOURS, "")
+    phases = _lexicographic(offered, first, names, method, starts)
+    if names[0] == "admission" and not first and not phases.exact and not phases.first_is_proven:
+        plain, _ = reduce_to(as_resources(offered.cluster), frozenset(Feature) - NEIGHBOURS, "")
         part = replace(effort.until(0.4 * effort.left()), fewest_nodes=False)
         placement, (admission,) = _plain(plain, method, (), part)
         phases.start_from(placement, admission.bound)

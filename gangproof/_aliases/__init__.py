@@ -11,11 +11,11 @@ import functools
 import opcode
 import sys
 import warnings
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
-from types import FrameType, FunctionType, ModuleType
+from types import FrameType, FunctionType, MappingProxyType, ModuleType
 from typing import Any, Final, TypeVar, cast
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -54,8 +54,16 @@ def _instruction(frame: FrameType) -> str:
     return opcode.opname[frame.f_code.co_code[frame.f_lasti]]
 
 
-def _missing(module: ModuleType, name: str) -> object:
+def on_first_use(package: str, submodules: Mapping[str, Sequence[str]]) -> Callable[[str], object]:
+    """Return a ``__getattr__`` for a package that imports its submodules, and their names, only when they are used."""
+    homes = {name: f"{package}.{module}" for module, names in submodules.items() for name in (module, *names)}
+    return functools.partial(_missing, sys.modules[package], homes=homes)
+
+
+def _missing(module: ModuleType, name: str, homes: Mapping[str, str] = MappingProxyType({})) -> object:
     """Resolve a name that one of our modules does not define."""
+    if home := homes.get(name):
+        return import_module(home) if home.endswith(f".{name}") else getattr(import_module(home), name)
     old, caller = f"{module.__name__}.{name}", sys._getframe(1)
     moved = {} if name.startswith("__") else table().get(module.__name__, {})
     current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)
@@ -66,8 +74,8 @@ def _missing(module: ModuleType, name: str) -> object:
         path, is_renamed, new = target.partition(":")
         new = new if is_renamed else name
         found = getattr(import_module(path), new) if new else import_module(path)
-    elif current in vars(module):
-        path, new, found = module.__name__, current, vars(module)[current]
+    elif current in vars(module) or current in homes:
+        path, new, found = module.__name__, current, getattr(module, current)
     else:
         raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
     # `import *` does not choose the old names, and the import system looks a name up before the statement does.

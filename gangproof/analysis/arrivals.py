@@ -8,7 +8,7 @@ from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Application, Cluster, GangState, GangStatus, Node, Resources, TaskGroup
+from reference.cluster import Application, Cluster, GangState, GangStatus, Node, Queue, Resources, TaskGroup
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime, required_pods
@@ -149,6 +149,8 @@ class Arrivals:
 
     def _solve(self, shapes: Sequence[Application], least: int) -> dict[str, int] | None:
         """Relax the state to the number of gangs of each shape, and the pods that they hold in each task group."""
+        if _most_gangs(self.idle.queues.root, {g.queue for g in shapes}, least) < least:
+            return {}
         from ortools.sat.python import cp_model
 
         model = cp_model.CpModel()
@@ -230,6 +232,15 @@ class Arrivals:
     def _left(self, queue: str, maximum: Resources) -> dict[str, int]:
         used = self.idle.queue_usage(queue) if maximum else maximum
         return {name: limit - used.amount(name) for name, limit in maximum.items()}
+
+
+def _most_gangs(queue: Queue, used: set[str], enough: int) -> int:
+    """Return how many gangs in the ``used`` queues the limits on applications allow at once, up to ``enough``."""
+    below = [_most_gangs(child, used, enough) for child in queue.children]
+    # A gang's queue may be this one, or one that is created on demand.
+    names = {name for name in used if f"{name}.".startswith(f"{queue.name}.")}
+    has_own = any(not any(f"{name}.".startswith(f"{child.name}.") for child in queue.children) for name in names)
+    return min(enough if has_own else sum(below), queue.max_applications or enough, enough)
 
 
 def _marked(group: TaskGroup, suffix: str) -> TaskGroup:

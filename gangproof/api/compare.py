@@ -11,12 +11,10 @@ from gangproof.api.arguments import StrPath, fields_of, names_of, with_checked_l
 from gangproof.api.inputs import Input, policy_name, reading
 from gangproof.api.place import objectives_of
 from gangproof.files import make_directory
-from gangproof.plots import write_plots
 from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
-from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import Policy as PolicyRecord
 from reference.framework import PolicyLike, PolicyRun, get_policy, policy_names
 from reference.framework.policy import with_gangs_on_hold
@@ -60,6 +58,8 @@ def compare_policies(
     chosen = tuple(objectives) or (decisive(fair_objectives(cluster)) if quick else fair_objectives(cluster))
     options_of = dict.fromkeys(names, options)
     if options and any(map(is_external, names)):
+        from reference.external.guard import RESERVED_OPTIONS
+
         shared = {name: value for name, value in options.items() if name not in RESERVED_OPTIONS}
         options_of |= {name: shared for name in names if not is_external(name)}
     engines = {name: get_policy(name).supported(options_of[name]) for name in names}
@@ -134,6 +134,8 @@ def compare(
         name: fewest_nodes(found.cluster, run, trials=compaction) for name, run in found.policies.items() if compaction
     }
     if plots is not None:
+        from gangproof.plots import write_plots
+
         write_plots(Path(plots), found.cluster, found.comparison)
     warnings = loaded.warnings_with(found.caveats)
     return ComparisonReport(**fields_of(found), snapshot=loaded.cluster, compaction=nodes, warnings=warnings)

@@ -26,8 +26,8 @@ RAY = "ray"
 """The policy of Ray's autoscaler, which reads node types and demand instead of a cluster."""
 
 _RAY_KEY = re.compile(
-    r'^available_node_types:|^=+ List: |^-\s+(placement_group|actor|task|node)_id: |"(node_types|node_?[sS]tates|gangs'
-    r'|requests|instances|constraints|placement_group_id|actor_id|is_head_node)"\s*:',
+    r"^available_node_types:|^=+ (List|Autoscaler status): |^-\s+(placement_group|actor|task|node)_id: "
+    r'|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints|placement_group_id|actor_id|is_head_node)"\s*:',
     re.MULTILINE,
 )
 _OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
@@ -40,12 +40,10 @@ class RayInputError(InputError):
 def is_ray_input(paths: Sequence[str]) -> bool:
     """Return whether a file is a Ray launcher configuration, Ray demand, or an export of a running Ray."""
     from reference.parsing.files import small_files
-    from reference.schedulers.ray.status_text import is_status
 
     texts = (data.decode(errors="replace") for data in small_files(paths))
     return any(
-        "gangproof_ray_snapshot" in text[:64]
-        or (not _OTHER_KEY.search(text) and (_RAY_KEY.search(text) or is_status(text)))
+        "gangproof_ray_snapshot" in text[:64] or (not _OTHER_KEY.search(text) and _RAY_KEY.search(text))
         for text in texts
     )
 

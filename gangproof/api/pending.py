@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
@@ -21,13 +22,14 @@ from reference.errors import InputError, sample
 from reference.framework import PolicyLike, get_policy
 from reference.manifests import LoadResult
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.ray import SchedulingRequest
-from reference.schedulers.ray.read import load_request
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.explain import SUPPORTED_FEATURES, Constraint, Explanation, Kind, Status, settled, waiting_gang
 from solver_placement.explain import (
     explain_pending as explain_fit,
 )
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +86,8 @@ def explain_pending(
     if policy == RAY or (may_be_ray and is_ray_input(paths_of(cluster))):
         if options or alone:
             raise UsageError("Ray's autoscaler does not support `options` or `alone`")
+        from reference.schedulers.ray.read import load_request
+
         request, files = load_request(paths_of(cluster))
         report = why_infeasible(request, gang, time_limit)
         warnings, release = tuple(map(str, files.warnings)), release_of(RAY, request.release)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from gangproof.review.subject import Subject
 from gangproof.systems import releases_of
@@ -15,7 +16,9 @@ from reference.cluster.settings.volcano import VolcanoSettings
 from reference.errors import sample
 from reference.manifests import System
 from reference.manifests.core.releases import version_of
-from reference.schedulers.ray import SchedulingRequest
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)

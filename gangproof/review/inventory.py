@@ -9,8 +9,7 @@ from typing import NamedTuple
 
 from gangproof.render.amounts import show_amount, show_resources
 from reference.cluster import NOTHING, Application, Caveat, Cluster, Placement, Resources, total
-from reference.cluster.amounts import resource_name
-from reference.schedulers.ray.as_cluster import APART
+from reference.cluster.amounts import APART, resource_name
 
 
 class Cell(NamedTuple):

@@ -13,8 +13,7 @@ from gangproof.render.amounts import show_amount
 from gangproof.review.inventory import queue_usage
 from model.display.charts import COLOURS
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
-from reference.cluster.amounts import show
-from reference.schedulers.ray.as_cluster import APART
+from reference.cluster.amounts import APART, show
 from reference.validate.evictions import after_evictions
 
 _GI = 1 << 30

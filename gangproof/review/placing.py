@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
 from gangproof.api.compare import compare_policies
 from gangproof.render.gap import GapJson, gap_json, gap_text
@@ -13,12 +14,14 @@ from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
 from reference.framework import PolicyRun, policy_names
 from reference.framework.registry import is_external
-from reference.schedulers.ray import SchedulingRequest
-from reference.schedulers.ray.as_cluster import Decision, decide
 from reference.validate import validate
 from solver_placement import Solution, Status, Witness, solve
 from solver_placement.answer import gap
 from solver_placement.comparison.compare import PolicyResult
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingRequest
+    from reference.schedulers.ray.as_cluster import Decision
 
 MAX_DETAILED_NODES = 64
 """A review of a larger cluster leaves the witness and the fewest nodes to ``gangproof compare``."""
@@ -114,6 +117,8 @@ def place(
 
 
 def _launches(request: SchedulingRequest, seconds: float) -> Placed:
+    from reference.schedulers.ray.as_cluster import decide
+
     decision = decide(request)
     reply, greedy = decision.reply, decision.placement
     refusals = [f"ray: {v}" for v in validate(decision.answered, greedy)]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from gangproof.api.inputs import is_ray_input
 from gangproof.editing.source import Source
@@ -17,8 +18,9 @@ from reference.manifests import LoadResult, PlaceOf, System, load
 from reference.parsing.document import Field
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
-from reference.schedulers.ray import SchedulingRequest
-from reference.schedulers.ray.read import load_request
+
+if TYPE_CHECKING:
+    from reference.schedulers.ray import SchedulingRequest
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,6 +154,8 @@ def _are_versions(*subjects: Subject) -> bool:
 
 
 def _ray(paths: Sequence[str], title: str) -> Subject:
+    from reference.schedulers.ray.read import load_request
+
     request, loaded = load_request(paths)
     nodes, notices = loaded.cluster, loaded.warnings
     warnings, findings = tuple(map(str, notices)), tuple(ray_findings(nodes)) if nodes else ()

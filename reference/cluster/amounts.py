@@ -6,6 +6,8 @@ from typing import Final
 
 from reference.cluster import MEMORY, VCORE
 
+APART: Final = "strict-spread:"
+"""The prefix of the synthetic resources for Ray's STRICT_SPREAD, which are not shown."""
 _BYTES: Final = (MEMORY, "ephemeral-storage")
 _UNITS: Final = {"Ti": 2**40, "T": 10**12, "Gi": 2**30, "G": 10**9, "Mi": 2**20, "M": 10**6, "Ki": 2**10}
 

@@ -22,7 +22,7 @@ _GPU_RULES = ["fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random"]
 
 _LOCATIONS: dict[str, str] = {
     "yunikorn": "reference.schedulers.yunikorn.policy:DESIGN",
-    "yunikorn-current": "reference.schedulers.yunikorn.policy:CURRENT",
+    "yunikorn-current": "reference.schedulers.yunikorn.current.policy:CURRENT",
     "volcano": "reference.schedulers.volcano.policy:POLICY",
     "kubernetes": "reference.schedulers.kubernetes.policy:POLICY",
     "kueue": "reference.schedulers.kueue:POLICY",

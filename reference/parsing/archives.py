@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import tarfile
-import zipfile
 from collections.abc import Callable, Iterator
 from pathlib import Path, PurePosixPath
 from typing import IO, TYPE_CHECKING, Final
@@ -43,6 +41,9 @@ def is_archive(path: Path) -> bool:
 
 def members(archive: Path, is_wanted: _Wanted) -> list[Member]:
     """Return the files whose names are wanted, sorted by path. Hidden ones are skipped. Raise ManifestError."""
+    import tarfile  # slow to load, and most inputs are no archives
+    import zipfile
+
     found: dict[Member, bytes] = {}
     packed, nested, nested_packed = archive.stat().st_size, 0, 0
     try:
@@ -72,6 +73,8 @@ def _is_visible(name: str) -> bool:
 
 
 def _zipped(file: IO[bytes], archive: Path, is_wanted: _Wanted) -> Iterator[tuple[str, bytes]]:
+    import zipfile
+
     with zipfile.ZipFile(file) as opened:
         entries = [each for each in opened.infolist() if not each.is_dir() and is_wanted(each.filename)]
         _check_count(len(entries), archive)
@@ -87,6 +90,8 @@ def _zipped(file: IO[bytes], archive: Path, is_wanted: _Wanted) -> Iterator[tupl
 
 
 def _tarred(file: IO[bytes], archive: Path, is_wanted: _Wanted) -> Iterator[tuple[str, bytes]]:
+    import tarfile
+
     size, total = expanded_size(file, str(archive)), 0  # this also finds a truncated stream
     with tarfile.open(fileobj=Expanding(file, str(archive)), mode="r|") as opened:
         for count, each in enumerate(opened, 1):

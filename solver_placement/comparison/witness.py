@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import random
 import time
+from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
@@ -26,6 +27,9 @@ PATIENCE = 5.0
 
 LARGEST_SAMPLE = 64
 """The most nodes in a sample."""
+
+_REMEMBERED = 64
+"""The passes often return to a recent candidate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -113,9 +117,14 @@ def find_witness(cluster: Cluster, search: Search, *, proven: bool, cost: float)
 
 def _shrink(cluster: Cluster, search: Search) -> tuple[Cluster, bool]:
     """Repeat all passes until none changes anything. The flag is False if the time ran out first."""
+    rejected: deque[Cluster] = deque(maxlen=_REMEMBERED)
 
     def still_falls_short(candidate: Cluster) -> bool:
-        return search.left() > 0 and search.falls_short(candidate)
+        if search.left() <= 0 or candidate in rejected:
+            return False
+        if not (found := search.falls_short(candidate)):
+            rejected.append(candidate)
+        return found
 
     while True:
         before = cluster

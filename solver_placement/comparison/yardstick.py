@@ -13,8 +13,6 @@ from reference.validate import validate
 from reference.validate.evictions import after_evictions
 from solver_placement.answer import Phase, Solution
 from solver_placement.classes.launches import Offer
-from solver_placement.classes.question import Question
-from solver_placement.objectives.names import PHASES
 from solver_placement.reservations import with_reservations
 from solver_placement.solve import DEFAULT, solve
 
@@ -153,6 +151,9 @@ class Yardstick:
             return [sum(weights.values())] if name == "admission" else list(weights.values())
         if name == "moves":  # a packing would not show that two equal pods have changed places
             return [len(self._placement.moves)]
+        from solver_placement.classes.question import Question
+        from solver_placement.objectives.names import PHASES
+
         question = Question(Offer(self.cluster), self._objectives)
         packing = question.pack(self._placement)
         return [goal.value(packing) for goal in PHASES[name](question)]

@@ -22,7 +22,7 @@ from reference.validate import validate
 from solver_placement.classes.flavors import Quota, without_summed_quota
 from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
 from solver_placement.explain.edits import all_of, settled_pods
 from solver_placement.explain.fit import Answer, Counts, Fit, decide

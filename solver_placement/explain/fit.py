@@ -17,8 +17,7 @@ import numpy.typing as npt
 from reference.cluster import Application
 from reference.cluster.placement import FlavorAssignment
 from solver_placement.classes.neighbours import Apart, Even, Numbers, Together
-from solver_placement.engine import Effort
-from solver_placement.explain.fit_model import solve_counts
+from solver_placement.effort import Effort
 from solver_placement.explain.ground import Mask, Near, Question
 from solver_placement.explain.neighbours import allowed
 
@@ -118,6 +117,8 @@ def _inside(admits: Mask, near: Near, nodes: Mask) -> Mask:
 def _ask(question: Question, effort: Effort) -> Answer:
     if effort.left() <= 0:
         return Answer(Fit.UNKNOWN)
+    from solver_placement.explain.fit_model import solve_counts  # loads OR-Tools
+
     # The lower limit gives the last calls a useful amount of time.
     outcome, counts = solve_counts(question, effort.until(max(effort.left() / SHARE, min(effort.left(), 0.5))))
     return Answer({True: Fit.YES, False: Fit.NO, None: Fit.UNKNOWN}[outcome], counts)

@@ -14,7 +14,8 @@ from ortools.sat.python import cp_model
 
 from reference.cluster import Application
 from solver_placement.classes.options import groups_below
-from solver_placement.engine import Effort, Outcome, run
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, run
 from solver_placement.explain.ground import Question
 from solver_placement.explain.neighbours import levels
 from solver_placement.formulations.neighbour_rows import add_rules

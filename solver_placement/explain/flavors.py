@@ -22,7 +22,7 @@ from reference.errors import sample
 from solver_placement.classes.flavors import Quota, resource_name
 from solver_placement.classes.options import minimal_counts
 from solver_placement.classes.problem import flavor_assignments
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.explain.constraints import Constraint, Kind, taint_text
 from solver_placement.explain.fit import Answer, Fit, decide
 from solver_placement.explain.ground import Question

@@ -13,7 +13,8 @@ from ortools.sat.python import cp_model
 
 from solver_placement.classes.devices import device_rows
 from solver_placement.classes.problem import NodeClass, Packing, Problem, Unsound
-from solver_placement.engine import Effort, Outcome, run, set_hint
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, run, set_hint
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
 
 DIVISORS = (2, 3, 4, 5, 6, 7, 8)

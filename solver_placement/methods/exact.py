@@ -3,25 +3,11 @@
 # float: seconds only
 from __future__ import annotations
 
-from dataclasses import dataclass
-
-from solver_placement.classes.problem import Packing, Problem, Unsound, better
-from solver_placement.engine import Effort, Outcome, run
+from solver_placement.classes.problem import Problem, Unsound, better
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, run
 from solver_placement.formulations.cpsat import Formulation
-
-
-@dataclass(frozen=True, slots=True)
-class Found:
-    """A packing and its bounds, as defined in ``answer.Solution``."""
-
-    packing: Packing
-    bound: int
-    nodes_bound: int
-
-    def settled(self, problem: Problem, effort: Effort) -> bool:
-        """Return whether both objectives are within the gap of ``effort``."""
-        nodes = not effort.fewest_nodes or effort.reached(self.packing.nodes_used(), self.nodes_bound)
-        return nodes and effort.reached(problem.weight(self.packing), self.bound)
+from solver_placement.methods.found import Found
 
 
 def node_variables(problem: Problem) -> int:

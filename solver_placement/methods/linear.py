@@ -8,7 +8,7 @@ from typing import Any
 import highspy
 import numpy as np
 
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.arrays import Floats, Ints
 
 Entries = tuple[Ints, Ints, Floats | Ints]

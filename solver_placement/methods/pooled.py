@@ -10,7 +10,7 @@ from __future__ import annotations
 import numpy as np
 
 from solver_placement.classes.problem import Problem
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.arrays import Arrays, Floats
 from solver_placement.methods.linear import Entries, Program
 from solver_placement.methods.prices import Prices, bound_at

@@ -7,8 +7,8 @@ import time
 from dataclasses import replace
 
 from solver_placement.classes.problem import Packing, Problem
-from solver_placement.engine import Effort
-from solver_placement.methods.exact import Found
+from solver_placement.effort import Effort
+from solver_placement.methods.found import Found
 
 
 def search(problem: Problem, best: Packing, effort: Effort) -> Found:

@@ -52,5 +52,3 @@ PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
         "nodes": lambda q: [Price("nodes", q, [1] * len(q.places))],
     }
 )
-
-OBJECTIVES = tuple(PHASES)

@@ -18,7 +18,8 @@ from reference.cluster import Placement
 from solver_placement.answer import Phase, left_out
 from solver_placement.classes.problem import Packing, ProblemTooLarge, Unsound
 from solver_placement.classes.question import Question
-from solver_placement.engine import Effort, Outcome, Run, run
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
 from solver_placement.objectives.goals import OverNodes
 from solver_placement.objectives.names import PHASES, first_gangs

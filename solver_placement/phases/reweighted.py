@@ -12,7 +12,7 @@ from dataclasses import replace
 
 from solver_placement.classes.problem import LARGEST_WEIGHT, Limit, Packing, better
 from solver_placement.classes.question import Question
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search
 from solver_placement.objectives.goals import Goal, OverGangs

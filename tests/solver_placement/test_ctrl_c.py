@@ -8,7 +8,8 @@ import sys
 SCRIPT = """
 import os, signal, time
 from ortools.sat.python import cp_model
-from solver_placement.engine import Effort, Watch, run
+from solver_placement.effort import Effort, Watch
+from solver_placement.engine import run
 
 def ctrl_c(*_):
     os.kill(os.getpid(), signal.SIGINT)

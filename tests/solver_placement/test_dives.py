@@ -29,7 +29,7 @@ from reference.cluster import (
 from reference.validate import validate
 from solver_placement import Status, Watch, solve
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.arrays import Arrays, columns_of
 from solver_placement.methods.columns.dive import dive
 from solver_placement.methods.columns.master import Master

@@ -7,7 +7,8 @@ import time
 import pytest
 from ortools.sat.python import cp_model
 
-from solver_placement.engine import Effort, Outcome, run
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, run
 
 
 @pytest.mark.parametrize("maximise", [True, False])

@@ -18,7 +18,8 @@ from reference.validate.gangs import shares_fit
 from solver_placement import METHODS, solve
 from solver_placement.classes.arrange import GaveUp, _by_completion, arrange
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.engine import Effort, Outcome, run
+from solver_placement.effort import Effort
+from solver_placement.engine import Outcome, run
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.methods.compiled import compiled
 

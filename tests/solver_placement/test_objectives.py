@@ -17,7 +17,7 @@ from reference.cluster import Application, Cluster, Node, NodeType, Placement, Q
 from reference.errors import InputError
 from reference.validate import validate
 from solver_placement import OBJECTIVES, Status, Watch, solve
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 
 pytestmark = pytest.mark.no_cover
 

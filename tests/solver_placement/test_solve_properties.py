@@ -13,13 +13,16 @@ from hypothesis import strategies as st
 from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.strategies import clusters, nodes
 from reference.validate import validate
-from solver_placement import METHODS, Status, solve
+from solver_placement import METHODS, OBJECTIVES, Status, solve
 from solver_placement.classes.reduction import reduce_cluster
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.patterns import PatternModel, all_patterns
-from solver_placement.methods.exact import Found, two_phases
+from solver_placement.methods.counting import is_optimal
+from solver_placement.methods.exact import two_phases
+from solver_placement.methods.found import Found
 from solver_placement.methods.phase import Phase
+from solver_placement.objectives.names import PHASES
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
@@ -66,6 +69,23 @@ def test_each_model_finds_the_optimum_from_an_empty_start(cluster: Cluster) -> N
         problem.check(found.packing)
         assert (problem.weight(found.packing), found.packing.nodes_used()) == optimum, model
         assert (found.bound, found.nodes_bound) == optimum, model
+
+
+@settings(max_examples=40)
+@given(cluster=tiny, data=st.data())
+def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataObject) -> None:
+    problem, (weight, used) = reduce_cluster(cluster), best(cluster)
+    order = data.draw(st.permutations(range(len(cluster.applications))))
+    for count in range(len(order) + 1):
+        packing = problem.pack(first_fit(cluster, order[:count]))
+        if is_optimal(problem, packing, fewest_nodes=False):
+            assert problem.weight(packing) == weight
+        if is_optimal(problem, packing, fewest_nodes=True):
+            assert (problem.weight(packing), packing.nodes_used()) == (weight, used)
+
+
+def test_every_objective_has_phases() -> None:
+    assert tuple(PHASES) == OBJECTIVES
 
 
 @settings(max_examples=40)

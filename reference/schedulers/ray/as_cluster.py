@@ -14,6 +14,7 @@ from fractions import Fraction
 from typing import Final
 
 from reference import cluster as c
+from reference.cluster.amounts import APART
 from reference.cluster.node import Operator as NodeOperator
 from reference.errors import InputError
 from reference.schedulers.ray.arithmetic import Amount
@@ -24,8 +25,6 @@ from reference.schedulers.ray.reply import SchedulingReply
 from reference.schedulers.ray.request import IMPLICIT_PREFIX, Counted, ResourceRequest, SchedulingRequest
 from reference.schedulers.ray.scheduler import merged_by_affinity, schedule
 
-APART: Final = "strict-spread:"
-"""The prefix of the synthetic resources for STRICT_SPREAD."""
 MAX_REQUESTS: Final = 100_000
 _QUEUE: Final = "root.default"
 _NAMES: Final = {"CPU": (c.VCORE, 1000), "GPU": ("gpu", 1000), "memory": (c.MEMORY, 1)}

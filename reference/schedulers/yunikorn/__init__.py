@@ -6,13 +6,7 @@ The core has one method per event, so tests can drive it with random events and 
 
 from typing import TYPE_CHECKING
 
-from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
-from reference.schedulers.yunikorn.core import Core
-from reference.schedulers.yunikorn.enabled import Environment, Timers
-from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
-from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
-from reference.schedulers.yunikorn.partition_state import NotEnabledError
-from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
+from gangproof._aliases import on_first_use
 
 __all__ = [
     "CORE_DECIDES",
@@ -36,5 +30,28 @@ __all__ = [
     "schedule",
 ]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    KNOWS = SUPPORTED_FEATURES
+if TYPE_CHECKING:
+    from reference.cluster.features import Feature
+    from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
+    from reference.schedulers.yunikorn.core import Core
+    from reference.schedulers.yunikorn.enabled import Environment, Timers
+    from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
+    from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
+    from reference.schedulers.yunikorn.partition_state import NotEnabledError
+    from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
+
+    KNOWS: frozenset[Feature]  # deprecated
+else:  # `current`, which most runs use, needs none of these
+    __getattr__ = on_first_use(
+        __name__,
+        {
+            "batch": ("SUPPORTED_FEATURES", "schedule"),
+            "core": ("Core",),
+            "enabled": ("Environment", "Timers"),
+            "events": ("CORE_DECIDES", "Event", "EventName", "Outcome", "Record"),
+            "options": ("Gate", "NodeOrder", "Options"),
+            "partition_state": ("NotEnabledError",),
+            "state": ("Allocation", "ApplicationState", "Ask", "GroupCount", "TrackedApplication"),
+            **dict.fromkeys(("cycle", "nodes", "queues", "reasons"), ()),
+        },
+    )

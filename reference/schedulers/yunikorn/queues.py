@@ -10,9 +10,12 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
 from reference.cluster import NOTHING, Cluster, Queue, Resources, total
-from reference.schedulers.yunikorn.state import TrackedApplication
+
+if TYPE_CHECKING:
+    from reference.schedulers.yunikorn.state import TrackedApplication
 
 
 @dataclass(slots=True, eq=False)

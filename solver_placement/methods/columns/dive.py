@@ -13,7 +13,7 @@ from itertools import islice
 
 import numpy as np
 
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.arrays import Floats
 from solver_placement.methods.columns.master import BUDGETS, Master
 

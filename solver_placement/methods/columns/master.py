@@ -14,7 +14,7 @@ from dataclasses import replace
 import numpy as np
 
 from solver_placement.classes.problem import Packing
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.methods.arrays import Column, Floats, Ints
 from solver_placement.methods.columns.pricing import Pricing
 from solver_placement.methods.linear import Program

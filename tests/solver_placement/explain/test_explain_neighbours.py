@@ -23,7 +23,7 @@ from reference.cluster import (
     SpreadConstraint,
     TaskGroup,
 )
-from solver_placement.engine import Effort
+from solver_placement.effort import Effort
 from solver_placement.explain import Status, explain_pending, settled
 from solver_placement.explain.constraints import constraints
 from solver_placement.explain.fit import Fit, decide
