@@ -14,7 +14,7 @@ from gangproof.analysis.verification.inventory import listed
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
 from gangproof.systems.yunikorn.placeholders import search
-from gangproof.systems.yunikorn.placeholders.allocations import Allocations
+from gangproof.systems.yunikorn.placeholders.allocations import Allocations, Move
 from gangproof.systems.yunikorn.placeholders.replay import Replay
 from gangproof.systems.yunikorn.rules import YuniKornRules
 from reference.cluster import Caveat, GangStyle, ReasonCode, SortPolicy
@@ -41,6 +41,10 @@ class Placeholders:
         """The gangs that counting cannot prove to fit on their own."""
         self._rejected: set[str] = set()
         self._unreplayed = False
+        self._refuted: set[tuple[Question, tuple[Move, ...]]] = set()
+        """The runs that did not replay. Different orders of requests often make the same moves."""
+        self._unhindered: set[tuple[Sequence[str], int]] = set()
+        """The orders and ages with which no gang waits behind a reservation."""
         self._answers: dict[Question, Result] = {}
         self._replay: Replay | None = None
         self._hopeless = list(self._try_alone())
@@ -257,12 +261,17 @@ class Placeholders:
         gangs, moves = self._state.affected(question), self._state.moves
         if not gangs:
             return None
+        if (run := (question, tuple(moves))) in self._refuted:
+            self._unreplayed = True
+            return None
         finished = [move.gang for move in itertools.takewhile(lambda move: move.event is Event.FINISH, moves)]
         is_drained = len(finished) + len(self._now.staying) == len(self._now.pods)
         replay = self._drained() if is_drained else Replay(self._now, finished)
         is_stuck = replay.follow(moves[len(finished) :]) and replay.stays_stuck(gangs)
         violation = self._violation(question, replay, gangs, len(moves) == len(finished)) if is_stuck else None
-        self._unreplayed |= violation is None
+        if violation is None:
+            self._unreplayed = True
+            self._refuted.add(run)
         return violation
 
     def _violation(self, question: Question, replay: Replay, gangs: Sequence[str], already: bool) -> Violation | None:
@@ -293,6 +302,8 @@ class Placeholders:
         self, question: Question, order: Sequence[str], age: int, budget: Budget
     ) -> list[Violation]:
         """Submit the gangs in order, and run with reservations until no more work can finish."""
+        if (order, age) in self._unhindered:
+            return []
         replay = Replay(self._now, ())
         replay.run.partition.set_clock(age)
         replay.arrive(order)
@@ -301,14 +312,16 @@ class Placeholders:
             budget.spend()
             replay.finish(running)
             replay.wait()
-        for name, gang in replay.run.gangs.items():
-            if gang.bound and (reason := replay.run.why(name)).code is ReasonCode.NODE_RESERVED:
-                other = str(reason.details["holder"])
-                if question is Question.DEADLOCK and other != name and other in replay.run.gangs:
-                    text = f"{name} can hold a part while {other} reserves the node that it needs"
-                    return [self._now.violation(text, {each: replay.why(each) for each in (name, other)}, replay.steps)]
-                if question is Question.BELOW_MINIMUM and self._soft([self._claims[name]]):
-                    return list(filter(None, [self._violation(question, replay, [name], False)]))
+        reasons = ((name, replay.run.why(name)) for name, gang in replay.run.gangs.items() if gang.bound)
+        behind = {name: str(why.details["holder"]) for name, why in reasons if why.code is ReasonCode.NODE_RESERVED}
+        if not behind:
+            self._unhindered.add((order, age))
+        for name, other in behind.items():
+            if question is Question.DEADLOCK and other != name and other in replay.run.gangs:
+                text = f"{name} can hold a part while {other} reserves the node that it needs"
+                return [self._now.violation(text, {each: replay.why(each) for each in (name, other)}, replay.steps)]
+            if question is Question.BELOW_MINIMUM and self._soft([self._claims[name]]):
+                return list(filter(None, [self._violation(question, replay, [name], False)]))
         return []
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
