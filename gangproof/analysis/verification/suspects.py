@@ -92,7 +92,8 @@ class Counting:
             names = blocked | rules.not_admitted([each.name for each in claims if each.name not in blocked], blocked)
             workloads = {each.workload for each in entries if each.claim.name in names}
             lacking = [each.lacking for each in entries if each.workload in holders]
-            short = rules.short_to_finish(room, lacking, rivals, claims) | unsure | refused | (names - blocked)
+            short = rules.short_to_finish(room, lacking, rivals, claims) | unsure | refused
+            short.update(name for name in names - blocked if self._may_hold_before_admission(name))
             short |= room.short_of_nodes(lacking, rivals, stuck=True)
             remaining = {each.workload for each in entries if each.claim.name in short} & holders & workloads
             kept = [each for each in entries if each.workload in workloads]
@@ -102,6 +103,11 @@ class Counting:
                 holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
                 return Suspects(tuple(order), tuple(n for n in order if n in blocked), tuple(sorted(holders)))
             entries, holders = kept, remaining
+
+    def _may_hold_before_admission(self, name: str) -> bool:
+        """A workload with one gang gets no pod until that gang is admitted."""
+        workload = self._state.gangs[name].workload
+        return bool(self._state.members[workload][0][1:] or self._state.pods_of(workload))
 
     def _refused(self, entries: Collection[_Entry], blocked: Collection[str]) -> set[str]:
         """Return the gangs whose pods a ResourceQuota may refuse for ever."""

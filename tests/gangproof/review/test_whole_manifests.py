@@ -26,8 +26,11 @@ from review_objects import (
 
 from gangproof import explain_pending
 from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from gangproof.fixes import find_fixes
 from gangproof.review import changes, review, with_fixes
+from reference.manifests import load
 
 VOLCANO, YUNIKORN = [node(4), queue("a")], [node(4), yunikorn_conf(a=9, b=9)]
 AGENT = yunikorn_pod("agent", "b", owner="DaemonSet", nodeName="n1")
@@ -529,3 +532,13 @@ def test_a_workload_that_is_being_evicted_is_not_said_never_to_start(tmp_path: P
     evicted["status"]["conditions"] = [{"type": each, "status": "True"} for each in ("Admitted", "Evicted")]
     objects = [node(9), kueue("ResourceFlavor", "f", {}), kueue_queue("q", 4), evicted]
     assert [each.outlook for each in explain_pending(written(tmp_path / "c.json", objects)).pending] == [Outlook.WAIT]
+
+
+def test_counting_clears_ray_jobs_that_only_wait_to_be_enqueued(tmp_path):
+    """The heads may keep the Job out, whose quota keeps RayJobs out. But a head that runs gets its submitter."""
+    jobs = [volcano_job("big", 4), ray_job("r"), ray_job("s")]
+    jobs[0]["spec"]["queue"] = "default"
+    objects = [node(20), queue("default", capability={"cpu": "4"}), *jobs]
+    analysis = Analysis(load(written(tmp_path / "cluster.json", objects)).cluster, "volcano")
+    assert analysis.suspects(Budget(30, 1000)).gangs == ()
+    assert analysis.model.workloads["default/r"].late
