@@ -13,6 +13,7 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders, in_words
+from gangproof.analysis.impasse import Impasse
 from gangproof.analysis.support import NODE_CONDITIONS, exceeds_limit, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -21,7 +22,7 @@ from gangproof.analysis.verification.progress import condition, holders
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE, Order, Runs, cause_of
 from gangproof.analysis.verification.stranded import after_bound_pods
 from gangproof.systems import stand_in_caveats
-from reference.cluster import Assignment, Placement, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, Placement, Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
@@ -32,6 +33,7 @@ from reference.errors import sample
 _MAX_STATES: Final = 10**9
 _MAX_EVENTS: Final = 5
 _MAX_ORDER_LENGTH: Final = 160
+_ONLY_TRIED: Final = "it stays pending in every order that was tried"
 _HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
 _PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", "volcano.sh/job-name"})
 _NEXT_STEP: Final = {
@@ -62,7 +64,7 @@ class Outlooks:
         self._budget = Budget(time_limit, _MAX_STATES)
         self._runs, self._support = Runs(analysis.model, self._budget), analysis.support
         self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
-        self._holders = Holders(self._present)
+        self._holders, self._impasse = Holders(self._present), Impasse(self._runs, self._present)
         self._timeouts: dict[int, dict[str, tuple[str, ...]]] = {}
         self._without: dict[frozenset[str], State] = {}
 
@@ -103,15 +105,15 @@ class Outlooks:
         """The new gangs of a timed snapshot that start now unless the scheduler sees a rival first, with that rival."""
         start, runs, found = self._analysis.start, self._runs, dict[str, str]()
         waiting = [name for name, gang in start.gangs.items() if gang.left] if start.base.taken_at else []
-        racing = [start.gangs[name] for name in self._model.scheduler.racing(start, waiting)]
-        starting = [gang for gang in racing if self._starts_now(gang.name)]
+        racing = self._model.scheduler.racing(start, waiting)
+        starting = [start.gangs[name].definition for name in racing if self._starts_now(name)]
+        races = self._model.scheduler.head_starts(start, racing if starting else ())
         with contextlib.suppress(Exhausted):
-            for first in racing[:MAX_EXPLORED_GANGS] if starting else ():
-                ahead = runs.settle(start.with_absent({gang.workload for gang in racing} - {first.workload}))
-                after = runs.settle(runs.submit(ahead, (gang.name for gang in racing)))
-                for gang in (each for each in starting if not after.has_started(each.name)):
-                    if gang.definition.counts_as != first.definition.counts_as:
-                        found.setdefault(gang.name, first.name)
+            for first, ahead in itertools.islice(races, MAX_EXPLORED_GANGS):
+                after = runs.settle(runs.submit(runs.settle(ahead), racing))
+                for app in (each for each in starting if not after.has_started(each.name)):
+                    if app.counts_as != start.gangs[first].definition.counts_as:
+                        found.setdefault(app.name, first)
         return found
 
     def _placement(self, admitted: Collection[str]) -> Placement:
@@ -127,12 +129,17 @@ class Outlooks:
             return hold
         if gang is not None and not gang.lacks_pods and name not in self._present.looping:
             return Reason("its pods compete one by one with those of other workloads", ReasonCode.QUEUE_ORDER)
-        if gang is None and self._present.has_started(name):
+        if self._is_given_up(name):
             return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
         cause, first = cause_of(self._present, name), self._first[name]
         if gang and first.pods and first.pods == gang.pods and all(pod.is_placeholder for pod in gang.pods):
             return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} placeholders", cause)
         return cause
+
+    def _is_given_up(self, name: str) -> bool:
+        """Return whether the evictions that are due now fail its workload."""
+        failure = self._present.failed.get(name)
+        return name not in self._present.gangs and (failure is None or failure.code is ReasonCode.PREEMPTED)
 
     def _diagnosis(self, name: str, reason: Reason, answer: _Answer) -> Diagnosis:
         gang = self._first[name]
@@ -166,7 +173,7 @@ class Outlooks:
             return _Answer(Outlook.EXTERNAL, _next_step(hold))
         is_contested = name in self._forecast.outcomes.bad or name in self._overtaken
         try:
-            if name not in self._present.gangs and self._present.has_started(name):
+            if self._is_given_up(name):
                 answer = _Answer(Outlook.NEVER, "No. Its controller gives it up, so it must be submitted again.")
             elif name in self._present.looping and not is_waiting:
                 answer = self._loop(name)
@@ -216,7 +223,7 @@ class Outlooks:
     def _start(self, name: str, cause: Reason) -> _Answer:
         forecast, outcomes = self._forecast, self._forecast.outcomes
         good, bad, doubtful = (each.get(name) for each in (outcomes.good, outcomes.bad, outcomes.doubtful))
-        good = good or (bad and self._start_during_backoff(name))
+        good = good or (bad and (self._start_during_backoff(name) or self._rare_start(name)))
         if good and bad:
             orders = f"It starts if {_order(good, bad)}. It does not if {_order(bad, good)}"
             return _Answer(
@@ -243,7 +250,7 @@ class Outlooks:
             if each.gang == name and not each.is_harmless:
                 advice += f" That must happen before its own {each.name} ({_duration(each)})."
         if gap := self._analysis.gap if limit else None:
-            advice = f"Probably{advice.removeprefix('Yes')} This is not proved for every order: {gap.text}."
+            advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
         return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
 
     def _start_during_backoff(self, name: str) -> State | None:
@@ -256,6 +263,20 @@ class Outlooks:
             return None
         states = self._runs.play(start.with_gangs(replace(gang, uncreated={}) for gang in rivals))
         return next((state for state in states if state.has_started(name)), None)
+
+    def _rare_start(self, name: str) -> State | None:
+        """Placeholders and single pods take each freed slot, so the pod that ends first can decide who starts."""
+        forecast = self._forecast
+        if name in forecast.hopeless or name not in forecast.proved or self._is_blocked_for_good(name):
+            return None
+        try:
+            forecast.seek_start(name, self._budget)
+        except Exhausted as error:
+            raise Exhausted(f"{_ONLY_TRIED}, but {error}") from None
+        return forecast.outcomes.good.get(name)
+
+    def _is_blocked_for_good(self, name: str) -> bool:
+        return self._impasse.blocks(name, self._forecast.outcomes.bad[name])
 
     @cached_property
     def _is_small(self) -> bool:
@@ -282,18 +303,12 @@ class Outlooks:
             return _Answer(Outlook.NEVER, f"{text}." if cause.endswith(lasting) else f"{text}: {lasting}.")
         if advice := self._awaited_gates(name):
             return _Answer(Outlook.EXTERNAL, advice)
-        blockers = holders(self._model, bad)
-        is_blocked_now = all(self._present.pods_of(each) == bad.pods_of(each) for each in blockers) and (
-            blockers
-            or any(g.status.holds_quota and not g.has_started for g in self._present.gangs.values() if g.name != name)
-        )
-        if name not in forecast.proved and not is_blocked_now:
-            raise Exhausted(
-                f"it stays pending in every order that was tried, but {forecast.limits.get(name, TOO_LARGE)}"
-            )
-        advice = f"No. {_capitalised(self._blockers(name, bad))}."
+        if name not in forecast.proved and not self._is_blocked_for_good(name):
+            raise Exhausted(f"{_ONLY_TRIED}, but {forecast.limits.get(name, TOO_LARGE)}")
+        gap = None if name in forecast.proved else self._analysis.gap
+        answer = "Probably not" if gap else "No"
         timers = {each.gang: each for each in self._model.timers(bad)}
-        if not fired and name in timers and len(blockers) > 1:  # a timeout ends the deadlock, but not well for it
+        if not fired and name in timers and holders(self._model, bad)[1:]:  # a timeout ends the deadlock
             fired = (min(timers.values(), key=lambda each: (each.remaining, each.gang)).gang,)
         fired = fired or self._timeouts_if_served_first(name, bad)
         if fired:
@@ -301,8 +316,9 @@ class Outlooks:
                 timers.get(each) or Timer(each, (n := self._first[each].definition.placeholder_timeout_seconds), n)
                 for each in fired
             ]
-            advice = f"Not before {_timeouts(known)}. {advice.removeprefix('No. ')}"
-        return _Answer(Outlook.STUCK, advice, False, fired, name not in forecast.proved)
+            answer = f"{'Probably not' if gap else 'Not'} before {_timeouts(known)}"
+        advice = f"{answer}. {_capitalised(self._blockers(name, bad))}.{_not_proved(gap)}"
+        return _Answer(Outlook.STUCK, advice, False, fired, bool(gap))
 
     def _blockers(self, name: str, state: State) -> str:
         """Say what keeps a gang from starting in a final state."""
@@ -469,6 +485,10 @@ def _fewest(names: frozenset[str], is_enough: Callable[[frozenset[str]], bool]) 
     from solver_placement.explain.minimal import minimal_subset  # loads the solver, which is slow
 
     return minimal_subset(names, is_enough)
+
+
+def _not_proved(gap: Caveat | None) -> str:
+    return f" This is not proved for every order: {gap.text}." if gap else ""
 
 
 def _next_step(hold: Reason) -> str:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from reference.cluster import Caveat, Cluster, Placement, Reason, Settings
@@ -86,6 +86,12 @@ class Scheduler:
     def racing(self, state: State, names: Collection[str]) -> Sequence[str]:
         """Return those of these gangs that it has yet to see, and may see in any order."""
         return ()
+
+    def head_starts(self, state: State, names: Collection[str]) -> Iterator[tuple[str, State]]:
+        """Yield each ``racing`` gang, with the state in which the others have yet to be submitted."""
+        racing = self.racing(state, names)
+        workloads = {state.gangs[name].workload for name in racing}
+        return ((first, state.with_absent(workloads - {state.gangs[first].workload})) for first in racing)
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         """Return the gangs to which a run gives quota, in order."""

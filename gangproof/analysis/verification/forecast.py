@@ -160,12 +160,21 @@ class Forecast:
             with contextlib.suppress(Exhausted):
                 turns = Runs(self._model, budget.share(analysis.spare_cycles))
                 self._try_alternatives(turns, state, part, [name for name in names if name not in self.hopeless])
+                exposed = suspects.union(analysis.counting.exposed() if analysis.counting else ())
+                if starting := [name for name in names if name in exposed and name in outcomes.good]:
+                    self._explore(turns, state, part, starting, with_pod_orders=True)
         if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
             self._model.scheduler.requests_race
         ):
             self._stagger(part, stuck, budget)
         self.hopeless -= outcomes.good.keys()
         self.limits.update((name, TOO_LARGE) for name in names if name not in self.proved)
+
+    def seek_start(self, name: str, budget: Budget) -> None:
+        """Try every order of ending pods for a gang that has started in no run. Raises Exhausted."""
+        start, runs = self._analysis.start, Runs(self._model, budget.share(_MAX_TIE_STATES))
+        for part in (part for part in split(self._model, start) if name in part.gangs):
+            self._explore(runs, isolated(self._model, start, part), part, [name], with_pod_orders=True)
 
     def _shuffle(self, names: set[str], budget: Budget) -> None:
         """Placeholders block each other when room becomes free bit by bit, which the typical orders miss."""
@@ -186,13 +195,13 @@ class Forecast:
             if unsettled := [name for name in names if not self.outcomes.is_settled(name)]:
                 self.outcomes.follow(runs, states, unsettled)
 
-    def _explore(self, runs: Runs, state: State, part: Part, names: list[str], *, with_ties: bool = False) -> None:
+    def _explore(self, runs: Runs, state: State, part: Part, names: list[str], **choices: bool) -> None:
         unsettled = [name for name in names if not self.outcomes.is_settled(name)]
 
         def is_open(each: State) -> bool:
             return not all(map(each.has_started, unsettled))
 
-        for each in runs.explore([state], part.workloads, is_open, as_observed=True, with_ties=with_ties):
+        for each in runs.explore([state], part.workloads, is_open, as_observed=True, **choices):
             self.outcomes.add(runs, each, unsettled)
             unsettled[:] = [name for name in unsettled if not self.outcomes.is_settled(name)]
             if not unsettled:

@@ -196,13 +196,15 @@ class Runs:
         *,
         as_observed: bool = False,
         with_ties: bool = False,
+        with_pod_orders: bool = False,
     ) -> Iterator[State]:
         """Yield every reachable idle state, depth first. No gang times out, and runs end where ``is_open`` is false.
 
         The workloads outside ``focus`` arrive together and finish together. With ``as_observed``, the scheduler runs
         before any work ends, and pods that exist keep their order if the scheduler has one. ``with_ties`` also
-        tries each node that a random choice may prefer, and other orders of the pods that end.
+        tries each node that a random choice may prefer, and ``with_pod_orders`` each order of the pods that end.
         """
+        with_pod_orders |= with_ties and self.model.scheduler.reclaims_by_pod
         if not self.is_small(starts[0], focus):
             raise Exhausted(TOO_LARGE)
         stack: list[tuple[State, Action | None, bool]] = [(each, None, as_observed) for each in starts[::-1]]
@@ -222,7 +224,7 @@ class Runs:
             if not is_open(state):
                 continue
             actions = self._reduced(state, focus)
-            actions += self._other_endings(state, actions) if with_ties and self.model.scheduler.reclaims_by_pod else ()
+            actions += self._other_endings(state, actions) if with_pod_orders else ()
             actions += self._ties(state, focus) if with_ties and not state.is_idle else ()
             if as_observed and not self.model.scheduler.interleaves:
                 actions = [each for each in actions if each.event is not Event.BIND]

@@ -77,9 +77,7 @@ class YuniKornScheduler(Scheduler):
         seen = seen_gangs(state.base)
         if holding := {gang.name for gang in gangs if gang.pods} - seen:  # it is not known for how long
             yield replace(state, memory=Reservations(seen | holding))
-        racing = self.racing(state, names)
-        for first in racing:
-            yield state.with_absent({state.gangs[name].workload for name in racing} - {state.gangs[first].workload})
+        yield from (each for _, each in self.head_starts(state, names))
 
     def racing(self, state: State, names: Collection[str]) -> list[str]:
         seen = seen_gangs(state.base)

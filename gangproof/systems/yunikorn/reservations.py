@@ -8,11 +8,11 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import Cluster, Resources, total
+from reference.cluster import Cluster, Resources, RunningPod, total
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
@@ -108,7 +108,7 @@ def reserve_by_age(run: Gangs, cluster: Cluster) -> None:
                     refused.add(ask.kind)
                 continue
             while node := first_node(partition, ask):
-                if not (other := holder(node, ask)):
+                if not (other := holder(node, ask) or past.release_for(node, ask, aged, created)):
                     return
                 _reserve(run, other, node)
             if node := candidate(partition, partition.applications[ask.application], ask):
@@ -119,10 +119,31 @@ def reserve_by_age(run: Gangs, cluster: Cluster) -> None:
 
 
 class _Past:
-    """An ask keeps its reservation when the pods of later gangs use up the headroom that it had."""
+    """An ask chose its node before the pods of later gangs came, and keeps it even if they use up its headroom."""
 
     def __init__(self, cluster: Cluster, partition: PartitionState) -> None:
         self._cluster, self._partition, self._work = cluster, partition, 0
+
+    def release_for(
+        self, node: str, waiting: Request, asks: Mapping[str, list[Request]], created: Mapping[str, int]
+    ) -> Request | None:
+        """Take back a reservation that belongs on ``node``: a later pod on its own node shows that it was not there."""
+        partition = self._partition
+        for name, ask in ((name, ask) for name, own in asks.items() for ask in own):
+            app = partition.applications[ask.application]
+            if ask.application != waiting.application and created[name] and (old := app.reservations.get(ask.key)):
+                self._work += len(self._cluster.running)
+                if self._work > _MAX_PAST_WORK:
+                    break
+                changed = {pod.node for pod in self._later(app.id, created[name])}
+                if old in changed and node not in changed and _could_reserve(partition, ask, node):
+                    partition.unreserve(app, ask.key)
+                    return ask
+        return None
+
+    def _later(self, application: str, created: int) -> list[RunningPod]:
+        since = created + 2 * RESERVATION_DELAY_MS * 1000  # the placeholders of its own time may come this late
+        return [pod for pod in self._cluster.running if pod.created > since and pod.application != application]
 
     def reserved_node(self, ask: Request, created: int) -> str | None:
         """Return a node that was full already while the ask had headroom, if there was such a time."""
@@ -131,8 +152,7 @@ class _Past:
         if not created or self._work > _MAX_PAST_WORK or not _is_allowed(partition, ask, needs_quota=False):
             return None
         app = partition.applications[ask.application]
-        since = created + 2 * RESERVATION_DELAY_MS * 1000  # the placeholders of its own time may come this late
-        later = [pod for pod in cluster.running if pod.created > since and pod.application != app.id]
+        later = self._later(app.id, created)
         if not later or not fits(ask, user_room(partition, app)) or first_node(partition, ask):
             return None
         for queue in app.queue.path():

@@ -1,0 +1,63 @@
+"""A gang is `stuck` only if no order of events lets it start, and `wait` only if every order does."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+from small_clusters import snapshot
+
+from gangproof.analysis.diagnosis import Outlook, diagnose
+from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.runs import Runs
+from gangproof.systems import default_policy
+from reference.cluster import (
+    Application,
+    Cluster,
+    Constraints,
+    GangState,
+    GangStatus,
+    Node,
+    Queue,
+    QueueTree,
+    Resources,
+    RunningPod,
+    TaskGroup,
+)
+from reference.cluster.status import Lifetime
+
+CPU, POD = Resources(vcore=1000), Resources(vcore=1000, pods=1)
+QUEUES = QueueTree(Queue("root", children=(Queue("root.a"),), is_parent=True))
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano"])
+@pytest.mark.parametrize("needed", ["n0", "n1"])
+def test_the_pod_that_ends_first_decides_which_node_a_service_takes(system, needed):
+    nodes = tuple(Node(name, Resources(vcore=1000, pods=9), {"host": name}) for name in ("n0", "n1"))
+    running = tuple(RunningPod(f"old-{i}", f"n{i}", "root.a", POD, "old", lifetime=Lifetime.BATCH) for i in range(2))
+    web = Application("web", "root.a", (TaskGroup("main", 1, CPU),), 0)
+    picky = Application("picky", "root.a", (TaskGroup("main", 1, CPU, Constraints((("host", needed),))),), 1)
+    service = GangStatus(web, GangState.WAITING, 1, lifetime=Lifetime.SERVICE)
+    cluster = Cluster(nodes, QUEUES, (web, picky), running, statuses=(service,), system=system)
+    found = {each.gang: each for each in diagnose(cluster, default_policy(cluster))}
+    assert (found["picky"].outlook, found["picky"].depends_on_order) == (Outlook.UNKNOWN, True)
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+@pytest.mark.slow
+def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
+    blocked = 0
+    for seed in range(300):
+        cluster = snapshot(system, Random(seed).choice, operators=seed % 2 == 1)
+        analysis, budget = Analysis(cluster, default_policy(cluster)), Budget(1000, 10**6)
+        runs, present = Runs(analysis.model, budget), analysis.present(budget)
+        if analysis.gap:
+            continue
+        *_, final = runs.play(present)
+        names = [n for n in present.gangs if not present.has_started(n) and Impasse(runs, present).blocks(n, final)]
+        for state in runs.explore([present], present.members, with_pod_orders=True) if names else ():
+            assert not any(map(state.has_started, names)), seed
+        blocked += len(names)
+    assert blocked
