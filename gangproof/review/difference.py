@@ -68,11 +68,12 @@ def _gangs(before: Review, after: Review) -> Iterator[Change]:
     placements = (before.placed.greedy, after.placed.greedy)
     states = [dict.fromkeys(p.admitted, "admitted") | dict.fromkeys(p.pending, "pending") for p in placements]
     running = before.placed.cluster.pods_by_gang().keys() & before.placed.cluster.gangs().keys()
+    old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
     for name, old, new in sorted(_differing(*states)):
         why = after.placed.greedy.pending.get(name, "")
+        why = new_outlooks[name].reason if why and name in new_outlooks else why  # the present cause
         old = "running" if old == ABSENT and name in running else old
         yield Change("gang", name, old, new, why, old in ("admitted", "running") and new == "pending")
-    old_outlooks, new_outlooks = (_outlooks(each) for each in (before, after))
     for name in sorted(old_outlooks.keys() & new_outlooks.keys()):
         was, now = old_outlooks[name].outlook, new_outlooks[name].outlook
         if (now in _PERMANENT) != (was in _PERMANENT):

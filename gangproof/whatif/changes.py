@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -19,7 +20,7 @@ from gangproof.remedies.scope import Scope
 from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.coverage import unanswered, unread_kind
 from reference.cluster import Cluster, Node
-from reference.dynamics import Model
+from reference.dynamics import Action, Event, Model, State
 from reference.errors import InputError, sample
 from reference.manifests import PlaceOf, System
 from reference.manifests.core.objects import Object
@@ -68,7 +69,7 @@ def changed(
         change = added_nodes(scope, _nodes(source.cluster, like)[0], remedies_of(source.cluster)(scope).join, count)
         edits, additions, texts = [*edits, *change.edits], [*additions, *change.additions], [*texts, change.text]
     is_reconfigured = bool(edits or additions or more or drain)
-    manifests = _documents(submit)
+    manifests = _submitted(submit)
     _refuse_existing(source, manifests)
     after = source.changed(edits, additions, [*more, *manifests]) if is_reconfigured or manifests else source
     submitted = _gangs_of(after, manifests)
@@ -87,7 +88,7 @@ def changed(
     texts += [f"submit {sample(submitted)}"] * bool(submitted)
     left_out = tuple(unanswered(after, [each for root in (*more, *manifests) for each in _objects(root)]))
     if is_reconfigured:
-        after = replace(after, cluster=as_changed(after.cluster))
+        after = replace(after, cluster=remedies_of(source.cluster).remembering(source, as_changed(after.cluster), ()))
     result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted), left_out)
     names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
     return _drained(result, names) if names else result
@@ -100,6 +101,22 @@ def _documents(paths: Sequence[str]) -> list[Field]:
     if paths and not any(map(_objects, found)):
         raise InputError("there is no manifest or patch in it", "", paths[0])
     return found
+
+
+def _submitted(paths: Sequence[str]) -> list[Field]:
+    """A file that is given again creates another copy of each object with a ``generateName``, and of no other."""
+    found, seen = _documents(paths), set[Path]()
+    for path in (path for each in paths for path, _ in find_files([each])):
+        if path.resolve() in seen:
+            again = (each for root in read_documents(path, read_bytes(path)) for each in _objects(root))
+            found += filter(_is_generated, again)
+        seen.add(path.resolve())
+    return found
+
+
+def _is_generated(manifest: Field) -> bool:
+    is_object = isinstance(manifest.value, dict) and not text_at(manifest, "metadata", "name")
+    return is_object and bool(text_at(manifest, "metadata", "generateName"))
 
 
 def _objects(root: Field) -> list[Field]:
@@ -221,6 +238,15 @@ def _nodes(cluster: Cluster, name: str) -> list[Node]:
     )
 
 
+def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:
+    """The drain comes first: its replacement pods take the room that they find, and the new gangs are the youngest."""
+    hit = (gang for gang in state.gangs.values() if gang.losses and gang.left and model.scheduler.places_singly(gang))
+    if workloads := tuple(dict.fromkeys(gang.workload for gang in hit)):
+        state = model.controllers.create(model.next_state(state, Action(Event.BIND, workloads, sys.maxsize)))
+    new = sorted((state.gangs[name] for name in submitted if name in state.gangs), key=lambda g: g.definition.submitted)
+    return state.with_gangs(gang.submitted_as(number) for number, gang in enumerate(new, state.next_submitted))
+
+
 def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
     """Let the controllers react to the loss of the nodes. DaemonSet pods go with their node."""
     cluster, daemons = result.cluster, result.after.daemons
@@ -230,11 +256,15 @@ def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
         state = model.leave(state, name)
     gone = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in nodes and not pod.is_terminating]
     state = state.without_workloads({f"pod {name}" for name in daemons}.intersection(state.members))
-    after = replace(model.cluster_of(model.controllers.create(state)), caveats=cluster.caveats)
-    waiting, gangs = {app.name for app in after.applications} | {pod.name for pod in after.foreign}, cluster.gangs()
+    state, gangs = model.controllers.create(state), cluster.gangs()
+    waiting = {name for name, gang in state.gangs.items() if gang.left} | {pod.name for pod in state.base.foreign}
     owners = {pod.application if pod.application in gangs else pod.name for pod in gone if pod.name not in daemons}
     requeued = {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
-    texts = (*result.texts, f"drain {sample(list(nodes))}")
+    if result.submitted:
+        state = _before_submission(model, state, result.submitted)
+    after = replace(model.cluster_of(state), caveats=cluster.caveats)
+    first = len(result.texts) - bool(result.submitted)
+    texts = (*result.texts[:first], f"drain {sample(list(nodes))}", *result.texts[first:])
     return replace(
         result, cluster=after, texts=texts, requeued=tuple(sorted(requeued)), lost=tuple(sorted(owners - requeued))
     )

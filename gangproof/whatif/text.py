@@ -69,7 +69,8 @@ def _gang(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> Iterator[
     if answer.diagnosis is None and answer.nodes:
         nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), answer.pods
         part = f" with {placed} of its {size} pods" * (placed < size)
-        doubt = " In another order of events, it may never start." * any(each.gang in may_starve for each in alike)
+        is_lucky = any(each.gang in may_starve for each in alike)
+        doubt = " That relies on the order in which the waiting workloads are submitted." * is_lucky
         yield _line(f"{name} start{s} now{part}, on {sample(list(nodes))}.{doubt}")
     elif answer.diagnosis is None:
         yield _line(f"{name} {'is' if s else 'are'} running.")

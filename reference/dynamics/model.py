@@ -146,7 +146,7 @@ class Model:
         return list(dict.fromkeys(names)) if len(rivals) > 1 else []
 
     def next_state(self, state: State, action: Action) -> State:
-        """Return the state after an action. ARRIVE and FINISH accept several subjects."""
+        """Return the state after an action. ARRIVE, BIND and FINISH accept several subjects."""
         match action.event:
             case Event.CYCLE:
                 *_, state = self.cycles(state)
@@ -159,7 +159,7 @@ class Model:
                 self.before_cycle()
                 return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
             case Event.BIND:
-                return self._bind_some(state, action.subjects[0], action.count, action.node)
+                return self._bind_some(state, action.subjects, action.count, action.node)
             case Event.FINISH:
                 steps = finishing(self._names(state, action.subjects))
                 return state.without_workloads(action.subjects).changed(*steps)
@@ -345,9 +345,9 @@ class Model:
             gang = refreshed(replace(gang, is_resumed=True), self.labels)
         return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
 
-    def _bind_some(self, state: State, workload: str, count: int, first: str = "") -> State:
+    def _bind_some(self, state: State, workloads: Iterable[str], count: int, first: str = "") -> State:
         apps = []
-        for gang in state.members[workload][0]:
+        for gang in (gang for name in workloads for gang in state.members[name][0]):
             if gang.left and count > 0 and self.scheduler.places_singly(gang):
                 apps.append(first_pods(gang.left, count))
                 count -= sum(group.max_pods for group in apps[-1].task_groups)

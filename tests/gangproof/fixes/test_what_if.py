@@ -4,7 +4,20 @@ import json
 from pathlib import Path
 
 import pytest
-from fix_objects import job, node, obj, pod, pod_spec, pods_of, saved, stored, volcano_conf, volcano_job, volcano_queue
+from fix_objects import (
+    job,
+    node,
+    obj,
+    pod,
+    pod_spec,
+    pods_of,
+    saved,
+    stored,
+    volcano_conf,
+    volcano_job,
+    volcano_queue,
+    yunikorn_job,
+)
 
 import gangproof
 from gangproof.cli import run
@@ -133,6 +146,23 @@ def test_the_services_of_another_scheduler_move_when_their_node_is_drained(ask, 
     objects = [node(4), node(4, "n2"), volcano_queue("default"), web]
     found, answer = ask(objects, "--drain", "n1", "--submit", "@job.json")
     assert (found, answer["requeued"], answer["lost"]) == (status, ["default/web-0"], [])
+
+
+@pytest.mark.parametrize("scheduler", ["yunikorn", "default-scheduler"])
+def test_the_replacements_of_a_drain_come_before_a_submitted_gang(ask, scheduler):
+    owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web", "controller": True}]}
+    web = stored(pod("web-0", scheduler, owner, nodeName="n1"))
+    new = yunikorn_job("x", 2, "root.default") if scheduler == "yunikorn" else job("x", 1, cpu=2)
+    status, answer = ask([node(2), node(2, "n2"), web], "--drain", "n1", "--submit", "@new.json", new=new)
+    assert (status, answer["requeued"], [each["starts"] for each in answer["gangs"]]) == (1, ["default/web-0"], [False])
+    assert [each for each in answer["changes"] if each["kind"] == "gang" and "web" in each["name"]] == []
+
+
+def test_a_generated_name_is_submitted_once_for_each_mention(ask):
+    new = listed(job("x", 1, cpu=2) | {"metadata": {"generateName": "x-"}}, job("y", 1))
+    _, answer = ask([node(3)], "--submit", "@new.json", "--submit", "@new.json", new=new)
+    found = {each["gang"].removeprefix("default/"): each["starts"] for each in answer["gangs"]}
+    assert found == {"x-1": True, "y": True, "x-2": False}
 
 
 def test_new_nodes_start_a_gang_and_the_page_compares_both(ask, tmp_path):
