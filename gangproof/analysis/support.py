@@ -14,7 +14,6 @@ from reference.cluster import Caveat, Cluster, GangStatus, Reason, ReasonCode, R
 from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
-from reference.manifests.skipped_kinds import is_skipped_workload
 
 PATIENCE_MINUTES: Final = 5
 """A scheduler that leaves a gang pending for longer does not think that it fits."""
@@ -194,8 +193,7 @@ class Support:
 
     def about_unread_work(self) -> Iterator[str]:
         """Yield why there may be waiting gangs that the model does not have."""
-        general = self._caveats.get("", ())
-        return (each.text for each in general if each.subject == "partial list" or is_skipped_workload(each))
+        return (each.text for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
 
     def about_quotas(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""

@@ -27,6 +27,7 @@ from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.settings.kueue import KueueSettings
 from reference.dynamics import State
 from reference.manifests.core.objects import is_stored
+from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 
 
 class Prospect(enum.IntEnum):
@@ -239,7 +240,8 @@ class Forecast:
 
     def doubted(self) -> dict[str, Reason]:
         """Return the pending gangs that a known fault of the scheduler's release may block, with their causes."""
-        names = (each.gang for each in self._analysis.caveats if each.subject == Effect.BLOCKS.value)
+        faults = (Effect.BLOCKS.value, DELETED_PLACEHOLDERS)
+        names = (each.gang for each in self._analysis.caveats if each.subject in faults)
         return {name: found.reason for name in names if (found := self.diagnosis(name))}
 
     def is_likely(self, gang: str) -> bool:

@@ -242,10 +242,7 @@ class Trials:
         # YuniKorn does not look at a rejected application again, and a Job that replaces its pods may fail first.
         live = (name for name in before.rejected if name in trial.names and name not in again)
         apart = after.in_separate_cohorts if after.in_separate_cohorts and trial.plan.stages() else ()
-        # Once a ResourceQuota has refused a placeholder, the shim deletes the others, and the application may end.
-        own = after.cluster.settings.yunikorn
-        refused = (name for name in again if own and trial.names.get(name) in own.without_placeholders)
-        names = (*live, *refused, *(old for old, new in trial.names.items() if new in apart))
+        names = (*live, *(old for old, new in trial.names.items() if new in apart))
         return {name: found.reason for name in names if (found := before.diagnosis(name))}
 
     def _between_steps(self, goal: Goal, trial: Trial) -> Obstacle | None:

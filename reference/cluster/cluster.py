@@ -106,6 +106,8 @@ class Cluster(Viewed, has_full_repr=True):
     resource_quotas: tuple[ResourceQuota, ...] = ()
     quota_namespaces: tuple[str, ...] = ()
     """The namespaces that have a ResourceQuota, even if it refuses no pod now."""
+    unread_work: tuple[str, ...] = ()
+    """The subjects of the caveats about objects that may have pods which are missing here."""
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

@@ -15,6 +15,8 @@ JOB_LABELS: Final = (
     ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
 )
 """Labels whose values together name a job of several pods, even if the input does not have its object."""
+SUBMITTERS: Final = ("submitter", "submittergroup")
+"""The names of a RayJob's submitter as a pod set, and as a task group of YuniKorn."""
 COPY_LABEL: Final = "gangproof.dev/copy"
 """Tells apart the imagined copies of a job, whose other labels are equal."""
 DRIVER_LABEL: Final = "gangproof.dev/spark-driver"

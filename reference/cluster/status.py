@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, replace
 
-from reference.cluster.controller import Controller
+from reference.cluster.controller import SUBMITTERS, Controller
 from reference.cluster.gang import Application, CompositeGroup, TaskGroup
 from reference.cluster.reasons import Reason
 
@@ -63,6 +63,16 @@ class GangStatus:
     def name(self) -> str:
         """The gang's name."""
         return self.definition.name
+
+
+def submitters(gang: Application) -> set[str]:
+    """Return the task groups of a RayJob whose pod only submits the job to the Ray cluster."""
+    groups = gang.task_groups
+    found = {each.name for each in groups if each.name in SUBMITTERS}
+    is_ray = found and any(
+        g.name in ("head", "headgroup") or "ray.io/cluster" in g.neighbours.label_map for g in groups
+    )
+    return found if is_ray else set()
 
 
 def required_pods(gang: Application) -> int:

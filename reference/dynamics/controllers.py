@@ -50,6 +50,9 @@ class Controllers:
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
+        self._jobs: dict[str, list[str]] = {}
+        for each in (each for each in workloads.values() if each.job):
+            self._jobs.setdefault(each.job, []).append(each.name)
 
     # Finishing
 
@@ -197,7 +200,7 @@ class Controllers:
                 text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
                 self._caveats[Caveat("eviction outcome", text, gangs[0].name if gangs else name)] = None
             if reaction is PodLoss.ABORT:
-                aborted.append(name)
+                aborted += self._of_one_job(state, self._workloads[name])
             else:
                 left = filter(None, (self._after_loss(gang, victims, reaction) for gang in gangs))
                 changed += (self._restarted(state, gang) if reaction is PodLoss.RESTART else gang for gang in left)
@@ -221,13 +224,19 @@ class Controllers:
             for pod, controller in (*own, *((pod, pod.controller) for pod in others))
             if pod.name in victims and not pod.is_placeholder
         ]
-        losses = len(lost) + sum(gang.losses for gang in gangs)
+        peers = [name for name in self._of_one_job(state, workload) if name != workload.name]
+        losses = len(lost) + sum(pod.name in victims for name in peers for pod in state.pods_of(name))
+        losses += sum(gang.losses for name in (workload.name, *peers) for gang in state.members[name][0])
         restarts = max((gang.restarts for gang in gangs), default=0)
         found = most_severe(controller.reaction([pod.task_group], losses, restarts) for pod, controller in lost)
         drivers = (pod for pod, _ in lost if spark_role(pod) == "driver" or pod.name in workload.drivers)
         if workload.kind == SPARK and found[0] is not PodLoss.RESTART and any(drivers):
             return PodLoss.ABORT, "the driver is lost"
         return found
+
+    def _of_one_job(self, state: State, workload: Workload) -> list[str]:
+        """Return the workloads that are present and fail if this one does."""
+        return [name for name in self._jobs.get(workload.job, [workload.name]) if name in state.members]
 
     def give_up(self, state: State, gang: str) -> State:
         """Remove a workload whose deadline has passed."""

@@ -11,12 +11,12 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import Cluster, GangState, GangStatus, InterPodConstraints, ReasonCode, RunningPod, TaskGroup
-from reference.cluster.controller import COPY_LABEL, DRIVER_LABEL, JOB_LABELS, Controller, Needs
+from reference.cluster.controller import COPY_LABEL, DRIVER_LABEL, JOB_LABELS, SUBMITTERS, Controller, Needs
 from reference.cluster.edits import leaves
-from reference.cluster.status import Lifetime
+from reference.cluster.status import Lifetime, submitters
 
 SPARK: Final = "Spark driver"
-_LAUNCHERS: Final = {"submitter": "RayJob", "submittergroup": "RayJob", "launcher": "MPIJob"}
+_LAUNCHERS: Final = {**dict.fromkeys(SUBMITTERS, "RayJob"), "launcher": "MPIJob"}
 _OPERATOR_LABELS: Final = {"RayJob": "ray.io/cluster", "MPIJob": "training.kubeflow.org/job-name"}
 _ESSENTIAL_PODS: Final = {SPARK: "executor", "RayJob": "submitter", "MPIJob": "launcher"}
 _JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job-name", "ray.io/cluster")
@@ -42,6 +42,8 @@ class Workload:
     """The gang and task group of the pods that are created only after the others are bound."""
     awaits_admission: bool = False
     """Whether its pods are unknown. They are taken to come, run and end once it is admitted."""
+    job: str = ""
+    """The Job of pods that are placed one by one. They finish apart, but fail together with that Job."""
 
     @property
     def essential_pod(self) -> str:
@@ -83,10 +85,8 @@ def launchers(gang: GangStatus) -> set[str]:
 
     A gang that has no other pods is not running.
     """
-    late = gang.controller.late if gang.controller else ()
-    groups = (
-        each for each in gang.definition.task_groups if each.name in late or _LAUNCHERS.get(each.name) == "RayJob"
-    )
+    late = submitters(gang.definition).union(gang.controller.late if gang.controller else ())
+    groups = (each for each in gang.definition.task_groups if each.name in late)
     return {each.name for each in groups if each.max_pods == 1 and not _is_reserved(gang, each)}
 
 
@@ -146,7 +146,7 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
         needs_peers = any(pod.controller and pod.controller.may_need is not Needs.ANY_POD for pod in members.pods)
         if members.gangs or members.is_spark or members.is_labelled or needs_peers:
             workload = _with_needs(cluster, workload, members, bound, clients)
-        found[name] = workload
+        found[name] = replace(workload, job=job) if (job := _plain_job(members, bound)) else workload
     return found
 
 
@@ -159,6 +159,18 @@ def _job_of(pod: InterPodConstraints, namespace: str) -> tuple[str, str] | None:
         return "spark", name + copy
     names = ("-".join(labels[key] for key in keys) for keys in JOB_LABELS if all(key in labels for key in keys))
     return next((("label", f"{namespace}/{name}{copy}") for name in names), None)
+
+
+def _plain_job(members: _Members, bound: Mapping[str, Sequence[RunningPod]]) -> str:
+    apps = [gang.definition for gang in members.gangs]
+    if members.is_spark or members.is_labelled or any(app.is_gang for app in apps):
+        return ""
+    pods = (*members.pods[:1], *(pod for app in apps[:1] for pod in bound.get(app.name, ())[:1]))
+    owned = [(app.namespace, group.neighbours) for app in apps[:1] for group in app.task_groups]
+    for namespace, each in (*owned, *((pod.namespace, pod.neighbours) for pod in pods if not pod.is_terminating)):
+        if name := next(filter(None, map(each.label_map.get, _JOB_NAMES)), ""):
+            return f"{namespace}/{name}{each.label_map.get(COPY_LABEL, '')}"
+    return ""
 
 
 def _owner_of(

@@ -213,6 +213,7 @@ class Collection:
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
             self.notices.caveat(root, Caveat("partial list", text))
+            self.notices.unread_work.add("partial list")
 
     def _add_kindless(self, field: Field, is_named: bool) -> None:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):

@@ -67,6 +67,8 @@ class Notices:
 
     def __init__(self) -> None:
         self.caveats: dict[Caveat, None] = {}
+        self.unread_work: set[str] = set()
+        """See ``Cluster.unread_work``."""
         self._entries: dict[str, _Entry] = {}
         self._places: dict[tuple[PlaceOf, str], Field] = {}
 

@@ -40,7 +40,9 @@ class SkippedKinds:
         elif is_stored(field):  # its pods are read regardless of their owner
             self._controllers.append((field, kind))
         else:
-            self._notices.caveat(field, _skipped_workload(kind))
+            text = f"skipping unsupported kind {kind}: the pods that it would create are not counted"
+            self._notices.caveat(field, Caveat(kind, text))
+            self._notices.unread_work.add(kind)
 
     def report(self) -> None:
         """Warn once about all kinds that may matter."""
@@ -53,15 +55,6 @@ class SkippedKinds:
         if kinds := list(self._kinds):
             text = f"skipping unsupported {'kinds' if kinds[1:] else 'kind'} {', '.join(kinds)}"
             self._notices.add(self._kinds[kinds[0]], text)
-
-
-def is_skipped_workload(caveat: Caveat) -> bool:
-    """Return whether it is about an object that would create pods. Stored files have its kind as the subject."""
-    return caveat == _skipped_workload(caveat.subject)
-
-
-def _skipped_workload(kind: str) -> Caveat:
-    return Caveat(kind, f"skipping unsupported kind {kind}: the pods that it would create are not counted")
 
 
 def _creates_pods(value: object) -> bool:

@@ -114,6 +114,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     return replace(
         cluster,
         caveats=tuple(sorted(collection.notices.caveats)),
+        unread_work=tuple(sorted(collection.notices.unread_work)),
         release=running_tag(collection.index, cluster.system),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
     )

@@ -21,7 +21,18 @@ from gangproof.remedies.pods import intended, task_groups
 from gangproof.remedies.scope import is_small
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, switch
 from gangproof.remedies.workloads import SPARK_FLAG, renamed
-from reference.cluster import NOBODY, Application, Cluster, Constraints, GangStyle, Queue, ReasonCode, Resources, total
+from reference.cluster import (
+    NOBODY,
+    Application,
+    Caveat,
+    Cluster,
+    Constraints,
+    GangStyle,
+    Queue,
+    ReasonCode,
+    Resources,
+    total,
+)
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.progress import partly_placed
 from reference.cluster.status import Lifetime
@@ -31,6 +42,7 @@ from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import at, section, text_at
+from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 from reference.manifests.quantity import is_gpu
 from reference.manifests.yunikorn.labels import (
     DOMAIN,
@@ -227,11 +239,16 @@ class YuniKornRemedies(Remedies):
     @staticmethod
     def remembering(source: Source, after: Cluster, restarted: Collection[str]) -> Cluster:
         """The shim creates placeholders only once, so a higher ResourceQuota does not bring back refused ones."""
-        kept = (name for name in _without_placeholders(source) if name not in restarted and name in after.gangs())
+        kept = [name for name in _without_placeholders(source) if name not in restarted and name in after.gangs()]
         if (own := after.settings.yunikorn) is None:
             return after
         own = replace(own, without_placeholders=tuple(dict.fromkeys((*own.without_placeholders, *kept))))
-        return replace(after, settings=replace(after.settings, yunikorn=own))
+
+        def is_past(caveat: Caveat) -> bool:
+            return caveat.subject == DELETED_PLACEHOLDERS and caveat.gang in kept
+
+        caveats = (*(each for each in after.caveats if not is_past(each)), *filter(is_past, source.cluster.caveats))
+        return replace(after, settings=replace(after.settings, yunikorn=own), caveats=caveats)
 
     def _more_applications(self, of: str, field: Field) -> Iterator[Setting]:
         gangs = len(self.scope.statuses)

@@ -21,6 +21,8 @@ from reference.manifests.quantity import base_name
 from reference.manifests.workloads.base import Workload
 from reference.parsing.document import Field
 
+DELETED_PLACEHOLDERS: Final = "deleted placeholders"
+"""The subject of a caveat."""
 _CONTAINERS: Final = ("containers", "initContainers")
 _SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")
 _GROUPS: Final = ("podgroups", "workloads")
@@ -143,22 +145,34 @@ def is_over_quota(pod: Pod) -> bool:
 
 
 def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Sequence[Pod]) -> bool:
-    """Return whether a quota has no room for the placeholders of a YuniKorn gang beside its pods, and add a caveat."""
+    """Return whether a quota has no room for the placeholders of a YuniKorn gang beside its pods, and add caveats.
+
+    The shim then deletes the placeholders that it has created. If the core has seen the request of one and not placed
+    it, the core goes on counting that placeholder, and skips the pods that would replace it (``canReplace``).
+    """
+    refusals, admits_one = [], True
+    first = next((group.pod_resource for group in gang.task_groups if group.min_member), Resources())
     for source in builder.index.in_namespace(CORE, "ResourceQuota", pods[0].namespace):
-        quota = _Quota(builder, source)
-        for pod in pods:
-            if pod.is_template and quota.covers(pod):
-                quota.charge(pod, pod.count)
+        quota, own = _Quota(builder, source), Counter[str]()
+        is_later = all(map(is_over_quota, pods))  # its pods come when other work has left the quota
+        for pod in (pod for pod in pods if pod.is_template and quota.covers(pod)):
+            own.update(quota.amounts(pod) * pod.count)
         for key, hard in quota.hard.items() if quota.covers(pods[0]) else ():
-            needed = gang.placeholder_ask.amount(base_name(_resource(key)))
-            if needed and quota.used[key] + needed > hard:
-                text = (
-                    f"ResourceQuota {quota.name} has no room in {key} for both the pods and their placeholders: "
-                    "if YuniKorn cannot create a placeholder, it schedules the pods one by one"
-                )
-                builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name))
-                return True
-    return False
+            resource, left = base_name(_resource(key)), hard - quota.used[key] - own[key]
+            if gang.placeholder_ask.amount(resource) > max(left, 0):
+                refusals.append((source, key))
+                admits_one &= first.amount(resource) <= max(hard - own[key] if is_later else left, 0)
+    for source, key in refusals[:1]:
+        cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
+        text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
+        builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name))
+        if admits_one:
+            text = (
+                f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
+                "them, and may then never schedule the pods that would have replaced them"
+            )
+            builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, gang.name))
+    return bool(refusals)
 
 
 def note_executor_quota(builder: ClusterBuilder) -> None:

@@ -19,6 +19,7 @@ are errors.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import Final, cast
 
 from reference.cluster import Application, Cluster, Node, Resources
@@ -29,6 +30,7 @@ from reference.parsing.document import Field
 FORMAT: Final = "cluster/v1"
 MARK: Final = "gangproof"
 _MAX_DEPTH: Final = 50
+_OLD_UNREAD_WORK: Final = "the pods that it would create are not counted"
 
 
 def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
@@ -47,6 +49,9 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
             raise queue.child("name", name).error(expected)
     content = {key: value for key, value in root.mapping().items() if key != MARK}
     cluster: Cluster = codec_of(Cluster).read(Field(root.document, root.path, content))
+    if "unread_work" not in content:  # older releases wrote only the caveats
+        unread = (c for c in cluster.caveats if c.subject == "partial list" or c.text.endswith(_OLD_UNREAD_WORK))
+        cluster = replace(cluster, unread_work=tuple(sorted({each.subject for each in unread})))
     return cluster, dict(zip((node.name for node in cluster.nodes), root.list_of("nodes"), strict=True))
 
 

@@ -10,6 +10,7 @@ from reference.cluster import Application, Caveat, Cluster, Eviction, EvictionRu
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import KueueSettings
+from reference.cluster.status import submitters
 from reference.errors import sample
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
@@ -125,8 +126,8 @@ def _admit(cluster: Cluster, withdrawn: Collection[str], limit: int | None) -> A
 
 def delays_readiness(gang: Application, missing: Iterable[str]) -> bool:
     """Return whether pods of these task groups keep a job from being ready. A RayJob is ready with its cluster."""
-    is_ray = any(group.name in ("head", "headgroup") for group in gang.task_groups)
-    return not is_ray or set(missing) != {"submitter"}
+    names = set(missing)
+    return not names or not names <= submitters(gang)
 
 
 def _unready(cluster: Cluster, pending: Iterable[str]) -> set[str]:

@@ -9,12 +9,14 @@ from lost_pod_objects import kueue_queues
 from review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
 
 from gangproof import explain_pending, schedule, simulate_cluster, to_json
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, verify
 from gangproof.review import review
 from gangproof.systems import scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Model
 from reference.manifests import load
+from reference.manifests.native.write import to_native
 
 STORED = {"creationTimestamp": "2026-01-31T12:00:00Z", "resourceVersion": "1", "uid": "u"}
 CLASSES = [
@@ -490,6 +492,45 @@ def test_a_yunikorn_pod_preempts_only_once(tmp_path):
     assert not [name for name in answer["admitted"] if name.startswith("high")]
     assert [each["outlook"] for each in answer["pending"] if each["gang"].startswith("high")] == ["wait"]
     assert "only once" in str(answer["pending"])
+
+
+@pytest.mark.parametrize(("limit", "outlook"), [(0, Outlook.NEVER), (6, Outlook.WAIT)])
+@pytest.mark.parametrize("scheduler", ["yunikorn", "default-scheduler"])
+def test_the_pending_pods_of_a_job_fail_with_it(tmp_path, scheduler, limit, outlook):
+    queues = [{"name": "a", "resources": {"guaranteed": {"vcore": 4}}}, {"name": "b"}]
+    text = json.dumps({"partitions": [{"name": "default", "queues": [{"name": "root", "queues": queues}]}]})
+    low, high = (
+        job(name, pods, 1, name, {"labels": labels} if scheduler == "yunikorn" else {}, {"schedulerName": scheduler})
+        for name, pods, queue in (("lo", 4, "root.b"), ("hi", 1, "root.a"))
+        for labels in [{"applicationId": name, "queue": queue}]
+    )
+    low["spec"]["backoffLimit"] = limit
+    conf = [obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": text})] * (scheduler == "yunikorn")
+    if conf:  # it evicts no pod of a higher priority, and would serve that one first
+        low["spec"]["template"]["spec"]["priorityClassName"] = "hi"
+    report = explain_pending(written(tmp_path / "cluster.json", [node(2), *CLASSES, conf, running(low, 2), high]))
+    assert ([name for name in report.starting if "lo" in name], len(report.starting)) == ([], 1)
+    assert {each.outlook for each in report.pending} == {outlook}
+
+
+@pytest.mark.parametrize(("quota", "outlooks"), [(3, []), (4, ["unknown"]), (5, ["unknown"]), (6, [])])
+def test_a_gang_may_hang_if_a_quota_admits_only_some_of_its_placeholders(tmp_path, quota, outlooks):
+    groups = json.dumps([{"name": "w", "minMember": 3, "minResource": {"cpu": "1"}}])
+    notes = {YUNIKORN + "task-groups": groups, YUNIKORN + "task-group-name": "w"}
+    metadata = {"labels": {"applicationId": "x", "queue": "root.a"}, "annotations": notes}
+    gang = job("x", 3, 1, "", metadata, {"schedulerName": "yunikorn"})
+    for work in (gang, running(gang, 0)):
+        path = written(tmp_path / "cluster.json", [node(8), yunikorn_conf(a=8), resource_quota(quota), work])
+        assert [each.outlook.value for each in explain_pending(path).pending] == outlooks
+        assert verify(load([path]).cluster)[Question.NEVER_STARTS].verdict.value == (outlooks or ["holds"])[0]
+
+
+def test_a_stored_cluster_remembers_a_workload_that_was_not_read(tmp_path):
+    unread = obj("example.org/v1", "Training", "t", spec={"template": {"spec": spec()}})
+    stored = to_native(load([written(tmp_path / "objects.json", [node(2), job("a", 1), unread])]).cluster)
+    for content in (stored, {key: value for key, value in stored.items() if key != "unread_work"}):
+        (tmp_path / "stored.json").write_text(json.dumps(content | {"applications": [], "statuses": []}))
+        assert verify(load([tmp_path / "stored.json"]).cluster)[Question.NEVER_STARTS].verdict.value == "unknown"
 
 
 def test_a_launcher_that_counts_for_the_minimum_can_take_the_place_of_a_worker(tmp_path):
