@@ -65,7 +65,7 @@ if TYPE_CHECKING:
     from reference.external.errors import InvalidPlacement, PolicyError
     from reference.framework import Policy
 
-    __version__: str
+__version__ = "0.1.0"
 
 _aliases.install()
 
@@ -121,8 +121,6 @@ if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
 
     @explain_shadowing()
     def __getattr__(name: str) -> object:
-        if name == "__version__":
-            return import_module("importlib.metadata").version(__name__)
         if name == "review":
             return import_module("gangproof.review")
         for module, names in _MODULES.items():
@@ -131,4 +129,4 @@ if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
     def __dir__() -> list[str]:
-        return sorted({*globals(), *__all__, "__version__"})
+        return sorted({*globals(), *__all__})

@@ -21,6 +21,7 @@ from typing import Any, NamedTuple
 
 import click
 
+from gangproof import __version__
 from gangproof.commands.messages import print_message
 from gangproof.errors import UsageError, UserError
 from reference.parsing.pipes import pipes_read_once
@@ -165,7 +166,7 @@ class _Lazy(click.Group):
     epilog=_verbatim("Get started", ["example spark-gangs", "review spark-gangs -o report.html", "COMMAND --help"]),
     context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
 )
-@click.version_option(package_name="gangproof")
+@click.version_option(__version__)
 def cli() -> None:
     """Review clusters, predict placements and verify gang schedulers."""
 

@@ -79,9 +79,10 @@ def compare_policies(
         lenient = without_validation(name)  # the comparison reports what the validator refuses
 
         def place(part: Cluster) -> Placement:
-            run = run_scheduler(part, lenient, options_of[name])
-            runs.setdefault(name, run)  # later calls are on parts of the cluster
-            return run.placement
+            if name in runs:  # later calls are on parts of the cluster, and need no caveats
+                return get_policy(lenient).run(part, options_of[name]).placement
+            runs[name] = run_scheduler(part, lenient, options_of[name])
+            return runs[name].placement
 
         return place
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 import re
-from importlib.metadata import version
 from typing import Any
 from urllib.parse import quote
 
+from gangproof import __version__
 from gangproof.ci.cases import Case, Place, Status, Suite
 
 
@@ -16,7 +16,7 @@ def sarif_text(command: str, suite: Suite) -> str:
     rules = {case.rule: _message(case.about) for case in suite.cases}
     driver = {
         "name": "gangproof",
-        "version": version("gangproof"),
+        "version": __version__,
         "rules": [
             {"id": rule, "shortDescription": _message(rule), "fullDescription": about, "help": about}
             for rule, about in rules.items()

@@ -9,9 +9,9 @@ import base64
 import hashlib
 import html
 from functools import partial
-from importlib.metadata import version
 from importlib.resources import files
 
+from gangproof import __version__
 from gangproof.fixes.report import describe, without_fix
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
@@ -76,7 +76,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         before_and_after=beside(before[0], greedy) if before else {},
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
-        version=version("gangproof"),
+        version=__version__,
         own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
         MAX_EXPLAINED=MAX_EXPLAINED,

@@ -124,7 +124,10 @@ class FirstFit:
 def greedy_start(problem: Problem) -> Packing:
     """Return the best first-fit packing over all orders."""
     best = problem.empty()
-    for order in orders(problem):
+    candidates = orders(problem)
+    for i, order in enumerate(candidates):
+        if order in candidates[i + 1 :]:
+            continue
         fit = FirstFit(problem)
         fit.admit(order, [gang.count for gang in problem.gangs])
         best = better(problem, fit.packing(), best)

@@ -15,7 +15,7 @@ from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.forecast import Forecast
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
-from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.rules import Races, Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.stranded import mark_stranded
 from gangproof.analysis.verification.suspects import Counting, Suspects
@@ -47,6 +47,8 @@ class Analysis:
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
         self.forecast = Forecast(self)
+        self.races: list[Races] = []
+        """The system's own searches, which later questions continue."""
         self._suspects: Suspects | None = None
         self._alone: dict[str, State] = {}
         self._present: State | None = None

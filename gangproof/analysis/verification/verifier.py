@@ -98,10 +98,10 @@ class _Verifier:
         """The system's own search, if all work ends that may, and if none of that work does."""
         analysis = self._analysis
         assert analysis.profile is not None
-        if not analysis.profile.races:
-            return []
-        make = pkgutil.resolve_name(analysis.profile.races)
-        return [make(each) for each in dict.fromkeys((self._rules, analysis.rules))]
+        if analysis.profile.races and not analysis.races:
+            make = pkgutil.resolve_name(analysis.profile.races)
+            analysis.races = [make(each) for each in dict.fromkeys((self._rules, analysis.rules))]
+        return analysis.races
 
     def _raced(self, question: Question, budget: Budget) -> Result:
         result = self._races[0].answer(question, budget)

@@ -86,7 +86,7 @@ class YuniKornRemedies(Remedies):
             works = (scope.work(gang.name) for gang, _ in failed)
             yield [one_of(scope.resubmit(each, "", Risk.CAUSE)) for each in works if each.is_live and each.owners]
         if len(scope.gangs) > 1 or scope.question is not Question.NEVER_STARTS:
-            yield self.with_restarts(limits := list(self.safeguards()))
+            yield self.with_restarts(limits := list(self._application_limit(for_future_gangs=False)))
             if (top := self._shared_queue) and top.children and "." in top.name and self.restarts:
                 yield self.with_restarts([replace(each, at=partial(self._restarted, each)) for each in limits])
         if scope.question is Question.BELOW_MINIMUM:
@@ -112,11 +112,16 @@ class YuniKornRemedies(Remedies):
         return len({pod.application for pod in inside} - staying), len(staying)
 
     def safeguards(self) -> Iterator[Setting]:
-        """Yield a limit on concurrent applications. Services count too."""
+        """Yield a limit on concurrent applications."""
+        return self._application_limit(for_future_gangs=True)
+
+    def _application_limit(self, *, for_future_gangs: bool) -> Iterator[Setting]:
+        """Services count too. A limit that admits all present applications can only affect future ones."""
         if (top := self._shared_queue) is not None:
             cluster, (batch, staying) = self.scope.cluster, self._running_in(top)
             names = cluster.running_applications(top.name) | {app.counts_as for app in cluster.applications}
-            most = min(len(names) + 1, top.max_applications or len(names) + 1)
+            most = len(names) + (for_future_gangs or len(names) <= staying + 1)
+            most = min(most, top.max_applications or most)
             if most > staying + 1 and batch <= _MAX_SERIALISED:
                 yield Setting(most - staying - 1, partial(self._fewer_applications, top, most), most - staying - 1)
 

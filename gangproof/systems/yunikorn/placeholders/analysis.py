@@ -296,7 +296,11 @@ class Placeholders:
         room = Room(self._now, busy=True)
         claims = [room.claim(name) for name in self._now.left if name not in self._rejected]
         shapes = {shape for claim in claims for shape, _ in claim.asks}
-        return len(shapes) > 1 and bool(room.short_of_nodes(claims, claims))
+        # Under a common maxapplications of 1, an application has no rival while it asks for nodes.
+        gates = {q for c in claims[:1] for q in c.quotas if q.applications == 1 and not q.whose} - room.overrun
+        are_apart = len({self._now.left[claim.name].counts_as for claim in claims}) == len(claims)
+        take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
+        return len(shapes) > 1 and bool(room.short_of_nodes(claims, () if take_turns else claims))
 
     def _behind_reservations(
         self, question: Question, order: Sequence[str], age: int, budget: Budget
