@@ -183,23 +183,24 @@ _shape: Final = functools.lru_cache(maxsize=4096)(Shape)
 
 
 @functools.lru_cache(maxsize=4096)
-def _request(asked: Resources) -> tuple[Resources, bool]:
-    """Return the request with one of ``pods``, and whether it asks for nothing else."""
-    return asked if asked.amount(PODS) else asked + Resources({PODS: 1}), not dimensions(asked)
+def _request(asked: Resources) -> tuple[Resources, tuple[str, ...]]:
+    """Return the request with one of ``pods``, and the other resources that it asks for."""
+    return asked if asked.amount(PODS) else asked + Resources({PODS: 1}), tuple(dimensions(asked))
 
 
 class Task:
     """A pod in the scheduler. ``number`` gives the order of creation."""
 
     __slots__ = (
-        "_shape", "is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role", "spec", "status",
-        "was_evicted",
+        "_shape", "dimensions", "is_best_effort", "job", "name", "node", "nominated", "number", "resreq", "role",
+        "spec", "status", "was_evicted",
     )  # fmt: skip
 
     def __init__(self, spec: TaskSpec, job: Job, number: int) -> None:
         self.spec, self.job, self.number = spec, job, number
         self.name, self.role, self.nominated = spec.name, spec.role, spec.nominated
-        self.resreq, self.is_best_effort = _request(spec.resreq)
+        self.resreq, self.dimensions = _request(spec.resreq)
+        self.is_best_effort = not self.dimensions
         self.status = TaskStatus.PENDING
         self.node, self.was_evicted = "", False
         self._shape: Shape | None = None
@@ -231,6 +232,8 @@ class Job:
 
     ready_task_num: int
     """The number of allocated and succeeded tasks."""
+    waiting_task_num: int
+    """The number of pipelined tasks."""
 
     def __init__(self, spec: JobSpec, number: int) -> None:
         self.spec, self.number = spec, number
@@ -242,7 +245,7 @@ class Job:
         self.allocated: Amounts = {}
         self.pending: Amounts = {}
         self.counts = _NO_TASKS.copy()
-        self.ready_task_num = 0
+        self.ready_task_num = self.waiting_task_num = 0
         self.changes = 0
         """Grows whenever a task is added, is removed or changes its status."""
         self.best_effort_pending = 0
@@ -271,11 +274,6 @@ class Job:
     def in_status(self, status: TaskStatus) -> Iterator[Task]:
         """Yield the tasks with ``status``, in insertion order."""
         return (task for task in self.tasks.values() if task.status is status)
-
-    @property
-    def waiting_task_num(self) -> int:
-        """The number of pipelined tasks."""
-        return self.counts[TaskStatus.PIPELINED]
 
     @property
     def valid_task_num(self) -> int:
@@ -348,14 +346,14 @@ class Job:
         self.changes += 1
         if status in ALLOCATED_STATUS or status is TaskStatus.SUCCEEDED:
             self.ready_task_num += sign
-        waits_for_nothing = status is TaskStatus.PENDING and task.is_best_effort
-        if waits_for_nothing:
-            self.best_effort_pending += sign
-        if status in ALLOCATED_STATUS:
-            change(self.allocated, task.resreq, sign)
+            self.ready_roles[role] = self.ready_roles.get(role, 0) + sign
+            if status in ALLOCATED_STATUS:
+                change(self.allocated, task.resreq, sign)
         elif status is TaskStatus.PENDING:
             change(self.pending, task.resreq, sign)
-        if status in ALLOCATED_STATUS or status is TaskStatus.SUCCEEDED or waits_for_nothing:
-            self.ready_roles[role] = self.ready_roles.get(role, 0) + sign
+            if task.is_best_effort:
+                self.best_effort_pending += sign
+                self.ready_roles[role] = self.ready_roles.get(role, 0) + sign
         elif status is TaskStatus.PIPELINED:
+            self.waiting_task_num += sign
             self.waiting_roles[role] = self.waiting_roles.get(role, 0) + sign

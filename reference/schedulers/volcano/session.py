@@ -80,6 +80,7 @@ class Session:
             p for p, points in everyone if Point.NODE_ORDER in points and _overrides(p, "has_batch_order")
         ]
         self._counting = [p for p in self._everyone if _overrides(p, "allocated")]
+        self._validating = [p for p in self._everyone if _overrides(p, "job_valid")]
         self._victim_order = [p for p in self._everyone if _overrides(p, "victim_queue_order")]
         self._voters = {
             point: [own for tier in self.tiers if (own := [plugin for plugin, _ in tier if plugin in self._at[point]])]
@@ -176,8 +177,9 @@ class Session:
             self.index.touch(task.node)
         for task, node in self.nominations.values() if self.configuration.updates_status else ():
             task.nominated = node
+        started, running = PodGroupPhase.RUNNING, TaskStatus.RUNNING
         for job in self.jobs.values():
-            if job.phase is PodGroupPhase.RUNNING and job.counts[TaskStatus.RUNNING] >= max(job.min_available, 1):
+            if job.phase is started and job.counts[running] >= (job.min_available or 1):
                 continue  # most jobs
             if (phase := job.next_phase()) is PodGroupPhase.RUNNING or self.configuration.updates_status:
                 job.phase = phase
@@ -231,7 +233,7 @@ class Session:
 
     def job_valid(self, job: Job) -> str | None:
         """Return why the job is not tried at all, or None."""
-        return next(filter(None, (p.job_valid(job) for p in self._everyone)), None)
+        return next(filter(None, [p.job_valid(job) for p in self._validating]), None)
 
     def job_ready(self, job: Job) -> bool:
         return all(p.job_ready(job) for p in self.at(Point.JOB_READY))

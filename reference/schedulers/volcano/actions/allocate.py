@@ -262,13 +262,14 @@ class ErrorCache:
 
     def __init__(self, session: Session, tasks: list[Task]) -> None:
         self._session = session
-        shapes: dict[str, set[tuple[Shape, InterPodConstraints]]] = {}
-        for task in tasks:
-            if session.configuration.predicate_error_cache and (task.role or session.is_seed()):
-                shapes.setdefault(task.role, set()).add((task.shape, task.spec.neighbours))
-        self._mixed = {
-            role for role, found in shapes.items() if len(found) > 1 or any(company(pod) for _, pod in found)
-        }
+        first: dict[str, tuple[Shape, InterPodConstraints]] = {}
+        self._mixed: set[str] = set()
+        for task in tasks if session.configuration.predicate_error_cache else ():
+            if task.role or session.is_seed():
+                own = task.shape, task.spec.neighbours
+                if first.setdefault(task.role, own) != own:
+                    self._mixed.add(task.role)
+        self._mixed.update(role for role, (_, pod) in first.items() if company(pod))
         self._errors: dict[str, dict[str, str]] = {}
 
     def best(self, task: Task, domain: str, near: str) -> NodeInfo | None:

@@ -77,7 +77,7 @@ class Preemption:
 
     def within(self, job: Job) -> None:
         """Evict the job's own tasks, until one of its pending tasks finds no node."""
-        exposed = {task.node for task in running_tasks([job])}
+        exposed = {task.node for task in running_tasks([job])} if job.ready_task_num else ()
         for task in reversed(tasks_in_order(self._session, job)):
             statement = Statement(self._session)
             if not self._for_task(statement, task, exposed, own=True):
@@ -87,7 +87,8 @@ class Preemption:
 
     def _for_task(self, statement: Statement, task: Task, exposed: Collection[str], *, own: bool) -> bool:
         """Pipeline the task on the best node on which evictions make room for it, also in its queue."""
-        session, key = self._session, (own, task.role, attempt_key(task))
+        session, rules = self._session, self._session.pre_predicate(task)
+        key = own, task.role, attempt_key(task, has_rules=rules is not None or bool(task.nominated))
         if key in self._failed or not task.spec.preempts:
             return False
         resolvable = candidate_nodes(session, task)
@@ -97,7 +98,6 @@ class Preemption:
         nodes = self._without_cached_errors(task, resolvable)
         # Upstream does not repeat PreFilter, so an eviction frees a host port but lifts no anti-affinity or spread.
         pod = task.spec.neighbours
-        rules = session.pre_predicate(task)
         if rules and pod.host_ports:
             rules = session.around.filter(replace(pod, host_ports=()), task.spec.constraints)
         free = session.with_room(task)

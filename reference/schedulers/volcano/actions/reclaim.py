@@ -63,7 +63,7 @@ class Reclamation:
     def attempt(self, job: Job) -> Statement:
         """Evict tasks of other queues while ``job`` starves. The caller commits or discards the statement."""
         session = self._session
-        statement = Statement(session)
+        statement, failed = Statement(session), self._failed
         tasks = tasks_in_order(session, job)
         while tasks and session.job_starving(job):
             task = tasks.pop()
@@ -71,24 +71,25 @@ class Reclamation:
                 continue
             session.prefiltered.add(task.name)
             if (key := attempt_key(task, has_rules=session.pre_predicate(task) is not None)) not in self._failed:
-                self._refresh()
+                self._refresh(job.queue)
                 if self._for_task(statement, task):
                     self._forget(statement)
                 else:
                     self._failed.add(key)
         if statement.operations:
             self._forget(statement)
+            if not session.job_pipelined(job):
+                self._failed = failed  # the statement is discarded
         return statement
 
     def _forget(self, statement: Statement) -> None:
-        self._failed.clear()
+        self._failed = set()
         for queue in {op.task.job.queue for op in statement.operations} & self._fresh.keys():
             self._stale[queue] = self._fresh.pop(queue)
 
-    def _refresh(self) -> None:
-        while self._stale:
-            queue, nodes = self._stale.popitem()
-            for node in nodes:
+    def _refresh(self, reclaiming: str) -> None:
+        for queue in [each for each in self._stale if each != reclaiming]:
+            for node in self._stale.pop(queue):
                 del self._spare[node][queue]
                 if not self._spare[node]:
                     del self._spare[node]

@@ -85,5 +85,5 @@ class Turns:
 
 def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.PENDING) -> list[Task]:
     """Return the job's tasks with ``status`` in reverse order, for ``pop``."""
-    tasks = list(job.in_status(status))
+    tasks = [task for task in job.tasks.values() if task.status is status]
     return sorted(tasks, key=session.task_key, reverse=True) if tasks[1:] else tasks

@@ -16,10 +16,11 @@ from reference.schedulers.volcano.statement import Statement, StepKind
 
 
 def starving_jobs(session: Session) -> list[Job]:
-    """Return the jobs for which tasks may be evicted."""
+    """Return the jobs for which tasks may be evicted. No plugin starves a job that has its minimum and all tasks."""
     return [
         job
         for job in session.jobs.values()
+        if job.ready_task_num < len(job.tasks) or job.ready_task_num < job.min_available
         if job.phase is not PodGroupPhase.PENDING and session.job_starving(job) and session.job_valid(job) is None
     ]
 
@@ -27,8 +28,9 @@ def starving_jobs(session: Session) -> list[Job]:
 def by_queue(session: Session) -> dict[str, list[Job]]:
     """Return the jobs that have running tasks."""
     found: dict[str, list[Job]] = {}
+    running = TaskStatus.RUNNING
     for job in session.jobs.values():
-        if job.counts[TaskStatus.RUNNING]:
+        if job.counts[running]:
             found.setdefault(job.queue, []).append(job)
     return found
 

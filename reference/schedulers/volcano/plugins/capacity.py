@@ -9,8 +9,8 @@ import functools
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from reference.cluster import MEMORY, PODS, VCORE, Reason
-from reference.schedulers.volcano.amounts import Amounts, change, dimensions
+from reference.cluster import MEMORY, PODS, VCORE, Reason, Resources
+from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import ROOT, Job, Queue, Task, queue_path
 from reference.schedulers.volcano.plugins.plugin import Key, Plugin
 from reference.schedulers.volcano.plugins.proportion import QueueAttr, closed, real_capability
@@ -28,6 +28,7 @@ class Capacity(Plugin):
         self.paths = {name: queue_path(session.queues, name) if hierarchy else (name,) for name in session.queues}
         self._parents = {queue.parent for name, queue in session.queues.items() if name != ROOT} if hierarchy else set()
         self._limits()
+        self._limited = {n: [q for q in path if self.attrs[q].real_capability] for n, path in self.paths.items()}
         for name, queue in session.queues.items():
             attr = self.attrs[name]
             limits = {} if hierarchy else attr.real_capability
@@ -58,16 +59,15 @@ class Capacity(Plugin):
             for name, queue in queues.items():
                 self.attrs[name].real_capability = real_capability(total, guarantees, queue)
             return
+        below: dict[str, Amounts] = {}
+        for name in queues.keys() - {ROOT}:
+            change(below.setdefault(queues[name].parent, {}), queues[name].guarantee)
         for name in sorted(queues, key=lambda q: len(self.paths[q])):
             if name == ROOT:
                 self.attrs[name].real_capability = dict(queues[name].capability)
                 continue
-            beside: Amounts = {}
-            for other, queue in queues.items():
-                if other != ROOT and queue.parent == queues[name].parent:
-                    change(beside, queue.guarantee)
-            above = self.attrs[queues[name].parent].real_capability
-            self.attrs[name].real_capability = real_capability(above, beside, queues[name])
+            above = self.attrs[parent := queues[name].parent].real_capability
+            self.attrs[name].real_capability = real_capability(above, below[parent], queues[name])
 
     # --- orders ---
 
@@ -102,17 +102,18 @@ class Capacity(Plugin):
     def allocatable(self, queue: Queue, task: Task) -> bool:
         if not queue.is_open or queue.name in self._parents:
             return False
-        return all(self._fits(name, task) for name in self.paths[queue.name])
+        return all(self._fits(name, task) for name in self._limited[queue.name])
 
     def preemptive(self, queue: Queue, task: Task) -> bool:
         """Within its real capability, a queue may reclaim for what it deserves of at least one resource."""
         if not queue.is_open or not self._fits(queue.name, task):
             return False
-        return any(
-            attr.allocated.get(name, 0) + task.resreq[name] <= attr.deserved.get(name, 0)
-            for attr in (self.attrs[each] for each in (queue.name, *self._ancestors(queue.name)))
-            for name in dimensions(task.resreq)
-        )
+        for each in (queue.name, *self._ancestors(queue.name)):
+            attr = self.attrs[each]
+            for name in task.dimensions:
+                if attr.allocated.get(name, 0) + task.resreq[name] <= attr.deserved.get(name, 0):
+                    return True
+        return False
 
     def enqueue_refusal(self, job: Job) -> str:
         queues, total = self.session.queues, self.session.total
@@ -120,9 +121,10 @@ class Capacity(Plugin):
             return closed(queues[job.queue])
         if job.queue in self._parents:
             return f"queue {job.queue} is not a leaf"
-        return next(
-            filter(None, (self.attrs[n].refusal(queues[n], job, total) for n in self._by_own_limit(job.queue))), ""
-        )
+        for name in self._by_own_limit(job.queue):
+            if refusal := self.attrs[name].refusal(queues[name], job, total):
+                return refusal
+        return ""
 
     def allocation_refusal(self, queue: Queue, request: Mapping[str, int]) -> Reason | None:
         if not queue.is_open:
@@ -155,11 +157,11 @@ class Capacity(Plugin):
     def reclaimable(self, reclaimer: Task, candidates: Sequence[Task]) -> list[Task] | None:
         """Return the tasks that share a resource with the reclaimer and are borrowed, sparing guarantees."""
         left: dict[str, Amounts] = {}
-        victims, wanted = [], set(dimensions(reclaimer.resreq))
+        victims, wanted = [], set(reclaimer.dimensions)
         for task in self.session.victims_in_order(candidates, reclaimer):
             attr = self.attrs[task.job.queue]
             allocated = left.setdefault(task.job.queue, dict(attr.allocated))
-            if wanted.isdisjoint(dimensions(task.resreq)) or not _keeps_guarantee(allocated, attr, task):
+            if wanted.isdisjoint(task.dimensions) or not _keeps_guarantee(allocated, attr, task):
                 continue
             if self._is_borrowed(task, reclaimer, left):
                 victims.append(task)
@@ -167,15 +169,12 @@ class Capacity(Plugin):
 
     def spare_tasks(self, tasks: Sequence[Task]) -> Sequence[Task]:
         attr = self.attrs[tasks[0].job.queue]
-        if any(attr.allocated.get(name, 0) < least for name, least in attr.guarantee.items()):
+        room = Resources({name: attr.allocated.get(name, 0) - least for name, least in attr.guarantee.items()})
+        if min(room.values(), default=0) < 0:
             return ()
-        kinds = {task.resreq: task for task in tasks}.values()
-        spare = {
-            task.resreq
-            for task in kinds
-            if _keeps_guarantee(attr.allocated, attr, task) and _exceeds(attr.allocated, attr, task)
-        }
-        return [task for task in tasks if task.resreq in spare] if spare else ()
+        above, deserved = _above(attr.allocated, attr), {name for name, amount in attr.deserved.items() if amount}
+        borrowed = (t for t in tasks if not above.isdisjoint(t.dimensions) or deserved.isdisjoint(t.dimensions))
+        return [task for task in borrowed if task.resreq.fits_in_limit(room)]
 
     def _is_borrowed(self, task: Task, reclaimer: Task, left: dict[str, Amounts]) -> bool:
         """Return whether the task's queue, and its ancestors that the reclaimer does not share, exceed their share.
@@ -220,8 +219,9 @@ def _deserves(attr: QueueAttr, task: Task) -> bool:
 
 def _exceeds(allocated: Mapping[str, int], attr: QueueAttr, task: Task) -> bool:
     """Return whether the queue has more than it deserves of one of the task's resources, or deserves none of them."""
-    for name in dimensions(task.resreq):
-        amount = attr.deserved.get(name)
-        if amount is not None and (amount or name not in (VCORE, MEMORY)) and allocated[name] > amount:
-            return True
-    return not _deserves(attr, task)
+    return not _above(allocated, attr).isdisjoint(task.dimensions) or not _deserves(attr, task)
+
+
+def _above(allocated: Mapping[str, int], attr: QueueAttr) -> set[str]:
+    deserved = attr.deserved.items()
+    return {n for n, amount in deserved if allocated.get(n, 0) > amount and (amount or n not in (VCORE, MEMORY))}

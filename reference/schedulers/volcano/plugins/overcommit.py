@@ -25,9 +25,11 @@ class Overcommit(Plugin):
         stated = self.arguments.get("overcommit-factor", _DEFAULT_FACTOR)
         self._factor = stated if Fraction(stated) >= 1 else _DEFAULT_FACTOR
         excess = Fraction(self._factor) - 1
-        self._budget = {name: int(amount * excess) for name, amount in session.total.items()}
-        for node in session.nodes.values():
-            change(self._budget, node.idle)
+        idle = [node.idle for node in session.nodes.values()]
+        self._budget = {
+            name: int(amount * excess) + sum([each.get(name, 0) for each in idle])
+            for name, amount in session.total.items()
+        }
         self._inqueue: Amounts = {}
         for usage in session.usage.values():
             change(self._inqueue, usage.enqueued)

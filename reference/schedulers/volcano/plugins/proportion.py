@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from reference.cluster import NOTHING, PODS, Reason, ReasonCode, Resources
-from reference.framework.reasons import reworded
 from reference.schedulers.volcano.amounts import (
     Amounts,
     Exact,
@@ -74,14 +74,17 @@ class QueueAttr:
     def refusal(self, queue: Queue, job: Job, total: Mapping[str, int]) -> str:
         """Return why the job's minResources exceed the real capability, or "" if they fit."""
         least = job.spec.min_resources or NOTHING
-        for name in dimensions(least):
+        for name, needed in least.items():
+            if needed <= 0 or name == PODS:
+                continue
             if name not in total:
-                text = f"not enqueued: it needs {quantity(name, least[name])} and no node has that resource"
-                return Reason(text, ReasonCode.NO_NODE_FITS, resource=name, needed=least[name], available=0)
-            used, held = self.allocated.get(name, 0) - self.elastic.get(name, 0), self.inqueue.get(name, 0)
-            if name in self.real_capability and least[name] + used + held > self.real_capability[name]:
-                reason = self.over_capability(queue, name, least[name], used, held, total)
-                return reworded(reason, f"not enqueued: {reason}")
+                text = f"not enqueued: it needs {quantity(name, needed)} and no node has that resource"
+                return Reason(text, ReasonCode.NO_NODE_FITS, resource=name, needed=needed, available=0)
+            if (limit := self.real_capability.get(name)) is not None:
+                used, held = self.allocated.get(name, 0) - self.elastic.get(name, 0), self.inqueue.get(name, 0)
+                if needed + used + held > limit:
+                    source = _source(queue, name, limit, total)
+                    return _over_limit("not enqueued: ", queue.name, name, needed, used, held, limit, source)
         return ""
 
     def over_capability(
@@ -89,29 +92,32 @@ class QueueAttr:
     ) -> Reason:
         """Describe a request that exceeds the real capability. ``held`` is reserved by enqueued jobs."""
         limit = self.real_capability[name]
-        if limit == queue.capability.get(name):
-            source = "its capability"
-        elif limit == total.get(name):
-            source = "the whole cluster"
-        else:
-            source = "after the guarantees of other queues"
-        text = (
-            f"it needs {quantity(name, needed)} and queue {queue.name} is limited to {rounded(name, limit)} ({source})"
-        )
-        if taken := [
-            f"{rounded(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount
-        ]:
-            text += f", with {' and '.join(taken)}"
-        return Reason(
-            text,
-            ReasonCode.QUOTA,
-            queue=queue.name,
-            resource=name,
-            needed=needed,
-            available=max(limit - used - held, 0),
-            limit=limit,
-            inqueue=held if needed + used <= limit else 0,
-        )
+        return _over_limit("", queue.name, name, needed, used, held, limit, _source(queue, name, limit, total))
+
+
+def _source(queue: Queue, name: str, limit: int, total: Mapping[str, int]) -> str:
+    if limit == queue.capability.get(name):
+        return "its capability"
+    return "the whole cluster" if limit == total.get(name) else "after the guarantees of other queues"
+
+
+@functools.lru_cache(maxsize=4096)  # each session refuses most jobs as the last one did
+def _over_limit(
+    start: str, queue: str, name: str, needed: int, used: int, held: int, limit: int, source: str
+) -> Reason:
+    text = f"{start}it needs {quantity(name, needed)} and queue {queue} is limited to {rounded(name, limit)} ({source})"
+    if taken := [f"{rounded(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount]:
+        text += f", with {' and '.join(taken)}"
+    return Reason(
+        text,
+        ReasonCode.QUOTA,
+        queue=queue,
+        resource=name,
+        needed=needed,
+        available=max(limit - used - held, 0),
+        limit=limit,
+        inqueue=held if needed + used <= limit else 0,
+    )
 
 
 def closed(queue: Queue) -> Reason:
@@ -228,7 +234,7 @@ class Proportion(Plugin):
         if not queue.is_open:
             return False
         allocated, deserved = self.attrs[queue.name].allocated, self._usable[queue.name]
-        return all(allocated.get(n, 0) + task.resreq[n] <= deserved.get(n, 0) for n in dimensions(task.resreq))
+        return all(allocated.get(n, 0) + task.resreq[n] <= deserved.get(n, 0) for n in task.dimensions)
 
 
 def _is_above(allocated: Amounts, attr: QueueAttr) -> bool:
