@@ -24,7 +24,7 @@ class Profile:
     scheduler: str = "reference.dynamics:Scheduler"
     """A subclass of ``Scheduler``: its admission step, timers and state in the transition model."""
     counting: str = "gangproof.analysis.verification.suspects:Counting"
-    """A class like ``Counting``: the proof that gangs start in every run."""
+    """A ``Proof`` that gangs start in every run."""
     races: str = ""
     """A class like ``Races``, if the system has a search of its own."""
     policy_location: str = ""

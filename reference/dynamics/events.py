@@ -39,6 +39,8 @@ class Action:
     """False if a run may rest although this action is enabled."""
     node: str = ""
     """The node that wins if a BIND's scores are tied."""
+    pods: tuple[tuple[str, str], ...] = ()
+    """For a BIND without subjects, the gang and task group of each request that reaches the scheduler, in order."""
 
 
 @dataclass(frozen=True, slots=True)

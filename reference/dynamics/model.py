@@ -158,6 +158,9 @@ class Model:
             case Event.ENQUEUE:
                 self.before_cycle()
                 return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
+            case Event.BIND if action.pods:
+                self.before_cycle()
+                return self._apply(state, self.scheduler.allocate(self.cluster_of(state), action.pods)).changed()
             case Event.BIND:
                 return self._bind_some(state, action.subjects, action.count, action.node)
             case Event.FINISH:

@@ -75,6 +75,10 @@ class Scheduler:
         """Place a few pods out of turn. ``cluster`` has no other waiting pods."""
         return self.cycle(cluster)
 
+    def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:
+        """Serve single requests, given as gang and task group. A scheduler that sees gangs as a whole serves none."""
+        return Cycle(Placement((), ()))
+
     def tied_nodes(self, state: State) -> Sequence[str]:
         """Return the nodes that a random choice among equal scores may prefer, if that can change who starts."""
         return ()

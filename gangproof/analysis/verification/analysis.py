@@ -18,7 +18,7 @@ from gangproof.analysis.verification.inventory import Inventory, at_worst, may_s
 from gangproof.analysis.verification.rules import Races, Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.stranded import mark_stranded
-from gangproof.analysis.verification.suspects import Counting, Suspects
+from gangproof.analysis.verification.suspects import Proof, Suspects
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
@@ -95,7 +95,7 @@ class Analysis:
         return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
 
     @cached_property
-    def counting(self) -> Counting | None:
+    def counting(self) -> Proof | None:
         """The proof by counting."""
         if self.rules is None:
             return None
@@ -112,7 +112,7 @@ class Analysis:
             return state.has_started(name)
 
         assert self.profile is not None
-        counting: Counting = pkgutil.resolve_name(self.profile.counting)(self.rules, model, starts_alone)
+        counting: Proof = pkgutil.resolve_name(self.profile.counting)(self.rules, model, starts_alone)
         return counting
 
     def suspects(self, budget: Budget, blocked: Collection[str] = ()) -> Suspects:
@@ -128,6 +128,11 @@ class Analysis:
             refused = sorted(self.rules.not_admitted(unknown, found.blocked)) if unknown and self.rules else ()
             self._suspects = replace(found, gangs=(*found.gangs, *refused))
         return self._suspects
+
+    def exposed(self, budget: Budget) -> tuple[str, ...]:
+        """Return the gangs that may have to wait for the timeout of placeholders that block each other."""
+        self._budget = budget
+        return self.counting.exposed if self.counting else ()
 
     @cached_property
     def gap(self) -> Caveat | None:

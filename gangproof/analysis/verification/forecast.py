@@ -160,7 +160,7 @@ class Forecast:
             with contextlib.suppress(Exhausted):
                 turns = Runs(self._model, budget.share(analysis.spare_cycles))
                 self._try_alternatives(turns, state, part, [name for name in names if name not in self.hopeless])
-                exposed = suspects.union(analysis.counting.exposed() if analysis.counting else ())
+                exposed = suspects.union(analysis.exposed(budget))
                 if starting := [name for name in names if name in exposed and name in outcomes.good]:
                     self._explore(turns, state, part, starting, with_pod_orders=True)
         if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
@@ -179,11 +179,9 @@ class Forecast:
     def _shuffle(self, names: set[str], budget: Budget) -> None:
         """Placeholders block each other when room becomes free bit by bit, which the typical orders miss."""
         analysis, cycles = self._analysis, 4 * self._analysis.spare_cycles
-        if names and analysis.counting and cycles >= _CYCLES_PER_RUN:
-            runs, exposed = (
-                Runs(self._model, budget.share(cycles)),
-                sorted(names.intersection(analysis.counting.exposed())),
-            )
+        if names and cycles >= _CYCLES_PER_RUN:
+            runs = Runs(self._model, budget.share(cycles))
+            exposed = sorted(names.intersection(analysis.exposed(budget)))
             with contextlib.suppress(Exhausted):
                 for _ in range(_SHUFFLED_RUNS):
                     if unsettled := [name for name in exposed if not self.outcomes.is_settled(name)]:

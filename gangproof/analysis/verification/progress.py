@@ -14,8 +14,8 @@ from gangproof.analysis.verification.forecast import Outcomes
 from gangproof.analysis.verification.inventory import listed, needs_peers, prefixed, violation
 from gangproof.analysis.verification.parts import isolated, split
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
-from gangproof.analysis.verification.runs import Order, Runs, cause_of, without_arrivals
-from reference.cluster import GangStyle, Reason
+from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs, cause_of, without_arrivals
+from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, State
 from reference.dynamics.workloads import SPARK
@@ -103,7 +103,7 @@ class Progress:
         elif not workloads:
             text = f"{listed(names)} can fail before {'they start' if names[1:] else 'it starts'}"
         elif staged := _staged(self._model, state, workloads):
-            text, already = staged, self._is_in_snapshot(state, workloads)
+            text, already = staged, _is_in_snapshot(self._analysis, state, workloads, self._budget)
         elif rest and rest.timeouts and not self._analysis.forecast.hopeless.issuperset(names):
             text = f"{listed(names)} may not start until a {self._model.timers(state)[0].name} passes"
         return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
@@ -141,56 +141,11 @@ class Progress:
             if (rest := self._runs.rest(each)) and not rest.harmless and not (doubt and rest.optional):
                 if stuck := deadlocked(self._runs, each):
                     if not rest.optional:
-                        return Result.violated(question, self._deadlock(each, stuck))
+                        return Result.violated(question, deadlock_violation(self._analysis, each, stuck, self._budget))
                     doubt = (
                         f"{listed(stuck)} can each hold a part, and then go on only if {condition(self._runs, each)}"
                     )
         return Result(question, Verdict.UNKNOWN, doubt) if doubt else Result(question, Verdict.HOLDS, EVERY_ORDER)
-
-    def in_forecast(self, question: Question) -> Result | None:
-        """Return a deadlock of placeholders, or a gang that its timeout breaks, from the runs behind the outlooks.
-
-        Those runs keep node reservations from one cycle to the next, which the search of interleavings does not.
-        """
-        analysis, forecast = self._analysis, self._analysis.forecast
-        exposed = (
-            [self._rules.inventory.left[name] for name in analysis.counting.exposed()] if analysis.counting else []
-        )
-        may_resume = any(app.is_gang and app.style is GangStyle.SOFT for app in exposed)
-        if not exposed[1:] or (question is Question.BELOW_MINIMUM and not may_resume):
-            return None
-        forecast.examine(analysis.waiting(self._budget), self._budget)
-        for state in {id(each): each for each in forecast.outcomes.bad.values()}.values():
-            if stuck := deadlocked(self._runs, state):
-                if question is Question.DEADLOCK:
-                    return Result.violated(question, self._deadlock(state, stuck))
-                for later, _ in self._runs.past_timeouts(state):
-                    if later.broken:
-                        text = f"{listed(later.broken)} can time out and run below the minimum"
-                        return Result.violated(question, violation(analysis.cluster, text, later.broken, later.steps))
-        return None
-
-    def _deadlock(self, state: State, workloads: Sequence[str]) -> Violation:
-        reasons: dict[str, Reason] = {}
-        for gang in (gang for name in workloads for gang in state.members[name][0] if gang.lacks_pods):
-            held = f"holds {len(gang.pods)} of {gang.status.minimum} pods"
-            is_part = gang.pods and not gang.has_minimum
-            reasons[gang.name] = prefixed(held, cause_of(state, gang.name)) if is_part else cause_of(state, gang.name)
-        already = self._is_in_snapshot(state, workloads)
-        text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
-        text = _staged(self._model, state, workloads) or text
-        return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
-
-    def _is_in_snapshot(self, state: State, workloads: Collection[str]) -> bool:
-        first = self._model.snapshot
-        gangs = {gang.name for name in workloads for gang in state.members[name][0]}
-        is_changed = any(
-            step.event in (Event.BIND, Event.CREATE, Event.ARRIVE) and gangs & {*step.gangs} for step in state.steps
-        )
-        if is_changed or any(first.pods_of(name) != state.pods_of(name) for name in workloads):
-            return False
-        victims = {each.victim for each in self._analysis.present(self._budget).evictions} if state.failed else set()
-        return not any(pod.name in victims for name in workloads for pod in first.pods_of(name))
 
     # Orders of arrival
 
@@ -269,6 +224,38 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
     names = holders(runs.model, state)
     is_mutual = names[1:] and any(pods(runs.alone(state, name), name) > pods(state, name) for name in names)
     return names if is_mutual else []
+
+
+def holding(state: State, name: str) -> Reason:
+    """Return why a gang lacks pods in an idle state, and how many it holds."""
+    gang, cause = state.gangs.get(name), cause_of(state, name)
+    if gang is None or not gang.pods or gang.has_minimum:
+        return cause
+    noun = "placeholders" if all(pod.is_placeholder for pod in gang.pods) else "pods"
+    return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} {noun}", cause)
+
+
+def deadlock_violation(analysis: Analysis, state: State, workloads: Sequence[str], budget: Budget) -> Violation:
+    """Describe the deadlock of these workloads."""
+    gangs = (gang for name in workloads for gang in state.members[name][0] if gang.lacks_pods)
+    reasons = {gang.name: holding(state, gang.name) for gang in gangs}
+    already = _is_in_snapshot(analysis, state, workloads, budget)
+    text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+    text = _staged(analysis.model, state, workloads) or text
+    return violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+
+
+def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str], budget: Budget) -> bool:
+    first = analysis.model.snapshot
+    gangs = {gang.name for name in workloads for gang in state.members[name][0]}
+    is_changed = any(
+        step.event in (Event.BIND, Event.CREATE, Event.ARRIVE) and gangs & {*step.gangs} for step in state.steps
+    )
+    if is_changed or any(first.pods_of(name) != state.pods_of(name) for name in workloads):
+        return False
+    is_lost = any(why is not NOT_SUBMITTED for why in state.failed.values())
+    victims = {each.victim for each in analysis.present(budget).evictions} if is_lost else set()
+    return not any(pod.name in victims for name in workloads for pod in first.pods_of(name))
 
 
 def condition(runs: Runs, state: State) -> str:

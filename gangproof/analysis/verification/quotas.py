@@ -22,6 +22,9 @@ class Quota:
     maximum: Resources
     applications: int | None
 
+    def __hash__(self) -> int:
+        return hash(self.queue)  # the searches look quotas up very often, and a queue has few
+
 
 class Quotas:
     """Finds the quotas that a pod counts against."""

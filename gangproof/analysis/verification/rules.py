@@ -15,7 +15,7 @@ from reference.cluster import NOTHING, Application, Caveat, Resources, total
 
 
 class Races(Protocol):
-    """A system's own search through orders of events that are too fine for ``Runs``. It is built from ``Rules``."""
+    """Shortcuts for orders of events that are too fine for ``Runs``. They are built from ``Rules`` and ``Analysis``."""
 
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide a question other than that about quotas. Raises Exhausted."""

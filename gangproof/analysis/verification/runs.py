@@ -169,10 +169,14 @@ class Runs:
         is_gradual = order is Order.OLDEST_FIRST and len(state.pods_of(names[0])) > 1
         return Action(Event.POD_END if is_gradual else Event.FINISH, (names[0],))
 
-    def past_timeouts(self, state: State) -> Iterator[tuple[State, tuple[str, ...]]]:
-        """Continue a final state through its timeouts. Yield each idle state with the gangs that have timed out."""
+    def past_timeouts(self, state: State, first: str = "") -> Iterator[tuple[State, tuple[str, ...]]]:
+        """Continue a final state through its timeouts, from that of ``first`` if given.
+
+        Yield each idle state with the gangs that have timed out.
+        """
         fired: tuple[str, ...] = ()
         while (rest := self.rest(state)) and (due := [a for a in rest.timeouts if a.subjects[0] not in fired]):
+            due.sort(key=lambda each: each.subjects != (first,))
             fired += due[0].subjects
             for state in self.play(self.step(state, due[0])):  # noqa: B020  # the run goes on from its last state
                 yield state, fired

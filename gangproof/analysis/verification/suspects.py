@@ -7,9 +7,11 @@ and removing it may clear others.
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.inventory import may_stay
@@ -42,7 +44,24 @@ class _Entry:
     has_timer: bool
 
 
-class Counting:
+class Proof(ABC):
+    """A proof by counting. It is built from ``Rules``, the ``Model``, and a test whether a gang starts alone."""
+
+    @abstractmethod
+    def suspects(self, blocked: Collection[str] = ()) -> Suspects:
+        """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start."""
+
+    @cached_property
+    def exposed(self) -> tuple[str, ...]:
+        """The gangs that may have to wait for the timeout of gangs that block each other's placeholders."""
+        return ()
+
+    def can_grow(self, gang: str) -> bool:
+        """Return whether a gang that has started is sure to find room for another pod beside the services."""
+        return False
+
+
+class Counting(Proof):
     """The proof for one snapshot. ``starts_alone`` runs the scheduler on one gang beside the services."""
 
     def __init__(self, rules: Rules, model: Model, starts_alone: Callable[[str], bool]) -> None:
@@ -55,21 +74,17 @@ class Counting:
         self._all = [entries[name] for name in self._now.left if name in entries]
 
     def suspects(self, blocked: Collection[str] = ()) -> Suspects:
-        """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start.
-
-        A gang whose placeholders time out does not keep them, unless it cannot start even after that.
-        """
+        """A gang whose placeholders time out does not keep them, unless it cannot start even after that."""
         found = self._fixed_point(blocked, set(blocked))
         timed = {each.claim.name for each in self._all if each.has_timer}
         return self._fixed_point(blocked, {*blocked, *found.blocked}) if timed & {*found.blocked} else found
 
+    @cached_property
     def exposed(self) -> tuple[str, ...]:
-        """Return the gangs that may have to wait for the timeout of gangs that block each other's placeholders."""
         timed = {each.claim.name for each in self._all if each.has_timer}
         return self._fixed_point((), timed).gangs if timed else ()
 
     def can_grow(self, gang: str) -> bool:
-        """Return whether a gang that has started is sure to find room for another pod beside the services."""
         app, workload = self._now.left[gang], self._state.gangs[gang].workload
         pods = [pod for pod in self._state.pods_of(workload) if pod.name not in self._fixed]
         claim = replace(self._room.claim(gang, lambda group: max(group.min_member, 1)), bound=pods)

@@ -100,7 +100,7 @@ class _Verifier:
         assert analysis.profile is not None
         if analysis.profile.races and not analysis.races:
             make = pkgutil.resolve_name(analysis.profile.races)
-            analysis.races = [make(each) for each in dict.fromkeys((self._rules, analysis.rules))]
+            analysis.races = [make(each, analysis) for each in dict.fromkeys((self._rules, analysis.rules))]
         return analysis.races
 
     def _raced(self, question: Question, budget: Budget) -> Result:
@@ -109,8 +109,6 @@ class _Verifier:
             if self._races[1].answer(question, budget.renewed()).verdict is not Verdict.HOLDS:
                 text = f"it holds if {listed(self._uncertain, 'ends', 'end')}, but that work may keep its resources"
                 return Result(question, Verdict.UNKNOWN, text, caveats=result.caveats)
-        if result.verdict is Verdict.HOLDS and question is not Question.NEVER_STARTS:
-            return Progress(self._analysis, budget.renewed()).in_forecast(question) or result
         return result
 
 

@@ -13,7 +13,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from gangproof.analysis.support import unhealthy_nodes
-from gangproof.analysis.verification.suspects import Suspects
+from gangproof.analysis.verification.suspects import Proof, Suspects
 from gangproof.systems.kueue.contest import Entry
 from gangproof.systems.kueue.room import QuotaRoom, Rival
 from gangproof.systems.kueue.rules import KueueRules
@@ -24,7 +24,7 @@ from reference.dynamics import Model
 from reference.framework.scores import HOSTNAME
 
 
-class KueueCounting:
+class KueueCounting(Proof):
     """The proof for one snapshot. ``starts_alone`` runs both schedulers on one gang beside the services."""
 
     def __init__(self, rules: KueueRules, model: Model, starts_alone: Callable[[str], bool]) -> None:
@@ -37,10 +37,6 @@ class KueueCounting:
         }
         config = self._contest.settings.pods_ready
         self._blocks = config is not None and config.block_admission
-
-    def exposed(self) -> tuple[str, ...]:
-        """Kueue has no placeholders that could block each other."""
-        return ()
 
     def suspects(self, blocked: Collection[str] = ()) -> Suspects:
         """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start."""
@@ -63,10 +59,6 @@ class KueueCounting:
             tuple(name for name in waiting if name in stuck),
             tuple(sorted(holders)),
         )
-
-    def can_grow(self, gang: str) -> bool:
-        """Return False: an admitted Workload has a fixed size, and only a run shows whether its other pods fit."""
-        return False
 
     def _may_hold(self, name: str) -> bool:
         """Return whether it can have some pods and still be unable to finish."""

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age, seen_gangs
-from reference.cluster import Cluster, GangStyle, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed
@@ -19,8 +19,8 @@ from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
+from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
-from reference.schedulers.yunikorn.current.gangs import StepKind
 from reference.schedulers.yunikorn.current.snapshot import start
 from reference.schedulers.yunikorn.options import Options
 
@@ -34,10 +34,7 @@ class YuniKornScheduler(Scheduler):
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
-        reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
-        refuse_too_many_pods(reduced)
-        check_names(NAME, self.options, ["node_order"])
-        run = start(reduced, Options.of(reduced, self.options).node_order)
+        run, dropped = self._core(cluster)
         if isinstance(memory, Reservations):
             memory.restore(run)
         else:
@@ -55,6 +52,20 @@ class YuniKornScheduler(Scheduler):
             rejected={name: run.why(name) for name, gang in run.ended.items() if gang.rejected},
             memory=Reservations.of(run),
         )
+
+    def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:
+        """The shim creates placeholders one by one, so the core may get those of several gangs in any order."""
+        run, dropped = self._core(cluster)
+        served = Counter((name, group, node) for name, group in pods if (node := _allocated(run, name, group)))
+        partial = tuple(Assignment(*cell, count) for cell, count in served.items())
+        reserving = frozenset(name for name, gang in run.gangs.items() if gang.unreserved)
+        return Cycle(Placement((), (), partial=partial), dropped, reserving=reserving)
+
+    def _core(self, cluster: Cluster) -> tuple[Gangs, tuple[Caveat, ...]]:
+        reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
+        refuse_too_many_pods(reduced)
+        check_names(NAME, self.options, ["node_order"])
+        return start(reduced, Options.of(reduced, self.options).node_order), dropped
 
     def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
         found: dict[str, tuple[str, ...]] = {}
@@ -129,6 +140,11 @@ class YuniKornScheduler(Scheduler):
         # The shim asks for the real pods a second later, so other gangs see the free room first.
         later = Counter(gang.waiting) + Counter(gang.uncreated) + Counter(pod.task_group for pod in gang.pods)
         return state.with_gangs([refreshed(replace(gang, pods=(), waiting={}, uncreated=later, is_resumed=True), {})])
+
+
+def _allocated(run: Gangs, name: str, group: str) -> str:
+    """Allocate one pod if the core allows it, and return its node."""
+    return next(reversed(run.gangs[name].bound.values())).node if run.allocate(name, group) else ""
 
 
 def _equal_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:

@@ -49,7 +49,7 @@ class Allocations:
             if (has_rules or foreign.neighbours.anti_affinity) and foreign.node in self._nodes.index:
                 self._nodes.around.change(foreign.node, foreign.neighbours, 1)
         self._quotas = {name: room.quotas.of(app.queue, app.user) for name, app in self.apps.items()}
-        self._used: defaultdict[Quota, Counter[str]] = defaultdict(Counter)
+        self._used: defaultdict[Quota, dict[str, int]] = defaultdict(lambda: defaultdict(int))
         self._started: defaultdict[Quota, Counter[str]] = defaultdict(Counter)
         self.counts = {name: [0] * len(app.task_groups) for name, app in self.apps.items()}
         self.moves: list[Move] = []
@@ -69,6 +69,7 @@ class Allocations:
             ]
             for name, pods in now.pods.items()
         }
+        self._settled = now.services - self.apps.keys()
         for pods in self.pods.values():
             self._count(pods, 1)
 
@@ -76,9 +77,12 @@ class Allocations:
         for pod in pods:
             (self._nodes.take if sign > 0 else self._nodes.give)(pod.node, pod.size, pod.neighbours)
             for quota in pod.quotas:
-                used, started = self._used[quota], self._started[quota]
-                for name in quota.maximum:
-                    used[name] += sign * pod.size.amount(name)
+                used = self._used[quota]
+                for name, amount in pod.size.items():
+                    used[name] += sign * amount
+                if quota.applications is None:
+                    continue
+                started = self._started[quota]
                 started[pod.application] += sign
                 if not (pod.application and started[pod.application]):
                     del started[pod.application]
@@ -119,13 +123,17 @@ class Allocations:
                 self.pods[move.gang] = self.ended.pop(move.gang)
                 self._count(self.pods[move.gang], 1)
 
+    def active(self) -> list[str]:
+        """Return the owners of pods, without the services that ask for no more."""
+        return [name for name in self.pods if name not in self._settled]
+
     def can_finish(self, name: str) -> bool:
         """Return whether an owner of pods has its minimum and is not a service."""
         return name not in self._now.services and self.is_whole(name)
 
     def holders(self) -> list[str]:
         """Return the gangs that hold a part of their minimum."""
-        return sorted(name for name in self.pods if not self.is_whole(name))
+        return sorted(name for name in self.pods if name in self._now.waiting and not self.is_whole(name))
 
     def is_whole(self, name: str) -> bool:
         """Return whether an owner of pods has its minimum."""
@@ -192,7 +200,7 @@ class Allocations:
 
     def is_stuck(self) -> bool:
         """Return whether no owner of pods can finish or grow."""
-        return not any(self.can_finish(name) or any(self.requests(name)) for name in self.pods)
+        return not any(self.can_finish(name) or any(self.requests(name)) for name in self.active())
 
     def has_timer(self, name: str) -> bool:
         """Return whether the gang reserves with placeholders. One that already runs real pods never times out."""

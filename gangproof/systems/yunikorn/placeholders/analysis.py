@@ -8,18 +8,20 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.inventory import listed
+from gangproof.analysis.verification.inventory import has_minimum, listed
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
 from gangproof.systems.yunikorn.placeholders import search
-from gangproof.systems.yunikorn.placeholders.allocations import Allocations, Move
-from gangproof.systems.yunikorn.placeholders.replay import Replay
+from gangproof.systems.yunikorn.placeholders.allocations import Allocations
+from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses
 from gangproof.systems.yunikorn.rules import YuniKornRules
-from reference.cluster import Caveat, GangStyle, ReasonCode, SortPolicy
+from reference.cluster import Caveat, GangStyle, SortPolicy
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
+from reference.dynamics import Gang, State
+from reference.schedulers.yunikorn.current.batch import NAME
 
 MAX_PERMUTED: Final = 4
 """Up to this many gangs, every order of arrival is run with node reservations."""
@@ -33,21 +35,20 @@ _HOLDS: Final = {
 class Placeholders:
     """The analysis of one snapshot. Its questions share the intermediate results."""
 
-    def __init__(self, rules: YuniKornRules) -> None:
+    def __init__(self, rules: YuniKornRules, analysis: Analysis | None = None) -> None:
+        self._analysis = analysis or Analysis(rules.inventory.cluster, NAME)
+        self._witnesses = Witnesses(self._analysis, rules.inventory)
         self._rules, self._now, self._room = rules, rules.inventory, Room(rules.inventory)
         self._resumed = {n for n in self._now.holders if not all(pod.is_placeholder for pod in self._now.pods[n])}
         self._claims = {name: self._claim(name) for name in self._now.waiting}
         self._tight = self._room.blockable(list(self._claims.values()))
         """The gangs that counting cannot prove to fit on their own."""
         self._rejected: set[str] = set()
-        self._unreplayed = False
-        self._refuted: set[tuple[Question, tuple[Move, ...]]] = set()
-        """The runs that did not replay. Different orders of requests often make the same moves."""
-        self._unhindered: set[tuple[Sequence[str], int]] = set()
-        """The orders and ages with which no gang waits behind a reservation."""
+        self._unreplayed = self._was_stuck = False
         self._answers: dict[Question, Result] = {}
-        self._replay: Replay | None = None
-        self._hopeless = list(self._try_alone())
+        self._hopeless: list[Violation] | None = None
+        self._harmless: set[tuple[str, ...]] = set()
+        """The competitors that no greedy order gets stuck."""
 
     def _claim(self, name: str) -> Claim:
         reserves = self._now.left[name].is_gang and name not in self._resumed
@@ -60,18 +61,16 @@ class Placeholders:
         return self._answers[question]
 
     def _answer(self, question: Question, budget: Budget) -> Result:
+        if self._hopeless is None:
+            self._hopeless = list(self._try_alone(budget))
         if question is Question.NEVER_STARTS and self._hopeless:
             return Result.violated(question, *self._hopeless)
         found = self._search(question, budget)
         if not found and question is Question.NEVER_STARTS:
             found = [_until_timeout(each) for each in self._fatal_deadlocks(budget)]
-        if not found and question is not Question.NEVER_STARTS and self._may_reserve:
-            names = tuple(self._now.left)
-            orders = itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]
-            # The asks of a gang that holds placeholders may be old enough to reserve.
-            may_be_old = self._now.holders and len(names) <= MAX_EXPLORED_GANGS
-            runs = itertools.product(orders, (0, RESERVATION_DELAY_MS + 1) if may_be_old else (0,))
-            found = next(filter(None, (self._behind_reservations(question, *run, budget) for run in runs)), [])
+        if not found and question is not Question.NEVER_STARTS:
+            violations = (self._witnesses.violation(question, each, budget) for each in self._samples(question, budget))
+            found = list(itertools.islice(filter(None, violations), 1))
         if found:
             return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
         self._require_exact_placeholders()
@@ -93,32 +92,18 @@ class Placeholders:
 
     # Counting
 
-    def _drained(self) -> Replay:
-        """Return a core in which only the services run. It is reused, unless they may have grown or shrunk."""
-        staying = set(self._now.staying)
-        if self._replay is None or (staying and self._rules.evicts()) or not staying.isdisjoint(self._now.coming):
-            self._replay = Replay(self._now, [*self._now.running, *self._now.holders])
-        else:
-            self._replay.restart()
-        return self._replay
-
-    def _try_alone(self) -> Iterator[Violation]:
+    def _try_alone(self, budget: Budget) -> Iterator[Violation]:
         """Yield the gangs that the core rejects, or does not start beside nothing but the services."""
         fair = {queue.name for queue in self._now.cluster.queues if queue.sort_policy is SortPolicy.FAIR}
         for name, app in self._now.waiting.items():
             if name not in self._now.pods and (name in self._tight or (app.is_gang and app.queue in fair)):
-                replay = self._drained()
-                for wave in ([each for each in self._now.coming if each != name], [name]):
-                    replay.arrive(wave)
-                    replay.run.decide()
-                if self._now.services - {name} and self._rules.evicts():
-                    replay.wait()
-                if name in replay.run.ended:
+                state = self._witnesses.alone(name, budget)
+                if name in state.failed:
                     self._rejected.add(name)
-                    yield self._now.violation(f"YuniKorn rejects {name}", {name: replay.why(name)}, in_snapshot=True)
-                elif not replay.has_started(name):
+                    yield self._now.violation(f"YuniKorn rejects {name}", {name: state.failed[name]}, in_snapshot=True)
+                elif not (state.has_started(name) or _is_enough(state.gangs[name])):
                     text = f"{name} does not start even after all other work has finished"
-                    yield self._now.violation(text, {name: replay.why(name)}, replay.steps)
+                    yield self._witnesses.about(text, state, [name])
 
     @cached_property
     def _divisible(self) -> list[Claim]:
@@ -192,9 +177,15 @@ class Placeholders:
             services = [pod for name in coming for pod in search.pods_of(self._state, name)]
             for gangs in dict.fromkeys(each for claims in goals for each in self._competitors(claims)):
                 orders = (services + each for each in search.greedy(self._state, gangs))
-                if covered.isdisjoint(gangs) and (violation := self._first(question, orders, budget)):
+                is_open = covered.isdisjoint(gangs) and (
+                    question is Question.NEVER_STARTS or gangs not in self._harmless
+                )
+                self._was_stuck = False
+                if is_open and (violation := self._first(question, orders, budget)):
                     found.append(violation)
                     covered.update(violation.reasons)
+                if is_open and not self._was_stuck:
+                    self._harmless.add(gangs)
         except Exhausted:
             if not found:
                 raise
@@ -224,12 +215,13 @@ class Placeholders:
         state = self._state
         for requests in orders:
             search.play(state, requests, budget)
+            self._was_stuck |= bool(state.holders())
             if state.affected(question):
                 # The same holdings, requested gang by gang, are easier to read.
                 shorter = sorted((move.gang, move.group) for move in state.moves if move.gang in state.pods)
                 for each in (shorter, requests):
                     search.play(state, each, budget)
-                    if violation := self._confirmed(question):
+                    if violation := self._confirmed(question, budget):
                         return violation
         return None
 
@@ -238,7 +230,7 @@ class Placeholders:
         if len({*now.left, *now.running}) > MAX_EXPLORED_GANGS:
             raise Exhausted(TOO_LARGE)
         for _ in search.explore(self._state, budget):
-            if violation := self._confirmed(question):
+            if violation := self._confirmed(question, budget):
                 return [violation]
         if self._unreplayed:
             self._require_exact_placeholders()
@@ -256,35 +248,21 @@ class Placeholders:
             return True
         return any(self._state.may_preempt(self._rules) for _ in search.explore(self._state, budget))
 
-    def _confirmed(self, question: Question) -> Violation | None:
-        """Return the violation in the current state, if it has one and the reference scheduler reaches it."""
+    def _confirmed(self, question: Question, budget: Budget) -> Violation | None:
+        """Return the violation in the current state, if it has one and the model reaches it."""
         gangs, moves = self._state.affected(question), self._state.moves
         if not gangs:
             return None
-        if (run := (question, tuple(moves))) in self._refuted:
-            self._unreplayed = True
-            return None
-        finished = [move.gang for move in itertools.takewhile(lambda move: move.event is Event.FINISH, moves)]
-        is_drained = len(finished) + len(self._now.staying) == len(self._now.pods)
-        replay = self._drained() if is_drained else Replay(self._now, finished)
-        is_stuck = replay.follow(moves[len(finished) :]) and replay.stays_stuck(gangs)
-        violation = self._violation(question, replay, gangs, len(moves) == len(finished)) if is_stuck else None
-        if violation is None:
-            self._unreplayed = True
-            self._refuted.add(run)
-        return violation
-
-    def _violation(self, question: Question, replay: Replay, gangs: Sequence[str], already: bool) -> Violation | None:
-        if question is Question.BELOW_MINIMUM:
-            name = min(gangs, key=lambda name: self._now.left[name].placeholder_timeout_seconds)
-            reason = replay.resume(name)
-            text = f"{name} can time out and run without its minimum (Soft)"
-            return self._now.violation(text, {name: reason}, replay.steps) if reason else None
-        if question is Question.DEADLOCK:
-            text = f"{listed(gangs)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
-        else:
+        state, violation = self._witnesses.after(moves, sorted({*gangs, *self._state.holders()}), budget), None
+        if question is not Question.NEVER_STARTS:
+            violation = self._witnesses.violation(question, state, budget)
+        elif all(n in state.gangs and len(state.gangs[n].pods) == len(self._state.pods.get(n, ())) for n in gangs):
             text = f"{listed(gangs)} can wait forever, even after all other work has finished"
-        return self._now.violation(text, {name: replay.why(name) for name in gangs}, replay.steps, in_snapshot=already)
+            violation = self._witnesses.about(
+                text, state, gangs, in_snapshot=all(m.event is Event.FINISH for m in moves)
+            )
+        self._unreplayed |= violation is None
+        return violation
 
     # Node reservations
 
@@ -302,31 +280,17 @@ class Placeholders:
         take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
         return len(shapes) > 1 and bool(room.short_of_nodes(claims, () if take_turns else claims))
 
-    def _behind_reservations(
-        self, question: Question, order: Sequence[str], age: int, budget: Budget
-    ) -> list[Violation]:
-        """Submit the gangs in order, and run with reservations until no more work can finish."""
-        if (order, age) in self._unhindered:
-            return []
-        replay = Replay(self._now, ())
-        replay.run.partition.set_clock(age)
-        replay.arrive(order)
-        replay.wait()
-        while running := replay.running():
-            budget.spend()
-            replay.finish(running)
-            replay.wait()
-        reasons = ((name, replay.run.why(name)) for name, gang in replay.run.gangs.items() if gang.bound)
-        behind = {name: str(why.details["holder"]) for name, why in reasons if why.code is ReasonCode.NODE_RESERVED}
-        if not behind:
-            self._unhindered.add((order, age))
-        for name, other in behind.items():
-            if question is Question.DEADLOCK and other != name and other in replay.run.gangs:
-                text = f"{name} can hold a part while {other} reserves the node that it needs"
-                return [self._now.violation(text, {each: replay.why(each) for each in (name, other)}, replay.steps)]
-            if question is Question.BELOW_MINIMUM and self._soft([self._claims[name]]):
-                return list(filter(None, [self._violation(question, replay, [name], False)]))
-        return []
+    def _samples(self, question: Question, budget: Budget) -> Iterator[State]:
+        """Yield states at rest of runs in which asks reserve nodes, which the shortcuts leave out."""
+        analysis, names = self._analysis, tuple(self._now.left)
+        if question is Question.BELOW_MINIMUM and not self._soft(self._divisible):
+            return
+        if len(names) <= MAX_EXPLORED_GANGS and self._may_reserve:
+            for order in itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]:
+                yield from self._witnesses.in_order(order, budget)
+        if self._may_reserve or analysis.exposed(budget)[1:]:
+            analysis.forecast.examine(analysis.waiting(budget), budget)
+            yield from {id(each): each for each in analysis.forecast.outcomes.bad.values()}.values()
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:
@@ -344,6 +308,11 @@ class Placeholders:
         timeouts = {self._now.left[claim.name].placeholder_timeout_seconds for claim in self._suspects}
         if question is Question.BELOW_MINIMUM and len(timeouts) > 1:
             yield Caveat("placeholderTimeoutInSeconds", "the timeouts differ, and any may expire first in this model")
+
+
+def _is_enough(gang: Gang) -> bool:
+    """The shortcuts ask for the minimum, and the model's own searches for the pods that a workload needs beyond it."""
+    return has_minimum(gang.status, gang.pods) or bool(gang.pods and not gang.definition.is_gang)
 
 
 def _until_timeout(deadlock: Violation) -> Violation:

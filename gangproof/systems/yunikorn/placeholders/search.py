@@ -21,7 +21,7 @@ def play(state: Allocations, requests: Requests, budget: Budget) -> None:
     """Finish the snapshot's running work, make the requests, and then let every gang finish that can."""
     budget.spend()
     state.rewind(next((i for i, move in enumerate(state.moves) if move.event is not Event.FINISH), len(state.moves)))
-    for name in [name for name in state.pods if state.can_finish(name)]:
+    for name in [name for name in state.active() if state.can_finish(name)]:
         state.apply(Move(Event.FINISH, name))
     for name, group in requests:
         if move := state.request(name, group):
@@ -30,7 +30,7 @@ def play(state: Allocations, requests: Requests, budget: Budget) -> None:
         stuck, moves = set[str](), -1  # a gang that finds no room waits until the others are done
         while moves < len(state.moves):
             moves = len(state.moves)
-            for name in [name for name in state.pods if name not in stuck]:
+            for name in [name for name in state.active() if name not in stuck]:
                 if state.can_finish(name):
                     state.apply(Move(Event.FINISH, name))
                 elif move := next(state.requests(name), None):

@@ -292,7 +292,10 @@ class Gangs:
         for leaf in self.partition.queues.values():
             preempts = can_preempt(self.partition, leaf)
             asks = (ask for app in leaf.waiting for ask in app.waiting)
-            unlike = {(a.created, a.preemption_checked, a.triggered_preemption, a.can_preempt, a.required_node): a for a in asks}
+            unlike = {
+                (a.created, a.preemption_checked, a.triggered_preemption, a.can_preempt, a.required_node): a
+                for a in asks
+            }
             for ask in unlike.values():
                 if ask.created + RESERVATION_DELAY_MS >= now:
                     yield ask.created + RESERVATION_DELAY_MS + 1

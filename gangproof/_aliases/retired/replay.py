@@ -1,4 +1,4 @@
-"""Run a candidate counterexample on the reference scheduler, and describe what happens there."""
+"""The released ``Replay``, which drives YuniKorn's core without the controllers."""
 
 from __future__ import annotations
 

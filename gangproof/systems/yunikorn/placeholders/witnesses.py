@@ -1,0 +1,138 @@
+"""Follows the orders that the search proposes in the transition model, which alone decides what happens in them."""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import replace
+from functools import cached_property
+
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.inventory import Inventory, violation
+from gangproof.analysis.verification.progress import deadlock_violation, deadlocked, holding
+from gangproof.analysis.verification.results import Question, Violation
+from gangproof.analysis.verification.runs import Runs, without_arrivals
+from gangproof.systems.yunikorn.placeholders.allocations import Move
+from gangproof.systems.yunikorn.reservations import Reservations
+from reference.cluster import GangStyle, Reason, ReasonCode
+from reference.dynamics import Action, Event, State
+
+
+class Witnesses:
+    """Runs in which the work ends that ``now`` counts as running, and its services stay. Methods raise Exhausted."""
+
+    def __init__(self, analysis: Analysis, now: Inventory) -> None:
+        self._analysis, self._model, self._now = analysis, analysis.model, now
+        self._ends: dict[tuple[tuple[Move, ...], tuple[str, ...]], State] = {}
+
+    # Runs
+
+    def after(self, moves: Sequence[Move], arriving: Sequence[str], budget: Budget) -> State:
+        """Return the state at rest after those of the moves that the model allows, and these arrivals."""
+        if (key := (tuple(moves), tuple(arriving))) not in self._ends:
+            runs, state = Runs(self._model, budget), self._first
+            for event, own in itertools.groupby(moves, lambda move: move.event):
+                state = self._follow(runs, state, event, list(own))
+            self._ends[key] = self._at_rest(runs, runs.submit(state, arriving))
+        return self._ends[key]
+
+    def alone(self, name: str, budget: Budget) -> State:
+        """Return the state after a gang has arrived beside nothing but the services."""
+        runs, now = Runs(self._model, budget), self._now
+        others = self._workloads(self._first, [*now.running, *now.holders]) - {self._workload_of(name)}
+        state = self._freed(self._finished(runs, self._first, now.running).without_workloads(others))
+        if coming := [each for each in now.coming if each != name]:
+            state = runs.settle(runs.submit(state, coming))
+        return runs.settle(without_arrivals(runs.submit(state, [name])))
+
+    def in_order(self, names: Sequence[str], budget: Budget) -> Iterator[State]:
+        """Yield the states at rest after gangs have arrived in this order, while the running work goes on."""
+        runs = Runs(self._model, budget)
+        # The asks of a gang that holds placeholders may be old enough to reserve nodes.
+        for waited in dict.fromkeys((frozenset[str](), frozenset(self._now.holders))):
+            yield self._at_rest(runs, runs.submit(replace(self._first, memory=Reservations(waited)), names))
+
+    @cached_property
+    def _first(self) -> State:
+        return self._model.unsubmitted()
+
+    @cached_property
+    def _homes(self) -> dict[str, str]:
+        state = self._model.snapshot
+        return {pod.name: name for name in state.members for pod in state.pods_of(name)}
+
+    def _workload_of(self, gang: str) -> str:
+        return self._model.snapshot.gangs[gang].workload
+
+    def _workloads(self, state: State, owners: Collection[str]) -> set[str]:
+        found = {self._homes.get(pod.name, "") for name in owners for pod in self._now.pods.get(name, ())}
+        return found | {state.gangs[name].workload for name in owners if name in state.gangs}
+
+    def _follow(self, runs: Runs, state: State, event: Event, moves: Sequence[Move]) -> State:
+        names = list(dict.fromkeys(move.gang for move in moves))
+        if event is Event.FINISH:
+            return self._freed(self._finished(runs, state, names))
+        if event is Event.BIND:
+            pods = tuple((move.gang, self._now.left[move.gang].task_groups[move.group].name) for move in moves)
+            return runs.step(self._model.controllers.create(runs.submit(state, names)), Action(event, pods=pods))
+        for timer in (each for each in self._model.timers(state) if each.gang in names):
+            state = self._model.expire(state, timer)
+        return state
+
+    def _finished(self, runs: Runs, state: State, owners: Collection[str]) -> State:
+        wanted = self._workloads(state, owners) - self._workloads(state, self._now.services)
+        names = tuple(each.subjects[0] for each in self._model.endings(state) if each.subjects[0] in wanted)
+        return runs.step(state, Action(Event.FINISH, names)) if names else state
+
+    def _freed(self, state: State) -> State:
+        for timer in (each for each in self._model.timers(state) if each.is_harmless):
+            state = self._model.expire(state, timer)
+        return state.changed()
+
+    def _at_rest(self, runs: Runs, first: State) -> State:
+        for state in runs.play(first):
+            if (rest := runs.rest(state)) and not rest.harmless:
+                if self._workloads(state, self._now.services) >= {each.subjects[0] for each in rest.optional}:
+                    break
+        return state
+
+    # What a state at rest shows
+
+    def violation(self, question: Question, state: State, budget: Budget) -> Violation | None:
+        """Return a deadlock, or for the other question a Soft gang that runs without its reservation."""
+        runs, reserving = Runs(self._model, budget), _reserving(state)
+        if question is Question.BELOW_MINIMUM:
+            soft = [name for name in reserving if state.gangs[name].definition.style is GangStyle.SOFT]
+            name = min(soft, key=lambda name: state.gangs[name].definition.placeholder_timeout_seconds, default="")
+            return self._resumed(runs, state, name) if name else None
+        if stuck := deadlocked(runs, state):
+            return deadlock_violation(self._analysis, state, stuck, budget)
+        for name, gang in state.gangs.items():
+            if gang.pods and not gang.has_started and (cause := holding(state, name)).code is ReasonCode.NODE_RESERVED:
+                if (other := str(cause.details["holder"])) != name and other in state.gangs:
+                    text = f"{name} can hold a part while {other} reserves the node that it needs"
+                    return self.about(text, state, (name, other))
+        return None
+
+    def about(self, text: str, state: State, gangs: Iterable[str], *, in_snapshot: bool = False) -> Violation:
+        """Return a violation that says what stops each of these gangs."""
+        reasons = {name: holding(state, name) for name in gangs}
+        return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=in_snapshot)
+
+    def _resumed(self, runs: Runs, first: State, name: str) -> Violation | None:
+        cause, minimum = holding(first, name), first.gangs[name].status.minimum
+        for state, _ in runs.past_timeouts(first, name):
+            if (gang := state.gangs.get(name)) and gang.runs_pods:
+                outcome = f"runs {len(gang.pods)} of {minimum} pods"
+                outcome = "starts pod by pod, without a reservation" if gang.has_minimum else outcome
+                details = {**cause.details, "cause": cause.code.value}
+                text = f"{outcome} after its Soft timeout. Until then it {cause}"
+                reasons = {name: Reason(text, ReasonCode.PLACEHOLDER_TIMEOUT, **details)}
+                text = f"{name} can time out and run without its minimum (Soft)"
+                return violation(self._analysis.cluster, text, reasons, state.steps)
+        return None
+
+
+def _reserving(state: State) -> list[str]:
+    return sorted(name for name, gang in state.gangs.items() if gang.left and any(p.is_placeholder for p in gang.pods))
