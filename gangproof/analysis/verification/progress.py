@@ -222,8 +222,8 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
         return len(state.pods_of(name)), -uncreated
 
     names = holders(runs.model, state)
-    is_mutual = names[1:] and any(pods(runs.alone(state, name), name) > pods(state, name) for name in names)
-    return names if is_mutual else []
+    alone = ((name, runs.alone(state.without_workloads({*names} - {name}), name)) for name in names)
+    return sorted(names) if names[1:] and any(pods(each, name) > pods(state, name) for name, each in alone) else []
 
 
 def holding(state: State, name: str) -> Reason:
@@ -272,6 +272,8 @@ def condition(runs: Runs, state: State) -> str:
 def _staged(model: Model, state: State, names: Sequence[str]) -> str:
     """Describe workloads that each lack only their essential pod. Empty if any is in another situation."""
     workloads = [model.workloads[name] for name in names if state.pods_of(name)]
+    if any(pod.is_placeholder for name in names for pod in state.pods_of(name)):
+        return ""
     if not workloads or not all(
         each.kind and not any(map(each.is_essential, state.pods_of(each.name))) for each in workloads
     ):

@@ -40,7 +40,7 @@ class Witnesses:
     def alone(self, name: str, budget: Budget) -> State:
         """Return the state after a gang has arrived beside nothing but the services."""
         runs, now = Runs(self._model, budget), self._now
-        others = self._workloads(self._first, [*now.running, *now.holders]) - {self._workload_of(name)}
+        others = self._workloads(self._first, {*now.running, *now.holders} - now.services) - {self._workload_of(name)}
         state = self._freed(self._finished(runs, self._first, now.running).without_workloads(others))
         if coming := [each for each in now.coming if each != name]:
             state = runs.settle(runs.submit(state, coming))
