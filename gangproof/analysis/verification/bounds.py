@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
-from functools import cache, cached_property, partial
+from functools import cache, cached_property, lru_cache, partial
 from typing import Final
 
 from gangproof.analysis.verification.inventory import Inventory
@@ -79,6 +79,7 @@ class Room:
         self._fixed = cluster.running if busy else tuple(p for n in inventory.staying for p in inventory.pods[n])
         self._used = self.quotas.usage(self._fixed)
         self.overrun = self.quotas.overrun()
+        self._has_gates = any(q.max_applications or any(n.applications for n in q.limits) for q in cluster.queues)
         free = replace(cluster, running=self._fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
         competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
@@ -188,9 +189,18 @@ class Room:
         """``taken`` gives the demand of a whole claim and of its smallest pod."""
         groups: dict[Quota | None, list[tuple[int, str]]] = {}
         counted = {each.name: taken(each)[0] for each in services}
-        for rival in (each for each in rivals if each.name not in counted):
+        demand = sum(counted.values()) - max(counted.values(), default=0)
+        for rival in rivals:
+            if rival.name in counted:
+                continue
             whole, smallest = taken(rival)
-            groups.setdefault(self._gate(rival) if stuck else None, []).append((whole - smallest * stuck, rival.name))
+            if stuck and self._has_gates:
+                groups.setdefault(self._gate(rival), []).append((whole - smallest, rival.name))
+            else:
+                counted[rival.name] = whole = whole - smallest * stuck
+                if (demand := demand + whole) > supply:  # only a service may be counted as larger than its claim
+                    yield from (claim.name for claim in claims)
+                    return
         displaced: dict[Quota | None, int] = {}
         for gate, demands in groups.items():
             # Only maxapplications gangs hold anything, and the claim itself is one of them.
@@ -274,6 +284,7 @@ class Room:
         return whole, smallest
 
 
+@lru_cache(maxsize=4096)
 def _ratio(other: Resources, request: Resources) -> int:
     return max(1, *(-(-other.amount(name) // amount) for name, amount in request.items() if amount > 0))
 

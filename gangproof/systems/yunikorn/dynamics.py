@@ -11,6 +11,7 @@ from typing import Final
 from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age, seen_gangs
 from reference.cluster import Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
+from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
@@ -21,7 +22,8 @@ from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
 from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
-from reference.schedulers.yunikorn.current.snapshot import start
+from reference.schedulers.yunikorn.current.snapshot import empty_nodes, start
+from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
@@ -31,6 +33,8 @@ class YuniKornScheduler(Scheduler):
     """The core runs until its reservations and preemptions are done, with its placeholder timers stopped."""
 
     requests_race, no_memory = True, Reservations(frozenset())
+    _nodes: tuple[object, Nodes] | None = None
+    """The table of the last cycle's nodes, which few events change."""
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
@@ -65,7 +69,11 @@ class YuniKornScheduler(Scheduler):
         reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
         refuse_too_many_pods(reduced)
         check_names(NAME, self.options, ["node_order"])
-        return start(reduced, Options.of(reduced, self.options).node_order), dropped
+        order = Options.of(reduced, self.options).node_order
+        weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
+        if self._nodes is None or self._nodes[0] != (reduced.nodes, order, weights):
+            self._nodes = (reduced.nodes, order, weights), empty_nodes(reduced, order)
+        return start(reduced, order, nodes=self._nodes[1]), dropped
 
     def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
         found: dict[str, tuple[str, ...]] = {}

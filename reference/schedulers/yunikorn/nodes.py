@@ -81,6 +81,24 @@ class Nodes:
         self._scores = [self._score(i) for i in range(len(self.nodes))]
         self._sorted = sorted(self._scores)
 
+    def without_pods(self) -> Nodes:
+        """Return a copy of a table that has had no pods. Both share what they learn about labels, taints and sizes."""
+        other = Nodes((), NodeOrder.FAIR, weights=self._weights)
+        other.nodes, other.index, other.cordoned = self.nodes[:], dict(self.index), set(self.cordoned)
+        other._sign, other._exact, other._closed_at_start = self._sign, self._exact, self._closed_at_start
+        other._states = [each.copy() for each in self._states]
+        other._free = [each.free for each in other._states]
+        other._scores, other._sorted, other.around.nodes = self._scores[:], self._sorted[:], dict(self.around.nodes)
+        other._allowed, other._refusals = self._allowed, self._refusals
+        other._large_enough, other._admitting = self._large_enough, self._admitting
+        return other
+
+    def occupy(self, node: str, resources: Resources) -> None:
+        """Count pods that stay on ``node``."""
+        self._states[i := self.index[node]].change(resources)
+        self._touch(i)
+        self._unsorted.add(i)
+
     def _enter(self, node: Node) -> int:
         """Append a node to the tables, without sorting it in."""
         i = self.index[node.name] = len(self.nodes)
@@ -99,9 +117,8 @@ class Nodes:
             self._free[i] = self._states[i].free = dict(free)
         self._scores.append(self._score(i))
         bisect.insort(self._sorted, self._scores[i])
-        self._allowed.clear()
         self._forget_candidates()
-        self._refusals.clear()
+        self._refusals = {}
         self._no_room.clear()
 
     def remove(self, node: str) -> Node:
@@ -252,8 +269,7 @@ class Nodes:
     def _forget_candidates(self) -> None:
         self._surveys.clear()
         self._to_reserve.clear()
-        self._large_enough.clear()
-        self._admitting.clear()
+        self._allowed, self._large_enough, self._admitting = {}, {}, {}  # a copy may share the old ones
 
     def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
         """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
@@ -282,13 +298,11 @@ class Nodes:
     def cordon(self, node: str) -> None:
         """Mark ``node`` as unschedulable."""
         self.cordoned.add(node)
-        self._allowed.clear()
         self._forget_candidates()
 
     def uncordon(self, node: str) -> None:
         """Mark ``node`` as schedulable."""
         self.cordoned.discard(node)
-        self._allowed.clear()
         self._forget_candidates()
         self._no_room.clear()
 

@@ -43,9 +43,9 @@ def try_reserved(partition: PartitionState) -> Result | None:
 
 def try_placeholder(partition: PartitionState) -> Result | None:
     """Start replacing a placeholder, and ask the shim to release it."""
-    if not any([queue.replacing.first() for queue in partition.queues.values()]):  # noqa: C419  # faster
+    if not (leaves := [queue for queue in partition.queues.values() if queue.replacing.first()]):
         return None
-    result = _first(partition, partition.root, _replacement)
+    result = _first(partition, partition.root if leaves[1:] else leaves[0], _replacement)
     if result is not None and result.request.link is not None:
         why = f"replaced by {result.request.key}"
         partition.ask_for([result.request.link], TerminationType.PLACEHOLDER_REPLACED, why)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterator
 from dataclasses import fields, replace
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
@@ -12,6 +13,7 @@ from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
 from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
 from reference.schedulers.yunikorn.current.releases import Removed
+from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 
 
@@ -49,7 +51,7 @@ class ClusterPartition(Partition):
         for queue, name in named:
             self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
         self._own_maximum, self._size = root.maximum, NOTHING
-        self._without_pod_limit, self._is_adding = 0, False
+        self._without_pod_limit = 0
         self._first = {node.name: node for node in cluster.nodes}
         self._running: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
@@ -70,13 +72,20 @@ class ClusterPartition(Partition):
             self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
         return added
 
-    def add_nodes(self, nodes: Iterable[Node]) -> None:
-        """Add several nodes, and update the root's maximum once."""
-        self._is_adding = True
-        for node in nodes:
-            self.add_node(node)
-        self._is_adding = False
-        if self.nodes.index:
+    def add_first_nodes(self, empty: Nodes) -> None:
+        """Add all nodes of the initial cluster, with their running pods. ``empty`` is their table without pods."""
+        self.nodes = nodes = empty.without_pods()
+        self.on_node = {name: {} for name in nodes.index}
+        for name in [name for name in self._away if name in nodes.index]:
+            nodes.occupy(name, total(pod.resources for pod in self._away.pop(name)))
+        for name in nodes.index:
+            for pod in (*self._running.get(name, ()), *self._foreign.get(name, ())):
+                nodes.around.change(name, pod.neighbours, 1, pod.is_terminating)
+        self._held_away = total(pod.resources for pods in self._away.values() for pod in pods)
+        sizes = Counter(node.capacity for node in nodes.nodes)
+        self._size = total(size * count for size, count in sizes.items())
+        self._without_pod_limit = sum(count for size, count in sizes.items() if PODS not in size)
+        if nodes.index:
             self._update_maximum()
 
     def add_usage(self, app: Application, resources: Resources) -> None:
@@ -99,8 +108,7 @@ class ClusterPartition(Partition):
         """The root limits pods only if every node does."""
         self._size += capacity * sign
         self._without_pod_limit += sign * (PODS not in capacity)
-        if not self._is_adding:
-            self._update_maximum()
+        self._update_maximum()
 
     def _update_maximum(self) -> None:
         size = dict(self._size + self._held_away)

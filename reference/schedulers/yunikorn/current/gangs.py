@@ -7,6 +7,7 @@ gang has resumed, and confirms each release. A test compares it with the full st
 from __future__ import annotations
 
 import enum
+import functools
 import itertools
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
@@ -171,8 +172,6 @@ class Gangs:
         self._gang_of: dict[str, Gang] = {}
         self._pod_names: dict[str, str] = {}
         self._has_originator: set[str] = set()
-        self._constraints: dict[Constraints, Constraints] = {}
-        """Equal ones are shared, which makes lookups fast."""
 
     # Events from outside
 
@@ -529,11 +528,17 @@ class Gangs:
             priority=app.priority if placeholder or group.priority is None else group.priority,
             required_node=self._required_nodes.get(app.name, ""),
             originator=self._is_originator(name, placeholder),
-            constraints=self._constraints.setdefault(group.constraints, group.constraints),
+            constraints=_interned(group.constraints),
             neighbours=group.neighbours,
             can_preempt=app.can_preempt,
         )
         self.partition.add_asks(message, keys[1:])
+
+
+@functools.lru_cache(maxsize=1024)
+def _interned(constraints: Constraints) -> Constraints:
+    """Tables are keyed by constraints, and identical keys are found faster than equal ones."""
+    return constraints
 
 
 _WHY = {

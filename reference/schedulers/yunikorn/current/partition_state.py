@@ -382,6 +382,6 @@ class PartitionState:
         state.config = replace(state.config, **changes)  # type: ignore[arg-type]  # fields of QueueConfig
         self.until_pods_change.clear()
         for each in self.queues.values():
-            each.reorder()
+            each.reconfigure()
         self.configure_limits()
         self.epoch += 1

@@ -110,6 +110,7 @@ class QueueState:
     _unused: dict[str, int] | None = None
     _left: Resources | None = field(default=None, repr=False, kw_only=True)
     _shares_of: dict[Resources, float] = field(default_factory=dict, repr=False, kw_only=True)
+    _fair_maximum: Resources | None = field(default=None, repr=False, kw_only=True)
     hosts: dict[int, set[str]] = field(default_factory=dict, repr=False, kw_only=True)
     """By priority, the nodes that have had a pod of this leaf."""
 
@@ -240,8 +241,13 @@ class QueueState:
         for listed in (self.waiting, self.untried, self.replacing):
             listed.discard(app)
 
+    def reconfigure(self) -> None:
+        """Drop all that follows from the configuration of any queue."""
+        self._fair_maximum = None
+        self.reorder()
+
     def reorder(self) -> None:
-        """Drop the cached order after a change of usage, pending asks or configuration."""
+        """Drop the cached order after a change of usage or pending asks."""
         self._rank = self._sorted = self._priority = self._unused = self._left = None
         self._shares_of.clear()
 
@@ -305,7 +311,9 @@ class QueueState:
 
     def fair_maximum(self) -> Resources:
         """GetFairMaxResource: return the root's maximum, overridden by each lower queue on the path."""
-        return _overridden(*[queue.config.maximum for queue in reversed(self.path())])
+        if self._fair_maximum is None:
+            self._fair_maximum = _overridden(*(queue.config.maximum for queue in reversed(self.path())))
+        return self._fair_maximum
 
     def by_fairness(self, apps: Iterable[Application]) -> list[Application]:
         """Sort the applications of a fair leaf: by priority, then by the smaller shares of the guarantee."""

@@ -10,16 +10,26 @@ from dataclasses import replace
 from reference.cluster import Application, Cluster, RunningPod
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn.current.gangs import Gangs
+from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 
 SHIM_INTERVAL_MS = 1000
 """The shim submits pods once a second (``service.schedulingInterval``)."""
 
 
-def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool = True) -> Gangs:
+def empty_nodes(cluster: Cluster, node_order: NodeOrder | None = None) -> Nodes:
+    """Return the table of the cluster's nodes, without the pods of its queues."""
+    weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
+    return Nodes(cluster.nodes, node_order or NodeOrder(cluster.node_sort_policy), weights=weights)
+
+
+def start(
+    cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool = True, nodes: Nodes | None = None
+) -> Gangs:
     """Return a core with the nodes, bound pods and gangs of ``cluster``. No cycle has run yet.
 
     With ``submit=False`` the caller submits the gangs that have no bound pod, and the shim answers without delay.
+    ``nodes`` is the result of ``empty_nodes``, if the caller has it.
     """
     settings = cluster.settings.yunikorn or YuniKornSettings()
     recovered, fixed = _split(cluster, settings)
@@ -29,8 +39,8 @@ def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool
         interval_ms=SHIM_INTERVAL_MS if submit else 0,
         preemption=settings.preemption,
     )
+    run.partition.add_first_nodes(nodes or empty_nodes(cluster, node_order))
     run.partition.nodes.system = cluster.system
-    run.partition.add_nodes(cluster.nodes)
     times = [max(pod.created, pod.started) for pod in (*cluster.running, *cluster.foreign)]
     run.snapshot_time = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
     definitions = {name: status.definition for name, status in cluster.gangs().items()}
