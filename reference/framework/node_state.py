@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import sys
 from collections.abc import Mapping
 from typing import Final, Self
@@ -79,8 +78,9 @@ class NodeState:
 
     def copy(self) -> Self:
         """Return a copy that changes independently."""
-        other = copy.copy(self)
-        other.free = dict(self.free)
+        other = object.__new__(type(self))  # copy.copy takes five times as long
+        other.node, other.allocatable, other.free = self.node, self.allocatable, dict(self.free)
+        other.cpu, other.memory, other._key = self.cpu, self.memory, self._key
         return other
 
 

@@ -68,13 +68,18 @@ class KubernetesRules(Rules):
         return {(priority, term) for priority, own in owners for term in own.anti_affinity}
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
-        gang = self.inventory.gangs[victim]
-        if not preemptor.can_preempt or preemptor.priority <= gang.definition.priority:
-            return False
-        groups = gang.definition.task_groups
-        if self._together.get(victim) != {group.name for group in groups}:
-            return True
-        # Terminating pods count towards the minimum, so a further pod can be bound just as the others are evicted.
-        return victim in self.inventory.left and 1 < gang.minimum < sum(g.max_pods for g in groups) - len(
-            launchers(gang)
-        )
+        return preemptor.can_preempt and preemptor.priority > self._divisible.get(victim, preemptor.priority)
+
+    @cached_property
+    def _divisible(self) -> dict[str, int]:
+        """The priority of each gang that an eviction can leave with a part of its pods."""
+        found = {}
+        for name, gang in self.inventory.gangs.items():
+            groups = gang.definition.task_groups
+            # Terminating pods count towards the minimum, so a further pod can be bound just as the others are evicted.
+            if self._together.get(name) != {group.name for group in groups} or (
+                name in self.inventory.left
+                and 1 < gang.minimum < sum(g.max_pods for g in groups) - len(launchers(gang))
+            ):
+                found[name] = gang.definition.priority
+        return found

@@ -63,6 +63,7 @@ class Shapes:
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
         self._constraints: dict[bytes, Constraints] = {}
         self._neighbours: dict[bytes, InterPodConstraints] = {}
+        self._reduced: dict[InterPodConstraints, InterPodConstraints] = {}
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
@@ -87,15 +88,16 @@ class Shapes:
     def key(self, pod: Pod) -> Shape:
         """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
         shape = self.of(pod)
-        labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected)
-        if len(labels) == len(shape.neighbours.labels):
-            return shape
-        return replace(shape, neighbours=replace(shape.neighbours, labels=labels))
+        if (own := shape.neighbours) not in self._reduced:
+            self._reduced[own] = replace(own, labels=tuple(pair for pair in own.labels if pair[0] in self._selected))
+        return Shape(shape.request, shape.constraints, self._reduced[own], shape.priority)
 
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
         shape = self.of(pods[0])
         labels = set(shape.neighbours.labels).intersection(*(self.of(pod).neighbours.labels for pod in pods))
+        if len(labels) == len(shape.neighbours.labels):
+            return shape
         return replace(shape, neighbours=replace(shape.neighbours, labels=tuple(sorted(labels))))
 
     @cached_property

@@ -39,7 +39,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if text_at(spec, "completionMode") == "Indexed" and text_at(spec, "template", "spec", "subdomain"):
         controller = replace(controller, may_need=Needs.ALL_PODS)  # its pods can address each other
     later = max(whole_number(spec.get("completions"), 0) - ended - whole_number(spec.get("parallelism"), 1), 0)
-    controller = replace(controller, has_later_pods=later > 0)
+    controller = replace(controller, has_later_pods=True) if later else controller
     workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats, controller=controller)
     yield replace(workload, suspended=suspended, finished=finished, succeeded=succeeded, later=later, failed=failed)
 
@@ -52,7 +52,8 @@ def _failed_indexes(status: Field) -> int:
 
 def job_controller(spec: Field, failed: int = 0) -> Controller:
     """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
-    outcomes = [_after_eviction(spec, code, failed) for code in EVICTION_CODES]
+    codes = EVICTION_CODES if spec.get("podFailurePolicy") else EVICTION_CODES[:1]
+    outcomes = [_after_eviction(spec, code, failed) for code in codes]
     if len(set(outcomes)) == 1:
         return outcomes[0]
     tolerated = min(each.tolerated_losses for each in outcomes if each != Controller())

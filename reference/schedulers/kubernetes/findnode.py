@@ -5,6 +5,8 @@ Rules between pods see the whole cluster, even while only the nodes of one topol
 
 from __future__ import annotations
 
+import itertools
+import operator
 from collections import Counter
 from collections.abc import Sequence
 
@@ -107,7 +109,7 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     rules = rules if nodes is snapshot.infos else [rules[info.rank] for info in nodes]
     counts = Counter(filter(None, rules))
     lacking: dict[str, list[int]] = {}
-    for info in [info for info, rule in zip(nodes, rules, strict=True) if not rule]:
+    for info in itertools.compress(nodes, map(operator.not_, rules)):
         if resource := short_of(spec.demand, info.free):
             lacking.setdefault(resource, []).append(info.free.get(resource, 0))
         else:

@@ -10,8 +10,9 @@ The index is not used for rules between pods or for a subset of the nodes.
 from __future__ import annotations
 
 import heapq
+import itertools
 
-from reference.framework.scores import intolerable_taints, node_affinity_weight, normalised
+from reference.framework.scores import normalised
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
@@ -36,18 +37,11 @@ class Kind:
         self.known: dict[str, int | None] = {}
         self.shape = snapshot.shape
         self.upto = snapshot.changes_dropped + len(snapshot.changes)
-        self.buckets: list[Bucket | None] = []
-        self.scores: list[int | None] = []
+        self.buckets = snapshot.buckets(spec)
+        self.scores: list[int | None] = [None] * len(self.buckets)
         self.heaps: dict[Bucket, list[tuple[int, int]]] = {}
-        for info, rule in zip(snapshot.infos, snapshot.exclusions(spec.constraints), strict=True):
-            bucket = None
-            if rule is None:
-                tolerations = spec.constraints.tolerations
-                bucket = intolerable_taints(tolerations, info.node), node_affinity_weight(spec.node_rules, info.node)
-            self.buckets.append(bucket)
-            self.scores.append(None)
-            if bucket is not None:
-                self.look_at(info, options)
+        for info in itertools.compress(snapshot.infos, self.buckets):
+            self.look_at(info, options)
 
     def look_at(self, info: NodeInfo, options: Options) -> None:
         """Update the score of a node."""

@@ -36,7 +36,7 @@ class NodeInfo(NodeState):
     def copy(self) -> Self:
         """Return a copy that changes independently."""
         other = super().copy()
-        other.pods = dict(self.pods)
+        other.rank, other.pods = self.rank, dict(self.pods)
         return other
 
     def state(self) -> tuple[object, ...]:

@@ -12,7 +12,8 @@ from dataclasses import dataclass
 
 from reference.cluster import Constraints, Node
 from reference.framework.neighbourhood import Neighbourhood
-from reference.schedulers.kubernetes.api import Pod
+from reference.framework.scores import intolerable_taints, node_affinity_weight
+from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 
 
@@ -99,6 +100,7 @@ class Snapshot:
         self.changes_dropped = 0
         self._journal: list[tuple[bool, Pod, str]] = []
         self._exclusions: dict[Constraints, list[str | None]] = {}
+        self._buckets: dict[tuple[Constraints, Constraints], list[tuple[int, int] | None]] = {}
 
     # ---- start of a cycle
 
@@ -141,7 +143,7 @@ class Snapshot:
             for pod in info.pods.values():
                 self._count(pod, name, 1)
         self.shape += 1
-        self._exclusions = {}
+        self._exclusions, self._buckets = {}, {}
 
     def _take(self, original: NodeInfo) -> None:
         old = self.by_name[original.node.name]
@@ -216,8 +218,18 @@ class Snapshot:
         """Return by rank the rule that excludes each node for a pod, or None."""
         if (found := self._exclusions.get(constraints)) is None:
             if len(self._exclusions) >= self.MAX_EXCLUSIONS:
-                self._exclusions.clear()
+                self._exclusions, self._buckets = {}, {}
             found = self._exclusions[constraints] = [info.node.why_not(constraints) for info in self.infos]
+        return found
+
+    def buckets(self, spec: PodSpec) -> list[tuple[int, int] | None]:
+        """Return by rank the raw taint and node affinity scores, or None for a node that is excluded."""
+        if (found := self._buckets.get(key := (spec.constraints, spec.node_rules))) is None:
+            tolerations, rules = spec.constraints.tolerations, self.exclusions(spec.constraints)
+            found = self._buckets[key] = [
+                None if rule else (intolerable_taints(tolerations, info.node), node_affinity_weight(key[1], info.node))
+                for info, rule in zip(self.infos, rules, strict=True)
+            ]
         return found
 
     def scheduled_of(self, group: str) -> Mapping[str, str]:
