@@ -14,8 +14,8 @@ from reference.manifests import PlaceOf
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import at, section, text_at
-from reference.manifests.kubernetes.pod_groups import LABELS
-from reference.manifests.volcano.pod_groups import GROUP_NAMES
+from reference.manifests.kubernetes import LABELS
+from reference.manifests.volcano import GROUP_NAMES
 from reference.manifests.yunikorn.labels import is_placeholder
 from reference.parsing.document import Field, ManifestError, embedded_json
 

@@ -19,7 +19,7 @@ from reference.errors import sample
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.pods import SCHEDULER_NAMES
 from reference.manifests.core.templates import text_at
-from reference.manifests.kueue.gangs import ABANDONED
+from reference.manifests.kueue import ABANDONED
 from reference.manifests.kueue.management import QUEUE_NAME
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field

@@ -9,7 +9,7 @@ import base64
 import hashlib
 import html
 from functools import partial
-from importlib.resources import files
+from pathlib import Path
 
 from gangproof import __version__
 from gangproof.fixes.report import describe, without_fix
@@ -57,7 +57,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         queue_table(cluster, placed.greedy, resources),
         node_table(cluster, placed.greedy, resources),
     )
-    script = (files("gangproof.review") / "templates" / "report.js").read_text(encoding="utf-8")
+    script = (Path(__file__).with_name("templates") / "report.js").read_text(encoding="utf-8")
     return _filled(
         "report.html.j2",
         review,

@@ -24,7 +24,6 @@ from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.resource_quotas import note_executor_quota, refusing_quotas
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.system import KUEUE
-from reference.manifests.volcano.queues import namespace_weight
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN
 from reference.parsing.document import ManifestError, VariableError
@@ -90,6 +89,8 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
     # The fairness objective reads these under any scheduler.
     for quota in builder.index.of(CORE, "ResourceQuota"):
+        from reference.manifests.volcano.queues import namespace_weight
+
         if (weight := namespace_weight(quota.field, builder.notices)) is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
     own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}

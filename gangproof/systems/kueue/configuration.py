@@ -15,9 +15,9 @@ from gangproof.remedies.setting import Change, Risk, Setting, one_of
 from reference.cluster import ReasonCode
 from reference.manifests.core.objects import Object, is_stored
 from reference.manifests.core.templates import section, text_at
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.configuration import documents
 from reference.manifests.kueue.management import QUEUE_NAME
-from reference.manifests.kueue.queues import GROUP
 
 _TIMEOUT: Final = "10m"
 _FIRST_TIMEOUT: Final = "8760h"

@@ -30,9 +30,9 @@ from reference.errors import sample
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.gangs import PRIORITY_CLASS, WORKLOAD_CLASS
 from reference.manifests.kueue.management import QUEUE_NAME
-from reference.manifests.kueue.queues import GROUP
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
 

@@ -26,12 +26,10 @@ from reference.manifests.core.objects import Object, Texts, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import patched, text_at
-from reference.manifests.kai import grouper
+from reference.manifests.kai import QUEUE_LABELS, grouper
 from reference.parsing.document import Field
 
-POD_GROUP: Final = "pod-group-name"
 SUB_GROUP: Final = "kai.scheduler/subgroup-name"
-QUEUE_LABELS: Final = ("kai.scheduler/queue", "runai/queue")
 NODE_POOL: Final = "kai.scheduler/node-pool"
 _OTHER_GPUS: Final = ("nvidia.com/mig-", "amd.com/gpu")
 DEFAULT: Final = "default-queue"

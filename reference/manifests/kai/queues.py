@@ -23,7 +23,6 @@ from reference.manifests.quantity import INT64_MAX
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 
-GROUP: Final = "scheduling.run.ai"
 GPU: Final = "nvidia.com/gpu"
 UNLIMITED: Final = -1
 _UNITS: Final = {"gpu": (GPU, DEVICE), "cpu": (VCORE, 1), "memory": (MEMORY, 10**6)}

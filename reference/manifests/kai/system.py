@@ -14,9 +14,7 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import Groups, QueueSystem, System, by_workload
 from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.kai.gangs import NOT_PREEMPTIBLE, POD_GROUP, QUEUE_LABELS, KaiGangs, queue_name
-from reference.manifests.kai.grouper import split
-from reference.manifests.kai.queues import GROUP, read_kai_queues
+from reference.manifests.kai import GROUP, POD_GROUP, QUEUE_LABELS
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 
 if TYPE_CHECKING:
@@ -39,6 +37,10 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    from reference.manifests.kai.gangs import KaiGangs, queue_name
+    from reference.manifests.kai.grouper import split
+    from reference.manifests.kai.queues import read_kai_queues
+
     index = builder.index
     # Early releases of KAI use Kueue's Topology kind.
     builder.topologies = read_topologies(
@@ -68,6 +70,8 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 
 def _note_evictions(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     """KAI preempts, reclaims and consolidates by default. Its stand-in does none of these."""
+    from reference.manifests.kai.gangs import NOT_PREEMPTIBLE
+
     waiting = next((pod for pod in pods if pod.is_waiting and pod.hold is None), None)
     if waiting and any(each.priority < NOT_PREEMPTIBLE for each in builder.running.values()):
         text = "KAI's preemption, reclaim and consolidation are not modelled: a pending gang may evict running pods"

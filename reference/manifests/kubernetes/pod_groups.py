@@ -37,13 +37,11 @@ from reference.manifests.assembly.gangs import (
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.objects import Object, by_name, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
+from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.kubernetes.configuration import read_profiles
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.parsing.document import Field
 
-GROUP: Final = "scheduling.k8s.io"
-COSCHEDULING: Final = "scheduling.x-k8s.io"
-LABELS: Final = ("scheduling.x-k8s.io/pod-group", "pod-group.scheduling.sigs.k8s.io")
 MAX_LEVELS: Final = 4
 """The maximum depth of a tree of groups (WorkloadMaxTreeDepth)."""
 MAX_SINGLE_PODS: Final = 256

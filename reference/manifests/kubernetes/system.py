@@ -12,8 +12,7 @@ from reference.manifests.assembly.builder import DEFAULT_QUEUE, ClusterBuilder
 from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.kubernetes.elastic_quotas import read_quotas
-from reference.manifests.kubernetes.pod_groups import COSCHEDULING, GROUP, LABELS, read_gangs
+from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -43,6 +42,9 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    from reference.manifests.kubernetes.elastic_quotas import read_quotas
+    from reference.manifests.kubernetes.pod_groups import read_gangs
+
     index = builder.index
     quotas: Mapping[str, str] = {}
     if objects := index.of(COSCHEDULING, "ElasticQuota"):

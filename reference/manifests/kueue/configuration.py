@@ -14,8 +14,8 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.templates import section, text_at
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.queue_specs import one_of
-from reference.manifests.kueue.queues import GROUP
 from reference.manifests.kueue.release import (
     Release,
     feature_gates,

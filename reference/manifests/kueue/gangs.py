@@ -43,11 +43,12 @@ from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.core.volumes import with_volumes
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
+from reference.manifests.kueue import ABANDONED, GROUP
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.configuration import Configuration
 from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
 from reference.manifests.kueue.queue_specs import stop_policy
-from reference.manifests.kueue.queues import GROUP, Flavor, KueueQueues
+from reference.manifests.kueue.queues import Flavor, KueueQueues
 from reference.manifests.kueue.waiting import admission_gate, awaited, failed_node, with_readiness
 from reference.manifests.workloads import ADAPTERS
 from reference.manifests.workloads import Workload as Job
@@ -56,7 +57,6 @@ from reference.parsing.document import Field
 PRIORITY_CLASS: Final = "kueue.x-k8s.io/priority-class"
 MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
 WORKLOAD_CLASS: Final = "WorkloadPriorityClass"
-ABANDONED: Final = "abandoned Workload"
 _KNOWN_OWNERS: Final = frozenset({"Pod", *(kind for _, kind in ADAPTERS)})
 _JOB_UID: Final = "kueue.x-k8s.io/job-uid"
 _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"

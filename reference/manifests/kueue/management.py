@@ -11,8 +11,8 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.configuration import Configuration
-from reference.manifests.kueue.queues import GROUP
 from reference.manifests.workloads.cron import RUN_KINDS
 
 QUEUE_NAME: Final = "kueue.x-k8s.io/queue-name"

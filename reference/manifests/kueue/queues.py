@@ -24,7 +24,6 @@ from reference.manifests.quantity import INT64_MAX, QuantityError, parse_quantit
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field
 
-GROUP: Final = "kueue.x-k8s.io"
 _COHORT: Final = "cohort "
 """The prefix of a Cohort's key, because a ClusterQueue may have the same name."""
 

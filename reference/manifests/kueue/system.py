@@ -15,15 +15,12 @@ from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import Flavors
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
-from reference.manifests.assembly.queue_tree import without_use_of
 from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
-from reference.manifests.kubernetes.pod_groups import read_gangs
 from reference.manifests.kubernetes.system import KUBERNETES
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.configuration import documents, installed_configuration
-from reference.manifests.kueue.gangs import WorkloadReader
 from reference.manifests.kueue.management import Management
-from reference.manifests.kueue.queues import GROUP, read_kueue_queues
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -50,6 +47,11 @@ def _waiting(collection: Collection) -> int:
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    from reference.manifests.assembly.queue_tree import without_use_of
+    from reference.manifests.kubernetes.pod_groups import read_gangs
+    from reference.manifests.kueue.gangs import WorkloadReader
+    from reference.manifests.kueue.queues import read_kueue_queues
+
     index, notices = builder.index, builder.notices
     config = installed_configuration(builder.collection)
     for source, caveat in config.caveats:

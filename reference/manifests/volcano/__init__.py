@@ -1,1 +1,10 @@
 """Volcano's queues, PodGroups and scheduler configuration."""
+
+from typing import Final
+
+# Every input is searched for these names, but only the chosen system's readers are loaded.
+GROUP: Final = "scheduling.volcano.sh"
+GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
+QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
+QUEUE_LABEL: Final = "volcano.sh/queue-name"
+TOPOLOGY_GROUP: Final = "topology.volcano.sh"

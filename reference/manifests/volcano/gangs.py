@@ -24,9 +24,10 @@ from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.neighbours import read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.volcano import QUEUE_NAME
 from reference.manifests.volcano.configuration import parse_bool
 from reference.manifests.volcano.hypernodes import HyperNodes
-from reference.manifests.volcano.pod_groups import QUEUE_NAME, TASK, PodGroup
+from reference.manifests.volcano.pod_groups import TASK, PodGroup
 from reference.manifests.volcano.queues import DEFAULT
 from reference.parsing.document import Field
 

@@ -21,7 +21,6 @@ from reference.manifests.fields import object_caveats
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
-GROUP: Final = "topology.volcano.sh"
 _MAX_PATTERN: Final = 200
 
 

@@ -18,14 +18,12 @@ from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import Pod, PodState
-from reference.manifests.volcano.queues import DEFAULT, GROUP
+from reference.manifests.volcano import GROUP, GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME
+from reference.manifests.volcano.queues import DEFAULT
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.document import Field
 
-GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
 TASK: Final = "volcano.sh/task-spec"
-QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
-QUEUE_LABEL: Final = "volcano.sh/queue-name"
 MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
 
 

@@ -17,7 +17,6 @@ from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
 from reference.manifests.yunikorn.queues import ROOT
 from reference.parsing.document import Field, value_field
 
-GROUP: Final = "scheduling.volcano.sh"
 DEFAULT: Final = "default"
 _LARGEST_WEIGHT: Final = 2**31 - 1
 NAMESPACE_WEIGHT: Final = "volcano.sh/namespace.weight"

@@ -14,15 +14,13 @@ from reference.manifests.assembly.queue_system import Groups, QueueSystem, Syste
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.volcano import hypernodes
+from reference.manifests.volcano import GROUP, GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, TOPOLOGY_GROUP
 from reference.manifests.volcano.configuration import read_configuration, scheduler_conf
-from reference.manifests.volcano.gangs import VolcanoGangs
-from reference.manifests.volcano.pod_groups import GROUP_NAMES, QUEUE_LABEL, QUEUE_NAME, PodGroup, pod_groups
-from reference.manifests.volcano.queues import GROUP, limited_parent, queue_status, read_queues
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
+    from reference.manifests.volcano.pod_groups import PodGroup
 
 _CONF: Final = "volcano-scheduler.conf"
 
@@ -68,6 +66,8 @@ def _settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSet
 
 def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSettings:
     """Return the stock settings, with the plugins without which objects in the input would have no effect."""
+    from reference.manifests.volcano.queues import limited_parent
+
     first, second = VolcanoSettings().tiers
     text = "volcano-scheduler-configmap is not in the input: the stock configuration is assumed"
     if parent := limited_parent(builder.index.of(GROUP, "Queue")):
@@ -81,8 +81,13 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    from reference.manifests.volcano.gangs import VolcanoGangs
+    from reference.manifests.volcano.hypernodes import read_hypernodes
+    from reference.manifests.volcano.pod_groups import pod_groups
+    from reference.manifests.volcano.queues import queue_status, read_queues
+
     index, notices = builder.index, builder.notices
-    network = hypernodes.read_hypernodes(index.of(hypernodes.GROUP, "HyperNode"), builder.nodes, notices)
+    network = read_hypernodes(index.of(TOPOLOGY_GROUP, "HyperNode"), builder.nodes, notices)
     builder.nodes = {name: network.labelled(node) for name, node in builder.nodes.items()}
     builder.topologies = network.topology()
     for node in index.of(CORE, "Node"):
@@ -115,7 +120,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 
 VOLCANO: Final = QueueSystem(
     System.VOLCANO,
-    ((GROUP, "Queue"), (GROUP, "PodGroup"), (hypernodes.GROUP, "HyperNode")),
+    ((GROUP, "Queue"), (GROUP, "PodGroup"), (TOPOLOGY_GROUP, "HyperNode")),
     _claims,
     _read,
     is_configured=lambda collection: bool(_configurations(collection)),

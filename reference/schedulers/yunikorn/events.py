@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import enum
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
-from reference.schedulers.yunikorn.state import ApplicationState
+if TYPE_CHECKING:
+    from reference.schedulers.yunikorn.state import ApplicationState
 
 
 class EventName(enum.Enum):
