@@ -9,7 +9,7 @@ from contextvars import ContextVar
 from typing import Final
 
 # "PodGroup ml/podgroup-1" names the object itself.
-_NAME: Final = re.compile(r"(?<![\w./-])(?<!PodGroup )(?<!Workload )[\w-]+/[\w.-]*\w")
+_NAME: Final = re.compile(r"(?<![\w./-])(?<!PodGroup )(?<!Workload )[\w-]++/[\w.-]*\w")
 # Volcano's pods without a role are a task group with the name of their PodGroup.
 _TASK_GROUP: Final = re.compile(r"(\bgroup (?:'|&#39;)?|\bpods? (?:of|for) |[\w-]/[\w.-]+/)(podgroup-[\w-]+)")
 _names: ContextVar[Mapping[str, str]] = ContextVar("owners")
@@ -31,5 +31,6 @@ def with_owners(text: str) -> str:
     names = _names.get({})
     if not names:
         return text
-    text = _TASK_GROUP.sub(lambda found: found[1] + names.get(found[2], found[2]), text)
+    if "podgroup-" in text:
+        text = _TASK_GROUP.sub(lambda found: found[1] + names.get(found[2], found[2]), text)
     return _NAME.sub(lambda found: names.get(found[0], found[0]), text)

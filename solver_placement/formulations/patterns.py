@@ -26,7 +26,7 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
         return None
     # Large pods first narrow the tree early.
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))
-    by_device = any(node.devices)
+    by_device, smallest_first = any(node.devices), list(enumerate(classes))[::-1]
     level: list[tuple[tuple[int, ...], tuple[int, ...]]] = [((), node.free)]
 
     def fit(counts: Sequence[int]) -> bool:
@@ -34,10 +34,10 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
 
     def is_maximal(counts: tuple[int, ...], free: tuple[int, ...]) -> bool:
         return not any(
-            k < node.fits[t]
+            counts[i] < node.fits[t]
             and all(map(operator.le, problem.pods[t].request, free))
-            and fit((*counts[:i], k + 1, *counts[i + 1 :]))
-            for i, (t, k) in enumerate(zip(classes, counts, strict=True))
+            and fit((*counts[:i], counts[i] + 1, *counts[i + 1 :]))
+            for i, t in smallest_first
         )
 
     try:
@@ -48,7 +48,9 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
                 room = min(f // a for a, f in zip(request, free, strict=True) if a)
                 for k in range(min(room, node.fits[t]), -1, -1):
                     if fit(more := (*counts, k)):
-                        level.append((more, tuple(f - a * k for a, f in zip(request, free, strict=True))))
+                        level.append(
+                            (more, tuple(f - a * k for a, f in zip(request, free, strict=True)) if k else free)
+                        )
                     if len(level) * (len(classes) - i) > most:  # no later level is smaller
                         return None
         maximal = [counts for counts, free in level if is_maximal(counts, free)]

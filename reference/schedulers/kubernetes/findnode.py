@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from gangproof._aliases import ignores_released_argument
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import PODS, Reason, ReasonCode
 from reference.cluster.amounts import resource_name
 from reference.framework.node_state import short_of
 from reference.framework.reasons import node_count
@@ -109,11 +109,14 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     rules = rules if nodes is snapshot.infos else [rules[info.rank] for info in nodes]
     counts = Counter(filter(None, rules))
     lacking: dict[str, list[int]] = {}
-    for info in itertools.compress(nodes, map(operator.not_, rules)):
-        if resource := short_of(spec.demand, info.free):
-            lacking.setdefault(resource, []).append(info.free.get(resource, 0))
-        else:
-            counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
+    left = list(itertools.compress(nodes, map(operator.not_, rules)))
+    for resource, amount in spec.demand.items():
+        absent = amount if resource == PODS else 0  # as in short_of
+        if amount > 0 and (short := [n for info in left if (n := info.free.get(resource, absent)) < amount]):
+            lacking[resource] = short
+            left = [info for info in left if info.free.get(resource, absent) >= amount]
+    for info in left:
+        counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
     details: dict[str, int | str] = {"nodes": len(nodes)}
     for resource, free in sorted(lacking.items(), key=lambda item: (len(item[1]), item[0])):
         counts[f"insufficient {resource_name(resource)}"] = len(free)

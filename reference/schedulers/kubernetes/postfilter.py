@@ -141,9 +141,9 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
     """Try each node on its own, and take the one whose victims matter least."""
     snapshot = candidates.source
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
-    promising = Filters(candidates.cleared, pod, between_pods=False)
+    rules = candidates.cleared.exclusions(pod.spec.constraints)
     found: list[tuple[tuple[int, ...], Preemption]] = []
-    for info in filter(promising.accept, candidates.cleared.infos):
+    for info in (each for each in candidates.cleared.infos if not rules[each.rank] and each.has_room(pod.spec)):
         if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared):
             found.append(choice)
             if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):

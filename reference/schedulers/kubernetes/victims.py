@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import itertools
+import operator
 from collections import Counter
 from collections.abc import Iterable
 
@@ -41,10 +43,9 @@ class Candidates:
         for name in busy_nodes:
             if any(self._is_pending(pod) for _, pod in self._on_node.get(name, ())):
                 self._seen.pop(name, None)
-        for name, info in self.source.by_name.items():
-            if self._seen.get(name) is info:
-                continue
-            self._seen[name] = info
+        infos = self.source.by_name
+        for name in list(itertools.compress(infos, map(operator.is_not, infos.values(), map(self._seen.get, infos)))):
+            info = self._seen[name] = infos[name]
             for unit, pod in self._on_node.get(name, ()):
                 del self.pods[unit][pod.name, name]
                 self._budgets.pop(pod.name, None)
