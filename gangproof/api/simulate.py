@@ -13,7 +13,7 @@ from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import Input, paths_of, policy_name, reading
 from gangproof.files import check_file, write_text
-from gangproof.systems import default_policy, installation_caveats
+from gangproof.systems import default_policy, installation_caveats, profile_of
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.edits import leaves
 from reference.cluster.features import RULES, Feature, features, reduce_to
@@ -90,8 +90,8 @@ def simulate_cluster(
     else:
         workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
     scheduler: OnlineScheduler
-    if is_live:
-        analysis = Analysis(reduced, policy, options)
+    if is_live or (not has_flags and _adapter_differs(reduced, chosen, options, workload)):
+        analysis = Analysis(reduced if is_live else _without_waiting(reduced), policy, options)
         may_evict = analysis.rules is None or analysis.rules.evicts()
         start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
         if not start.jobs and not workload.jobs and trace is None:
@@ -102,6 +102,9 @@ def simulate_cluster(
             replace(workload, jobs=(*start.jobs, *workload.jobs)),
         )
         caveats += _assumptions(start, given.generator.duration_ms)
+        if "release_ms" in chosen.simulator_flags and (given.release_ms or profile_of(policy) is None):
+            what = "the release of a placeholder" if profile_of(policy) else f"a placeholder timeout of {policy}"
+            caveats.append(Caveat("policy", f"in a run that starts from the snapshot, {what} takes no time"))
     else:
         empty = reduced
         scheduler = make(policy, reduced, order, strict=strict, release_ms=given.release_ms, options=options)
@@ -128,13 +131,39 @@ def _needs_model(cluster: Cluster, policy: Policy, options: Mapping[str, object]
 
     With ``replays``, the jobs are the cluster's own gangs.
     """
-    if any(pod.lifetime is not Lifetime.SERVICE for pod in cluster.running) and (cluster.system or cluster.statuses):
-        return True
+    if any(pod.lifetime is not Lifetime.SERVICE for pod in cluster.running):
+        if cluster.system or cluster.statuses or replays:  # otherwise they are the background load of a trace
+            return True
     if any(map(leaves, cluster.foreign)) or cluster.resource_quotas:
         return True
     rules = features(cluster) & RULES & policy.supported(options) - {Feature.COMPOSITE}
     is_own = bool(cluster.system) and policy.name == default_policy(cluster)
     return (is_own and replays) or not rules <= simulated_features(policy, options)
+
+
+def _adapter_differs(
+    cluster: Cluster, policy: Policy, options: Mapping[str, object] | None, workload: Workload
+) -> bool:
+    """Return whether a policy's adapter could contradict the model on a cluster that has only services.
+
+    No adapter evicts them. That of kube-scheduler also counts pending pods against a queue, unlike an ElasticQuota.
+    """
+    if not cluster.system or policy.name != default_policy(cluster):
+        return False
+    if not policy.simulator or (policy.name == "kubernetes" and any(queue.maximum for queue in cluster.queues)):
+        return True
+    highest = max((job.application.priority for job in workload.jobs), default=0)
+    is_outranked = any(pod.priority < highest for pod in (*cluster.running, *cluster.foreign))
+    if not is_outranked and (policy.name == "kubernetes" or not cluster.running):
+        return False
+    rules = Analysis(cluster, policy.name, options).rules
+    return rules is None or rules.evicts()
+
+
+def _without_waiting(cluster: Cluster) -> Cluster:
+    """The waiting gangs are only the models of generated jobs."""
+    bound = {pod.application for pod in cluster.running}
+    return replace(cluster, applications=(), statuses=tuple(each for each in cluster.statuses if each.name in bound))
 
 
 def _assumptions(start: SnapshotRun, duration_ms: int) -> Iterator[Caveat]:

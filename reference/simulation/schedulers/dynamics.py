@@ -69,6 +69,8 @@ class DynamicsScheduler:
             self._workloads[name] = self._members[name][0]
         else:
             self._withdrawn.discard(name)
+            if self._state.base.settings.volcano and application.min_resources is None:
+                application = replace(application, min_resources=application.placeholder_ask)  # as for a Volcano Job
             state, self._workloads[name] = self._model.add(self._state, application)
             self._change(state)
 
@@ -117,10 +119,10 @@ class DynamicsScheduler:
             if ended := [name for name, time in self._ends.items() if time <= now]:
                 self._ends = {name: time for name, time in self._ends.items() if time > now}
                 self._change(self._state.without_workloads(ended).changed())
-            elif not self._state.is_idle:
-                self._advance()
             elif timer := self._due(now):
                 self._change(self._model.expire(self._state, timer))
+            elif not self._state.is_idle:
+                self._advance()
             else:
                 break
         return changes
@@ -133,6 +135,9 @@ class DynamicsScheduler:
             self._state = next(self._cycles)
 
     def _due(self, now: int) -> Timer | None:
+        """Timers start in an idle state. Those of one instant all fire before the scheduler runs again."""
+        if not self._state.is_idle and all(time > now for time in self._deadlines.values()):
+            return None
         timers = {each.gang: each for each in self._model.timers(self._state)}
         self._deadlines = {n: self._deadlines.get(n, now + t.remaining * MS_PER_SECOND) for n, t in timers.items()}
         return next((timers[name] for name, time in sorted(self._deadlines.items()) if time <= now), None)

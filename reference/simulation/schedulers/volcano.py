@@ -1,4 +1,4 @@
-"""The simulation adapter for Volcano. After each event it runs sessions until one binds nothing.
+"""The simulation adapter for Volcano. After each event it runs sessions until one changes nothing.
 
 A job waits without a timeout. Its controller deletes it when it has finished, and recreates it when it has failed.
 """
@@ -6,7 +6,7 @@ A job waits without a timeout. Its controller deletes it when it has finished, a
 from __future__ import annotations
 
 import itertools
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node
@@ -23,7 +23,7 @@ _LOGGED = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKi
 
 
 class VolcanoScheduler:
-    """Runs the cluster's configuration without preempt and reclaim. ``options`` are the fields of ``Options``."""
+    """Runs the cluster's configuration. ``options`` are the fields of ``Options``."""
 
     name = "volcano"
     knows = SUPPORTED_FEATURES - {Feature.POD_AFFINITY, Feature.SPREAD}
@@ -32,9 +32,7 @@ class VolcanoScheduler:
         chosen = Options.parse(options)
         tree = left_by_pods(cluster)
         configuration, queues = installation(replace(cluster, queues=tree), chosen)
-        # A simulation has no evictions.
-        actions = tuple(action for action in configuration.actions if action not in ("preempt", "reclaim"))
-        self.scheduler = Scheduler(replace(configuration, actions=actions), queues=queues)
+        self.scheduler = Scheduler(configuration, queues=queues)
         for namespace, weight in cluster.namespace_weights:
             self.scheduler.set_quota(namespace, "weight", weight)
         is_root_renamed = any(queue.name == ROOT for queue in queues)
@@ -49,7 +47,7 @@ class VolcanoScheduler:
         self._pending = 0
         """The number of pending pods."""
         self._is_settled = True
-        """Whether the last session bound nothing, and nothing happened since."""
+        """Whether the last session changed nothing, and nothing happened since."""
 
     def add_node(self, node: Node, now: int) -> None:
         self._is_settled = False
@@ -59,17 +57,15 @@ class VolcanoScheduler:
     def remove_node(self, node: str, now: int) -> None:
         self._is_settled = False
         self._network.nodes_changed()
-        lost = self.scheduler.remove_node(node).evicted
-        self._pending += len(lost)
-        for task in lost:
-            self._changes.append(
-                Released(self.scheduler.tasks[task].job.name, self._forget(task), "its node was removed")
-            )
+        for task in self.scheduler.remove_node(node).evicted:
+            self._pending += 1
+            self._lose(task, "its node was removed")
 
     def submit(self, application: Application, now: int) -> None:
         self._is_settled = False
         queue = self._renamed.get(application.queue, application.queue)
-        self.scheduler.add_job(job_of(application, queue, NO_NETWORK))
+        job = job_of(application, queue, NO_NETWORK)
+        self.scheduler.add_job(replace(job, min_resources=application.min_resources or job.min_resources))
         self._network.submitted(application)
         self._open_groups[application.name] = {group.name for group in application.task_groups}
         self._pending += sum(group.max_pods for group in application.task_groups)
@@ -112,15 +108,28 @@ class VolcanoScheduler:
             for name, reason in self._network.update().items():
                 self.withdraw(name, now)
                 self._changes.append(Closed(name, Ending.REJECTED, reason))
-            record = self.scheduler.run_session()
-            self._is_settled = not record.bound
-            if record.bound:
-                said = (step for step in record.steps if step.kind in _LOGGED)
-                self._changes += (SchedulerEvent(step.kind.value, _fields(step)) for step in said)
-            for task, node in record.bound:
-                self._changes.append(self._bound(task, node))
+            self._run_sessions()
         changes, self._changes = self._changes, []
         return changes
+
+    def _run_sessions(self) -> None:
+        """Stop at a session that binds pods, or that repeats a state. A preemptor goes before its victims return."""
+        jobs = self.scheduler.jobs.values()
+        seen: set[Hashable] = {((), tuple(job.phase for job in jobs))}
+        while True:
+            record = self.scheduler.run_session()
+            if record.bound or record.evicted:
+                logged = (step for step in record.steps if step.kind in _LOGGED)
+                self._changes += (SchedulerEvent(step.kind.value, _fields(step)) for step in logged)
+                seen.clear()
+            self._changes += (self._bound(task, node) for task, node in record.bound)
+            for task in record.evicted:
+                self._lose(task, "evicted")
+                self.scheduler.delete_task(task)
+            self._is_settled = (state := (record.pipelined, tuple(job.phase for job in jobs))) in seen
+            if self._is_settled or (record.bound and not record.evicted):
+                return
+            seen.add(state)
 
     def _bound(self, name: str, node: str) -> Bound:
         number = next(self._numbers)
@@ -128,6 +137,9 @@ class VolcanoScheduler:
         self._pods[number], self._number_of[name] = name, number
         task = self.scheduler.tasks[name]
         return Bound(task.job.name, task.role, number, node)
+
+    def _lose(self, task: str, reason: str) -> None:
+        self._changes.append(Released(self.scheduler.tasks[task].job.name, self._forget(task), reason))
 
     def _forget(self, task: str) -> int:
         number = self._number_of.pop(task)

@@ -1,4 +1,4 @@
-"""The simulation adapter for YuniKorn's current core, with its timers, Soft gangs and node reservations."""
+"""The simulation adapter for YuniKorn's current core, with its timers, Soft gangs, node reservations and preemption."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
+from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn import NodeOrder
 from reference.schedulers.yunikorn.current.batch import NAME
 from reference.schedulers.yunikorn.current.gangs import Gangs, Step, StepKind
@@ -21,13 +22,17 @@ class CurrentYuniKornScheduler:
     knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS})
 
     def __init__(self, cluster: Cluster, *, release_ms: int = 0, node_order: str = "") -> None:
-        self.run = Gangs(cluster, NodeOrder(node_order or cluster.node_sort_policy), release_ms)
+        settings, order = cluster.settings.yunikorn or YuniKornSettings(), node_order or cluster.node_sort_policy
+        self._preempts = settings.preemption and any(queue.guaranteed for queue in cluster.queues)
+        self.run = Gangs(cluster, NodeOrder(order), release_ms, preemption=self._preempts)
+        self._changed = 0
         self._changes: list[Change] = []
         self._looks: deque[int] = deque()
         """The times at which asks become old enough to reserve a node. Upstream cycles continuously."""
 
     def add_node(self, node: Node, now: int) -> None:
         self._at(now).partition.add_node(node)
+        self._changed = now
 
     def remove_node(self, node: str, now: int) -> None:
         """A lost placeholder is not recreated, so its gang waits for the timeout."""
@@ -44,9 +49,11 @@ class CurrentYuniKornScheduler:
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
         self._at(now).pod_ended(application, str(pod))
+        self._changed = now
 
     def next_timer(self) -> int | None:
-        times = (self.run.next_timer(), self._looks[0] if self._looks else None)
+        attempts = self.run.ask_deadlines(self._changed) if self._preempts else ()
+        times = (self.run.next_timer(), self._looks[0] if self._looks else None, *attempts)
         return min((time for time in times if time is not None), default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
@@ -69,6 +76,7 @@ class CurrentYuniKornScheduler:
         partition = self.run.partition
         for step in self.run.steps:
             self._changes += _changes(step)
+            self._changed = partition.now
             if step.kind in (StepKind.SUBMIT, StepKind.RESUMED) and not partition.root.pending.is_zero():
                 self._looks.append(partition.now + RESERVATION_DELAY_MS + 1)
         self.run.steps.clear()

@@ -277,7 +277,7 @@ class Gangs:
             if (timeouts and self.fire(partition.now)) | self.decide():
                 changed = partition.now
             due = self.next_timer() if timeouts else min(self._shim_deadlines(), default=None)
-            times = [time for time in (due, *self._ask_deadlines(changed)) if time is not None]
+            times = [time for time in (due, *self.ask_deadlines(changed)) if time is not None]
             if not times:
                 return
             partition.set_clock(min(times))
@@ -285,7 +285,7 @@ class Gangs:
     def _shim_deadlines(self) -> list[int]:
         return [each[0][0] for each in (self._going, self._starting) if each]
 
-    def _ask_deadlines(self, changed: int) -> Iterator[int]:
+    def ask_deadlines(self, changed: int) -> Iterator[int]:
         """Yield the future times at which an ask may reserve a node, or preempt in a state that it has not tried."""
         now = self.partition.now
         for leaf in self.partition.queues.values():

@@ -1,0 +1,95 @@
+"""The simulation adapters are shortcuts for the transition model, and start the same jobs at the same times."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from small_clusters import snapshot
+
+import gangproof
+from gangproof.systems import default_policy, scheduler_of
+from reference.cluster import Application, Cluster, GangStyle, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
+from reference.cluster.features import reduce_to
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model
+from reference.framework import get_policy
+from reference.simulation import Job, Settings, Workload, make, simulate
+from reference.simulation.schedulers import simulated_features
+from reference.simulation.schedulers.dynamics import DynamicsScheduler
+
+DELAY_MS = 45_000
+"""The model has no clock for backoff and for YuniKorn's preemption delay."""
+
+OTHER_TIMES = {
+    ("kubernetes", 196): "the model tries a waiting gang after every change, and kube-scheduler after some",
+    ("volcano", 27): "without the action enqueue, the model forgets that a PodGroup is Inqueue",
+}
+
+
+def runs(system, seed):
+    random = Random(seed)
+    cluster = snapshot(system, random.choice)
+    policy, settings = default_policy(cluster), cluster.settings
+    # After a Soft timeout, the resumed gang and the others race for the room.
+    gangs = tuple(replace(each.definition, style=GangStyle.HARD) for each in cluster.gangs().values())
+    cluster = replace(cluster, applications=gangs, statuses=(), running=())
+    if system == "volcano":
+        cluster = replace(cluster, settings=replace(settings, volcano=replace(settings.volcano, pod_groups=())))
+    if system == "kubernetes":  # with maxima, `simulate` takes the model
+        cluster = replace(cluster, queues=QueueTree(unlimited(cluster.queues.root)))
+    cluster, _ = reduce_to(cluster, simulated_features(get_policy(policy)), policy)
+    jobs = tuple(
+        Job(app, 100_000 * i, (random.choice([150_011, 370_003, 2_000_017]),) * len(app.task_groups))
+        for i, app in enumerate(cluster.applications)
+    )
+    empty = replace(cluster, applications=())
+    schedulers = make(policy, empty), DynamicsScheduler(Model(empty, scheduler_of(policy)))
+    return [simulate(empty, Workload(jobs), each, Settings(attempts=1)).jobs for each in schedulers]
+
+
+def unlimited(queue):
+    return replace(queue, maximum=Resources(), children=tuple(map(unlimited, queue.children)))
+
+
+def compare(system, seeds):
+    evicted = 0
+    for seed in seeds:
+        for own, model in zip(*runs(system, seed), strict=True):
+            assert (own.state, own.started is None) == (model.state, model.started is None), (seed, own.name)
+            is_close = abs((own.started or 0) - (model.started or 0)) <= DELAY_MS
+            assert is_close or (system, seed) in OTHER_TIMES, (seed, own.name)
+            evicted += own.state.value == "failed"
+    assert evicted
+
+
+@pytest.mark.parametrize(("system", "seed"), [("yunikorn", 104), ("volcano", 145), ("kubernetes", 1)])
+def test_an_adapter_agrees_with_the_model(system, seed):
+    compare(system, [seed, *range(5)])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+def test_an_adapter_agrees_with_the_model_on_many_clusters(system):
+    compare(system, range(300))
+
+
+QUEUES = QueueTree(Queue("root", children=(Queue("root.default"),), is_parent=True))
+CPU = Resources(vcore=1000)
+
+
+def test_a_job_of_a_trace_evicts_a_service(tmp_path):
+    web = RunningPod("web", "n", "root.default", CPU + Resources(pods=1), lifetime=Lifetime.SERVICE)
+    cluster = Cluster((Node("n", Resources(vcore=1000, pods=9)),), QUEUES, (), (web,), system="kubernetes")
+    (tmp_path / "trace.csv").write_text("name,arrival_ms,duration_ms,cpu,priority_value\nurgent,5,100,1000,9\n")
+    (job,) = gangproof.simulate_cluster(cluster, "kubernetes", trace=tmp_path / "trace.csv").run.jobs
+    assert (job.state.value, job.started) == ("finished", 5)
+
+
+def test_running_work_ends_in_a_cluster_that_names_no_system():
+    old = RunningPod("old", "n", "root.default", CPU + Resources(pods=1), "old")
+    new = Application("new", "root.default", (TaskGroup("main", 1, CPU),))
+    cluster = Cluster((Node("n", Resources(vcore=1000, pods=9)),), QUEUES, (new,), (old,))
+    assert [each.outlook.value for each in gangproof.explain_pending(cluster).pending] == ["wait"]
+    assert {job.state.value for job in gangproof.simulate_cluster(cluster, "first-fit").run.jobs} == {"finished"}
