@@ -186,7 +186,7 @@ def main(arguments: list[str] | None = None) -> None:
     if hasattr(signal, "SIGPIPE"):
         # When the reader closes the pipe (head, less), end by the signal. Its status, 141, is not that of a verdict.
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
-    gc.set_threshold(200_000)  # most objects live until the command ends, so frequent collections find nothing
+    gc.set_threshold(1_000_000)  # most objects live until the command ends, so frequent collections find little
     status = run(arguments)
     gc.freeze()  # spares the collections at exit
     sys.exit(status)

@@ -246,12 +246,16 @@ class Outlooks:
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
         elif self._is_independent(self._first[name]):
             advice = "Yes. Its pods start one by one as running pods finish."
-        for each in self._model.timers(self._present):
+        for each in self._timers:
             if each.gang == name and not each.is_harmless:
                 advice += f" That must happen before its own {each.name} ({_duration(each)})."
         if gap := self._analysis.gap if limit else None:
             advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
         return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
+
+    @cached_property
+    def _timers(self) -> list[Timer]:
+        return self._model.timers(self._present)
 
     def _start_during_backoff(self, name: str) -> State | None:
         """A controller that a ResourceQuota refuses backs off, so a gang may be enqueued and get that room first."""

@@ -59,6 +59,7 @@ class Nodes:
         self._exact: dict[tuple[int, int], Fraction] = {}
         self._allowed: dict[Constraints, list[bool]] = {}
         self._refusals: dict[Constraints, list[str | None]] = {}
+        self._siftings: dict[Constraints, tuple[list[int], Counter[str | None]]] = {}
         # The nodes that freed resources, in order, and for each pod that fitted nowhere the length of that list then.
         # Only later entries need to be checked again.
         self._given: list[int] = []
@@ -89,7 +90,7 @@ class Nodes:
         other._states = [each.copy() for each in self._states]
         other._free = [each.free for each in other._states]
         other._scores, other._sorted, other.around.nodes = self._scores[:], self._sorted[:], dict(self.around.nodes)
-        other._allowed, other._refusals = self._allowed, self._refusals
+        other._allowed, other._refusals, other._siftings = self._allowed, self._refusals, self._siftings
         other._large_enough, other._admitting = self._large_enough, self._admitting
         return other
 
@@ -186,11 +187,15 @@ class Nodes:
         return True
 
     def _with_room(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
-        allowed, request = self._admits(constraints), dict(resources.items())
+        allowed, request, last = self._admits(constraints), dict(resources.items()), ("", 0)
         self._sort()
         for _, _, name, i in self._sorted:
-            if allowed[i] and i not in self._reserved and short_of(request, self._free[i]) is None:
-                yield name
+            # Most nodes lack what the previous one did.
+            if allowed[i] and i not in self._reserved and (free := self._free[i]).get(last[0], last[1]) >= last[1]:
+                if short := short_of(request, free):
+                    last = short, request[short]
+                else:
+                    yield name
 
     def first(
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
@@ -269,7 +274,8 @@ class Nodes:
     def _forget_candidates(self) -> None:
         self._surveys.clear()
         self._to_reserve.clear()
-        self._allowed, self._large_enough, self._admitting = {}, {}, {}  # a copy may share the old ones
+        self._allowed, self._siftings = {}, {}  # a copy may share the old ones
+        self._large_enough, self._admitting = {}, {}
 
     def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
         """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
@@ -335,19 +341,26 @@ class Nodes:
 
     def _survey(self, resources: Resources, constraints: Constraints) -> _Survey:
         if (resources, constraints) not in self._surveys:
-            refusals, request = self._refusals_of(constraints), dict(resources.items())
-            self._surveys[resources, constraints] = Counter(), {}, []
+            request, (usable, refusals) = dict(resources.items()), self._sifted(constraints)
+            self._surveys[resources, constraints] = refusals.copy(), {}, []
             refused, short, roomy = self._surveys[resources, constraints]
-            for node, i in self.index.items():
-                if reason := "node is cordoned" if node in self.cordoned else refusals[i]:
-                    refused[reason] += 1
-                elif name := short_of(request, self._free[i]):
-                    short.setdefault(name, []).append(self._free[i].get(name, 0))
+            for i in usable:
+                if name := short_of(request, free := self._free[i]):
+                    short.setdefault(name, []).append(free.get(name, 0))
                 else:
                     roomy.append(self.nodes[i])
             for name, amounts in short.items():
                 refused[f"not enough {resource_name(name, self.system)}"] = len(amounts)
         return self._surveys[resources, constraints]
+
+    def _sifted(self, constraints: Constraints) -> tuple[list[int], Counter[str | None]]:
+        """Return the nodes that admit a pod, and count the others by their reason."""
+        if (found := self._siftings.get(constraints)) is None:
+            refusals = self._refusals_of(constraints)
+            whys = {i: "node is cordoned" if node in self.cordoned else refusals[i] for node, i in self.index.items()}
+            found = [i for i, why in whys.items() if not why], Counter[str | None](filter(None, whys.values()))
+            self._siftings[constraints] = found
+        return found
 
     def _refusals_of(self, constraints: Constraints) -> list[str | None]:
         if (found := self._refusals.get(constraints)) is None:
