@@ -5,13 +5,13 @@ from __future__ import annotations
 import shutil
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
 from gangproof.editing.edits import Addition, Edit, address, assign, edited, origin
 from gangproof.editing.text import DELETED
-from reference.cluster import Cluster, Queue, QueueTree
+from reference.cluster import Cluster
 from reference.manifests import System, load
 from reference.manifests.collect import Collection
 from reference.manifests.core.objects import CORE, Object
@@ -27,38 +27,29 @@ from reference.parsing.progress import Progress
 
 
 @dataclass(frozen=True)
-class Source:
-    """The parsed files of one cluster."""
+class Documents:
+    """The parsed files of one cluster, before any scheduler's view of them."""
 
     collection: Collection
-    cluster: Cluster
     paths: tuple[Path, ...]
 
-    @classmethod
-    def read(cls, paths: Sequence[str], system: System | None = None, *, to_change: bool = False) -> Source:
-        """Read files and directories. Raises InputError.
-
-        With ``to_change``, the cluster may have only its nodes, since ``changed`` reads all objects again.
-        """
+    @staticmethod
+    def parse(paths: Sequence[str]) -> Documents:
+        """Read files and directories. Raises InputError."""
         collection = Collection()
         with collector_paused(), Progress() as progress:
             read_files(find_files(paths), collection, progress)
-            if to_change and collection.nodes:
-                nodes, queues = tuple(collection.nodes.values()), QueueTree(Queue("root"))
-                cluster = Cluster(nodes=nodes, queues=queues, applications=(), system=system.value if system else "")
-            else:
-                cluster = read_cluster(collection, system)
-            return cls(collection, cluster, tuple(map(Path, paths)))
+        return Documents(collection, tuple(map(Path, paths)))
+
+    def assembled(self, system: System | None) -> Source:
+        """Build the cluster, which may be done only once. Raises InputError for what its scheduler rejects."""
+        with collector_paused():
+            return Source(self.collection, self.paths, read_cluster(self.collection, system))
 
     @property
     def has_settings(self) -> bool:
         """False for traces and native files, which no real cluster reads."""
         return self.collection.native is None and not self.collection.tables
-
-    @property
-    def system(self) -> System | None:
-        """The scheduler that the input is about."""
-        return System(self.cluster.system) if self.cluster.system else None
 
     @cached_property
     def daemons(self) -> set[str]:
@@ -106,11 +97,10 @@ class Source:
             edits += [assign(quota.status, ("used", key), left) for key, left in used_without(quota, pods).items()]
         return edits
 
-    def changed(self, edits: Iterable[Edit], additions: Sequence[Addition] = (), more: Iterable[Field] = ()) -> Source:
-        """Return the input after changes, and with ``more`` documents.
-
-        Raises InputError for a configuration that its scheduler rejects, and NotEditable.
-        """
+    def edited(
+        self, edits: Iterable[Edit], additions: Sequence[Addition] = (), more: Iterable[Field] = ()
+    ) -> Documents:
+        """Return the input after changes, and with ``more`` documents. Raises InputError and NotEditable."""
         collection, named = Collection(), self.collection.named_files
         documents = edited(self.collection.documents, self.with_released_quota(edits))
         last = {root.document.file: root for root in documents}
@@ -124,7 +114,40 @@ class Source:
             for root in more:
                 collection.add_document(root, True)
             collection.finish()
-            return replace(self, collection=collection, cluster=read_cluster(collection, self.system))
+        return Documents(collection, self.paths)
+
+    @cached_property
+    def _by_place(self) -> dict[tuple[Document, FieldPath], Object]:
+        return {(origin(each.field.document), each.field.path): each for each in self.objects()}
+
+    @cached_property
+    def _by_owner(self) -> dict[tuple[str, str, str], list[Object]]:
+        found: dict[tuple[str, str, str], list[Object]] = {}
+        for each in self.objects():
+            for owner in each.owners():
+                found.setdefault((each.namespace, *owner), []).append(each)
+        return found
+
+
+@dataclass(frozen=True)
+class Source(Documents):
+    """The parsed files, and the cluster that they describe."""
+
+    cluster: Cluster
+
+    @staticmethod
+    def read(paths: Sequence[str], system: System | None = None) -> Source:
+        """Read files and directories. Raises InputError."""
+        return Documents.parse(paths).assembled(system)
+
+    @property
+    def system(self) -> System | None:
+        """The scheduler that the input is about."""
+        return System(self.cluster.system) if self.cluster.system else None
+
+    def changed(self, edits: Iterable[Edit], additions: Sequence[Addition] = (), more: Iterable[Field] = ()) -> Source:
+        """Return the source after changes, for the same scheduler. Raises InputError and NotEditable."""
+        return self.edited(edits, additions, more).assembled(self.system)
 
     def reloaded(self, texts: Mapping[Path, str]) -> Cluster | None:
         """Load a copy of the input in which these files have new texts. Return None if some input is a pipe."""
@@ -144,15 +167,3 @@ class Source:
                 else:
                     shutil.copyfile(file, copy_of(file))
             return load([copy_of(each) for each in self.paths], require_nodes=False, system=self.system).cluster
-
-    @cached_property
-    def _by_place(self) -> dict[tuple[Document, FieldPath], Object]:
-        return {(origin(each.field.document), each.field.path): each for each in self.objects()}
-
-    @cached_property
-    def _by_owner(self) -> dict[tuple[str, str, str], list[Object]]:
-        found: dict[tuple[str, str, str], list[Object]] = {}
-        for each in self.objects():
-            for owner in each.owners():
-                found.setdefault((each.namespace, *owner), []).append(each)
-        return found

@@ -17,7 +17,7 @@ from gangproof.analysis.verification.budget import Budget
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import check_system, paths_of, recognising_ray
-from gangproof.editing.source import Source
+from gangproof.editing.source import Documents
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from gangproof.render.change import Change
@@ -148,13 +148,14 @@ def what_if(
     if output is not None:
         check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
     with recognising_ray(inputs, system):
-        only_submits = bool(manifests) and not (files or add_nodes or drained or output)
-        source = Source.read(inputs, System(system) if system else None, to_change=only_submits)
-    if not source.has_settings or not source.cluster.nodes:
+        source, whose = Documents.parse(inputs), System(system) if system else None
+        if files or add_nodes or drained or output or not (manifests and source.collection.nodes):
+            source = source.assembled(whose)  # otherwise the cluster may be needed only with the manifests
+    if not source.has_settings or not source.collection.nodes:
         raise InputError(
             "the input must be a snapshot or manifests with nodes; `gangproof snapshot` makes one", "", inputs[0]
         )
-    found = changed(source, manifests, files, add_nodes or {}, drained, system is None)
+    found = changed(source, manifests, files, add_nodes or {}, drained, whose)
     cluster, known = found.cluster, Durations(found.after, None if durations is None else os.fspath(durations))
     named = [_one_gang(cluster, name) for name in asked]
     names = list(dict.fromkeys([*found.submitted, *named]))
@@ -164,7 +165,7 @@ def what_if(
         now = prospects(cluster, policy, gangs=names, time_limit=time_limit, analysis=analysis)
         pending, caveats = {each.gang: each for each in now.pending}, now.caveats
         answers = [_answer(cluster, name, pending.get(name), now.placement) for name in names]
-        delays = _delays(found, analysis, time_limit, is_read=not only_submits)
+        delays = _delays(found, analysis, time_limit)
     for position, each in enumerate(answers):
         if each.diagnosis and (each.gang in named or durations):
             answers[position] = each = _timed(each, each.diagnosis, analysis, known, time_limit)
@@ -219,7 +220,7 @@ def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement:
     return GangAnswer(name, diagnosis, tuple(nodes), victims, owner=cluster.owners().get(name), pods=(placed, size))
 
 
-def _delays(found: Changed, after: Analysis, seconds: float, *, is_read: bool) -> tuple[str, ...]:
+def _delays(found: Changed, after: Analysis, seconds: float) -> tuple[str, ...]:
     """A new gang that takes no room and no quota delays nobody now, which saves a run of the scheduler."""
     state = after.present(Budget(seconds, sys.maxsize))
     new = (state.gangs[name] for name in found.submitted if name in state.gangs)
@@ -227,7 +228,7 @@ def _delays(found: Changed, after: Analysis, seconds: float, *, is_read: bool) -
         return ()
     if state.evictions and not state.is_idle:  # in a preemption loop, which a caveat reports, any gang may be next
         return ()
-    cluster = (found.before if is_read else replace(found.before, cluster=found.cluster).changed(())).cluster
+    cluster = found.before.cluster
     before = Analysis(cluster, after.policy).present(Budget(seconds, sys.maxsize))
     waiting = (app.name for app in cluster.applications if app.name in state.gangs)
     return tuple(sorted(name for name in waiting if before.has_started(name) and not state.has_started(name)))

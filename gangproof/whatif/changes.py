@@ -12,7 +12,7 @@ from typing import Any
 import jsonpatch
 
 from gangproof.editing.edits import Addition, Edit, assign, edited
-from gangproof.editing.source import Source
+from gangproof.editing.source import Documents, Source
 from gangproof.errors import UsageError
 from gangproof.fixes.forecast import as_changed, remedies_of
 from gangproof.remedies.nodes import added_nodes
@@ -36,7 +36,7 @@ MAX_NEW_NODES = 10_000
 class Changed:
     """A snapshot before and after. ``cluster`` is that of ``after`` without the drained nodes."""
 
-    before: Source
+    given: Documents
     after: Source
     cluster: Cluster
     texts: tuple[str, ...]
@@ -49,21 +49,27 @@ class Changed:
     lost: tuple[str, ...] = ()
     """The gangs and pods that lose pods with a node, and do not get them back."""
 
+    @property
+    def before(self) -> Source:
+        """The input without the changes, for the same scheduler."""
+        return self.given if isinstance(self.given, Source) else self.given.edited(()).assembled(self.after.system)
+
 
 def changed(
-    source: Source,
+    source: Documents,
     submit: Sequence[str],
     patches: Sequence[str],
     add_nodes: Mapping[str, int],
     drain: Sequence[str],
-    may_choose_system: bool,
+    named: System | None,
 ) -> Changed:
-    """Apply all changes at once. Raises InputError and UsageError."""
+    """Apply all changes at once. All but ``submit`` need a ``Source``. Raises InputError and UsageError."""
     edits, additions, more, texts = list[Edit](), list[Addition](), list[Field](), list[str]()
     for each in patches:
         texts += _patch(source, each, edits, more)
-    scope = Scope(source, None, {})
     for like, count in add_nodes.items():
+        assert isinstance(source, Source)
+        scope = Scope(source, None, {})
         if not 1 <= count <= MAX_NEW_NODES:
             raise UsageError(f"`add_nodes` takes 1 to {MAX_NEW_NODES:,} nodes like {like}, not {count}")
         change = added_nodes(scope, _nodes(source.cluster, like)[0], remedies_of(source.cluster)(scope).join, count)
@@ -71,15 +77,19 @@ def changed(
     is_reconfigured = bool(edits or additions or more or drain)
     manifests = _submitted(submit)
     _refuse_existing(source, manifests)
-    after = source.changed(edits, additions, [*more, *manifests]) if is_reconfigured or manifests else source
+
+    def applied(system: System | None) -> Source:
+        return source.edited(edits, additions, [*more, *manifests]).assembled(system)
+
+    if not isinstance(source, Source):
+        after = applied(named)
+    else:
+        after = applied(source.system) if is_reconfigured or manifests else source
     submitted = _gangs_of(after, manifests)
-    for system in System if manifests and not submitted and may_choose_system else ():
+    for system in System if manifests and not submitted and named is None else ():
         with contextlib.suppress(InputError):  # the cluster runs several schedulers, and the manifest is for another
-            other = replace(source, cluster=replace(source.cluster, system=system.value))
-            if system is not System.RAY and (
-                submitted := _gangs_of(found := other.changed(edits, additions, [*more, *manifests]), manifests)
-            ):
-                source, after = other.changed(()), found
+            if system is not System.RAY and (submitted := _gangs_of(found := applied(system), manifests)):
+                source, after = source.edited(()).assembled(system), found
                 break
     if manifests and not submitted:
         raise InputError(
@@ -88,6 +98,7 @@ def changed(
     texts += [f"submit {sample(submitted)}"] * bool(submitted)
     left_out = tuple(unanswered(after, [each for root in (*more, *manifests) for each in _objects(root)]))
     if is_reconfigured:
+        assert isinstance(source, Source)
         after = replace(after, cluster=remedies_of(source.cluster).remembering(source, as_changed(after.cluster), ()))
     result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted), left_out)
     names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
@@ -124,7 +135,7 @@ def _objects(root: Field) -> list[Field]:
     return [each for item in root.list_of("items") for each in _objects(item)] if is_list else [root]
 
 
-def _existing(source: Source, kind: str, name: str, namespace: str | None) -> list[Object]:
+def _existing(source: Documents, kind: str, name: str, namespace: str | None) -> list[Object]:
     """``kind`` is written as for kubectl, such as ``job`` or ``queue.scheduling.volcano.sh``."""
     own = (
         o
@@ -134,7 +145,7 @@ def _existing(source: Source, kind: str, name: str, namespace: str | None) -> li
     return [each for each in own if namespace is None or each.namespace == namespace or each.display_name == each.name]
 
 
-def _named(source: Source, manifest: Field, namespace: str | None) -> list[Object]:
+def _named(source: Documents, manifest: Field, namespace: str | None) -> list[Object]:
     if not isinstance(manifest.value, dict) or "kind" not in manifest.value:
         return []
     group = text_at(manifest, "apiVersion").rpartition("/")[0]
@@ -144,7 +155,7 @@ def _named(source: Source, manifest: Field, namespace: str | None) -> list[Objec
     )
 
 
-def _refuse_existing(source: Source, manifests: Sequence[Field]) -> None:
+def _refuse_existing(source: Documents, manifests: Sequence[Field]) -> None:
     for manifest in (each for root in manifests for each in _objects(root)):
         for each in _named(source, manifest, "default"):
             if each.kind not in ("Namespace", "PriorityClass", "ConfigMap"):
@@ -164,7 +175,7 @@ def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
     return list(filter(is_new, source.cluster.gangs())) if manifests else []
 
 
-def _patch(source: Source, argument: str, edits: list[Edit], more: list[Field]) -> Iterator[str]:
+def _patch(source: Documents, argument: str, edits: list[Edit], more: list[Field]) -> Iterator[str]:
     """Add what ``[KIND/NAME=]FILE`` changes to ``edits``, and the objects that it creates to ``more``."""
     named, _, file = ("", "", argument) if Path(argument).exists() else argument.partition("=")
     if (file := file or named).endswith((".diff", ".patch")):
@@ -202,7 +213,7 @@ def _type_of(value: Mapping[str, Any], obj: Object) -> tuple[object, str]:
     return value.get("kind", obj.kind), str(value.get("apiVersion", f"{obj.group}/")).rpartition("/")[0]
 
 
-def _value_in(documents: Sequence[Field], source: Source, obj: Object) -> Any:
+def _value_in(documents: Sequence[Field], source: Documents, obj: Object) -> Any:
     position = next(i for i, root in enumerate(source.collection.documents) if root.document is obj.field.document)
     value: Any = documents[position].value
     for step in obj.field.path:
