@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from gangproof.analysis.verification import Verdict
-from gangproof.render.owners import with_owners
 from gangproof.render.placement import caveats_text, snapshot_text
-from gangproof.render.text import WIDTH, paragraph, percent, table
+from gangproof.render.text import paragraph, percent, table
 from gangproof.review.actions import actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
@@ -106,21 +104,11 @@ def review_text(review: Review) -> str:
 
 
 def _main_problems(review: Review) -> Iterator[str]:
-    def cut(text: str, lines: int) -> str:
-        return textwrap.fill(
-            with_owners(text),
-            WIDTH,
-            subsequent_indent="  ",
-            max_lines=lines,
-            placeholder=" ...",
-            break_on_hyphens=False,
-        )
-
     found = [each for each in actions(review) if each.gangs or each.is_present]
     yield from ["", "What to act on:"] if found else []
     for each in found[:_MAIN]:
         example = each.evidence[0] if each.evidence and each.anchor != "gangs" else each.cause
-        yield cut(f"- {each.title}{f' ({each.cost})' * bool(each.cost)}. {example}", 3)
+        yield paragraph(f"- {each.title}{f' ({each.cost})' * bool(each.cost)}. {example}", indent="  ")
     yield from [f"- ... and {len(found) - _MAIN} more"] * (len(found) > _MAIN)
     causes: dict[str, Counter[str]] = {}
     for own in (each.diagnosis for each in review.waiting if each.diagnosis):
@@ -132,7 +120,7 @@ def _main_problems(review: Review) -> Iterator[str]:
     yield from ["", table(["outlook", "gangs", "main causes"], rows)] if rows else []
     notes = [f"caution: {each}" for each in review.cautions] + [f"advisory for {each}" for each in review.advisories]
     notes += dict.fromkeys(f"caveat: {each.text}" for each in review.caveats if each.text not in review.cautions)
-    yield from ["", *(cut(each, 2) for each in notes[:2])] if notes else []
+    yield from ["", *(paragraph(each, indent="  ") for each in notes[:2])] if notes else []
     more = f" {counted(len(notes) - 2, 'more note')} and" if notes[2:] else ""
     yield f"The page and --json have{more} the details of each gang."
 

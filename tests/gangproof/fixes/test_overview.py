@@ -37,6 +37,13 @@ def test_the_report_of_many_gangs_fits_two_screens(tmp_path):
     assert (len(lines) <= 64, max(map(len, lines)) <= 80) == (True, True)
 
 
+def test_a_long_problem_is_wrapped_and_not_cut(tmp_path):
+    jobs = [volcano_job(f"job-with-a-{'very-' * 8}long-name-{i}", 5, queue="q" * 60) for i in range(24)]
+    found = review(saved(tmp_path, [node(4), volcano_queue("q" * 60), *jobs]))
+    first = next(actions(found))
+    assert first.evidence[0] in " ".join(review_text(found).partition("What to act on:")[2].split())
+
+
 def test_long_amounts_are_rounded_for_people_and_not_for_patches():
     amount = 42929274 * 2**20
     assert (show("memory", amount), exact("memory", amount), show("memory", 2**33)) == ("40.94Ti", "42929274Mi", "8Gi")
