@@ -1,11 +1,13 @@
 """What the analysis says about one version of a cluster. Each answer is computed on first use."""
 
+# float: seconds only
 from __future__ import annotations
 
 import contextlib
 import enum
 import pkgutil
 import sys
+import time
 from collections import Counter
 from collections.abc import Collection, Iterable
 from dataclasses import replace
@@ -76,6 +78,8 @@ class Forecast:
         self._results = {each.question: each for each in known}
         self._pending = None if pending is None else tuple(pending)
         self._single: dict[str, Diagnosis | None] = {}
+        self.timed_out: set[Question | str] = set()
+        """The questions and the gangs whose search took all its time."""
 
     @cached_property
     def _analysis(self) -> Analysis:
@@ -87,13 +91,19 @@ class Forecast:
             analysis = self._analysis if self.cluster.system else None
             if (kueue := self.cluster.settings.kueue) and any(each.levels for each in kueue.flavors):
                 _ = self.present  # its caveats need the first cycle, which would otherwise run twice
+            deadline = time.monotonic() + self._seconds
             found = verify(self.cluster, questions=(question,), time_limit=self._seconds, analysis=analysis)
+            if time.monotonic() >= deadline:
+                self.timed_out.add(question)
             self._results[question] = found[question]
         return self._results[question]
 
     def _prospects(self, gangs: Collection[str] | None) -> Prospects:
-        analysis = self._analysis
-        return prospects(self.cluster, analysis.policy, gangs=gangs, time_limit=self._seconds, analysis=analysis)
+        analysis, deadline = self._analysis, time.monotonic() + self._seconds
+        found = prospects(self.cluster, analysis.policy, gangs=gangs, time_limit=self._seconds, analysis=analysis)
+        if time.monotonic() >= deadline:
+            self.timed_out.update(each.gang for each in found.pending)
+        return found
 
     @cached_property
     def _all_prospects(self) -> Prospects:

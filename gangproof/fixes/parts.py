@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-import functools
 from collections.abc import Collection, Hashable
 from dataclasses import dataclass
 
-from gangproof.analysis.verification.quotas import Quotas
+from gangproof.analysis.verification.parts import split
 from gangproof.editing.edits import delete
 from gangproof.editing.source import Source
 from gangproof.editing.work import work_of
-from reference.cluster import Constraints
 from reference.dynamics import Model
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
@@ -38,28 +36,14 @@ class Part:
 
 def part_of(model: Model, names: Collection[str]) -> Part | None:
     """Return the part with these gangs, or None if that is the whole cluster."""
-    cluster, state, quotas = model.cluster, model.snapshot, Quotas(model.cluster)
-
-    @functools.cache
-    def usable(rules: Constraints) -> frozenset[str]:
-        return frozenset(node.name for node in cluster.nodes if node.admits(rules))
-
-    places: dict[str, set[Hashable]] = {}
-    for name, gang in state.gangs.items():
-        app = gang.definition
-        if any(group.neighbours.has_required_rules for group in app.task_groups):
-            return None  # their domains may be wider than its nodes
-        places[name] = {*(pod.node for pod in gang.pods), *quotas.of(app.queue, app.user), ("work", gang.workload)}
-        places[name].update(model.scheduler.shared(state, gang), *(usable(g.constraints) for g in app.task_groups))
-        places[name].update(("quota", each) for each in model.admission.quotas_of(name))
-    inside, reached = set[str](), set[Hashable]()
-    new = places.keys() & set(names)
-    while new:
-        inside |= new
-        reached.update(*(places.pop(name) for name in new))
-        new = {name for name, own in places.items() if not own.isdisjoint(reached)}
-    if not (inside and places):
+    state, inside, others = model.snapshot, set[str](), set[Hashable]()
+    for part in split(model, state, with_copies=True):
+        if part.gangs.isdisjoint(names):
+            others |= part.places
+        else:
+            inside |= part.gangs
+    if not inside or inside >= state.gangs.keys():
         return None
-    others = {node.name for node in cluster.nodes} & set[Hashable]().union(*places.values())
-    is_coupled = model.scheduler.is_coupled([state.gangs[name] for name in inside])
-    return Part(frozenset(inside), frozenset(map(str, others)), not is_coupled)
+    nodes = frozenset(node.name for node in model.cluster.nodes if node.name in others)
+    is_coupled = model.scheduler.is_coupled([gang for name, gang in state.gangs.items() if name in inside])
+    return Part(frozenset(inside), nodes, not is_coupled)

@@ -12,7 +12,6 @@ from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
 from gangproof.fixes.results import Fix, Fixes, Problem
-from gangproof.fixes.trials import ONLY_FOR
 from gangproof.render.text import counted, paragraph
 from reference.errors import one_line, sample
 
@@ -32,6 +31,9 @@ def describe(fix: Fix) -> str:
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = f" {lasting_text(fix.lasting)}" if fix.lasting else ""
+    if fix.lasts_for:
+        own = sample(list(fix.lasts_for), 3)
+        lasts = f" It lasts for any number of gangs like {own}, and other gangs were not examined."
     return one_line(f"{changes[0].upper()}{changes[1:]}. Verified: {'; '.join(effects)}.{lasts}")
 
 
@@ -50,8 +52,6 @@ def _in_short(changes: Sequence[str]) -> Sequence[str]:
 
 def lasting_text(result: Result) -> str:
     """Say whether a verdict holds when more gangs of the same shapes arrive."""
-    if result.summary.startswith(ONLY_FOR):
-        return f"I{result.summary[1:].partition(': ')[0]}."
     if result.verdict is Verdict.HOLDS:
         return "It lasts for any number of such gangs."
     if result.verdict is Verdict.VIOLATED:

@@ -34,6 +34,8 @@ class Fix:
     """That of its riskiest part."""
     lasting: Result | None = None
     """Whether the problem stays resolved when more gangs of the same shapes arrive."""
+    lasts_for: tuple[str, ...] = ()
+    """If only the affected part of the cluster was examined, and the fix lasts there: the gangs of that part."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:

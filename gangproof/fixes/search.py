@@ -419,7 +419,7 @@ def _rank(fix: Fix) -> tuple[object, ...]:
     A fix that makes another verdict worse counts as costly.
     """
     tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
-    lasts = fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
+    lasts = Verdict.HOLDS if fix.lasts_for else fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
     tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
     return (
         len(_SERIOUS.intersection(fix.worsens)),

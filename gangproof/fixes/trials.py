@@ -25,8 +25,6 @@ from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.progress import partly_placed
 from reference.errors import InputError, sample
 
-ONLY_FOR: Final = "it lasts for any number of gangs like "
-"""How the summary begins if a fix is known to last only in the affected part."""
 _MAX_CACHED: Final = 50_000
 """The most nodes and pods to keep in the clusters of earlier trials."""
 _MAX_STAGES: Final = 24
@@ -60,11 +58,8 @@ class Obstacle:
 
     text: str
     scope: Scope | None = None
-
-    @property
-    def is_timeout(self) -> bool:
-        """Whether more time might decide it."""
-        return "the time limit of" in self.text
+    is_timeout: bool = False
+    """Whether more time might decide it."""
 
     @property
     def signature(self) -> object:
@@ -202,10 +197,10 @@ class Trials:
             if after.prospect(name) > goal.prospect:
                 found = after.diagnosis(name)
                 assert found is not None
-                text = f"{goal.gang} stays pending: {found.reason}"
+                cause = Scope(after.source, None, {name: found.reason})
                 if found.outlook is Outlook.UNKNOWN:
-                    text = f"{goal.gang} may stay pending: {found.advice}"
-                return Obstacle(text, Scope(after.source, None, {name: found.reason}))
+                    return Obstacle(f"{goal.gang} may stay pending: {found.advice}", cause, name in after.timed_out)
+                return Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
         if trial and goal.to_start and not self.is_small:  # this is much cheaper than a search for starving gangs
             if not set(map(trial.names.get, goal.to_start)).isdisjoint(after.result(Question.DEADLOCK).gangs):
                 return _violation(after, after.result(Question.DEADLOCK))
@@ -216,7 +211,8 @@ class Trials:
                 # Such as a Workload that Kueue does not retry. A further remedy may remove the doubt.
                 doubted = after.doubted() if question is Question.NEVER_STARTS else {}
                 scope = Scope(after.source, None, doubted) if doubted else None
-                return Obstacle(f"'{question.title}' is then unknown: {result.summary}", scope)
+                text = f"'{question.title}' is then unknown: {result.summary}"
+                return Obstacle(text, scope, question in after.timed_out)
         if trial and (failing := self._failing(trial)):
             if goal.gang in failing or Question.NEVER_STARTS in goal.questions:
                 scope = Scope(after.source, None, {trial.names[name]: why for name, why in failing.items()})
@@ -295,21 +291,22 @@ class Trials:
                 trial.described = self._described(trial)
                 trial.fixes[question] = None
             known = trial.described
-            trial.fixes[question] = known and replace(known, lasting=self._lasting(trial, question))
+            trial.fixes[question] = known and self._with_lasting(known, trial, question)
         return trial.fixes[question]
 
-    def _lasting(self, trial: Trial, question: Question | None) -> Result | None:
+    def _with_lasting(self, fix: Fix, trial: Trial, question: Question | None) -> Fix:
         """A gang's fix lasts if all gangs of these shapes start. They do not if a deadlock that it ends can return."""
         question = question or Question.NEVER_STARTS
         if question is Question.NEVER_STARTS and self.before.result(Question.DEADLOCK).verdict is Verdict.VIOLATED:
             if (known := self.fix(trial, Question.DEADLOCK)) and known.lasting and known.lasting.violations:
-                return known.lasting
+                return replace(fix, lasting=known.lasting)
         after = (trial.part or trial).after
         found = next(iter(lasting(after.cluster, [after.result(question)], time_limit=self._seconds)), None)
-        if found and trial.part and found.verdict is Verdict.HOLDS:
-            own = sample(list(after.cluster.gangs()), 3)
-            return replace(found, summary=f"{ONLY_FOR}{own}, and other gangs were not examined: {found.summary}")
-        return found
+        if not (found and trial.part and found.verdict is Verdict.HOLDS):
+            return replace(fix, lasting=found)
+        gangs = tuple(after.cluster.gangs())
+        text = f"it holds for gangs like {sample(list(gangs), 3)} ({found.summary}), but other gangs were not examined"
+        return replace(fix, lasting=Result(question, Verdict.UNKNOWN, text), lasts_for=gangs)
 
     def _described(self, trial: Trial) -> Fix | None:
         before, after, plan = self.before, trial.after, trial.plan

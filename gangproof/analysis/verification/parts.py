@@ -23,14 +23,17 @@ class Part:
     """The names of its nodes, and its quotas."""
 
 
-def split(model: Model, state: State) -> list[Part]:
-    """Return the parts of a state. A running workload can be in several, because it ends regardless of them."""
-    footprints = _Footprints(model, state)
+def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part]:
+    """Return the parts of a state. A running workload can be in several, because it ends regardless of them.
+
+    ``with_copies`` gives parts that stay apart however many copies of their gangs arrive, running ones included.
+    """
+    footprints = _Footprints(model, state, with_copies)
     parts: list[Part] = []
     members = {**{name: own for name, (own, _) in state.members.items()}, **state.absent}
     running = []
     for name, gangs in members.items():
-        if not (waiting := [gang for gang in gangs if gang.lacks_pods]):
+        if not (waiting := [gang for gang in gangs if with_copies or gang.lacks_pods]):
             running.append(name)
             continue
         part = Part({gang.name for gang in waiting}, {name}, footprints.held(name, gangs) | footprints.wanted(waiting))
@@ -62,7 +65,8 @@ def isolated(model: Model, state: State, part: Part) -> State:
 
 
 class _Footprints:
-    def __init__(self, model: Model, state: State) -> None:
+    def __init__(self, model: Model, state: State, with_copies: bool) -> None:
+        self._with_copies = with_copies
         self._model, self._state, self._quotas = model, state, Quotas(model.cluster)
         self._nodes = functools.cache(self._usable_nodes)
         gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
@@ -91,7 +95,7 @@ class _Footprints:
         return frozenset(node.name for node in nodes if node.counted(request).fits_in(node.capacity))
 
     def _limits(self, quotas: Iterable[Quota]) -> set[Hashable]:
-        return {each for each in quotas if each in self._binding}
+        return {each for each in quotas if self._with_copies or each in self._binding}
 
     def held(self, name: str, gangs: Collection[Gang]) -> set[Hashable]:
         pods = self._state.pods_of(name)

@@ -77,7 +77,7 @@ def test_a_resource_quota_that_more_gangs_would_reach_leaves_no_proof(tmp_path):
 
 
 @pytest.mark.parametrize("others", [2, pytest.param(100, marks=pytest.mark.slow)])
-def test_a_fix_and_whether_it_lasts_do_not_depend_on_another_pool(others, tmp_path):
+def test_a_fix_is_found_in_its_own_pool_and_known_to_last_only_there(others, tmp_path):
     def in_pool(name, pods, queue, pool):
         where = {"nodeSelector": {"pool": pool}}
         return yunikorn_job(name, pods, queue, where, **where)
@@ -90,8 +90,8 @@ def test_a_fix_and_whether_it_lasts_do_not_depend_on_another_pool(others, tmp_pa
         rest += [node(2, f"a{i}", {"pool": "a"}), running, *pods_of(running, [f"a{i}"] * 2)]
     beside = find_fixes(saved(tmp_path, [*own, *rest])).problems[0].fixes[0]
     assert "maxapplications of queue root.small" in beside.changes[-1]
-    assert beside.lasting.verdict is Verdict.HOLDS
-    assert "like x, y," in beside.lasting.summary
+    # Nothing is known about future gangs of the other pool, so the verdict for the cluster is open.
+    assert (beside.lasting.verdict, beside.lasts_for) == (Verdict.UNKNOWN, ("x", "y"))
     assert beside.diff
 
 

@@ -331,3 +331,11 @@ def test_a_live_queue_with_only_a_guarantee_gets_deserved_with_its_patch(tmp_pat
     fix = find_fixes(saved(tmp_path, [node(8), queue, volcano_job("x", 3)])).problems[0].fixes[0]
     patched = jsonpatch.apply_patch(queue, list(fix.patches[0].operations))
     assert (patched["spec"]["capability"], patched["spec"]["deserved"]) == ({"cpu": "3"}, {"cpu": "1"})
+
+
+@pytest.mark.parametrize("seconds", [1e-9, 30])
+def test_an_obstacle_is_a_timeout_only_if_its_search_ran_out_of_time(tmp_path, seconds):
+    jobs = [yunikorn_job(name, 3, "root.q") for name in "xy"]
+    source = Source.read([str(saved(tmp_path, [node(4), yunikorn_conf({"name": "q"}), *jobs]))])
+    obstacle = Trials(Forecast(source, seconds), seconds).obstacle(Goal((Question.DEADLOCK,)))
+    assert obstacle.is_timeout == (seconds < 1)
