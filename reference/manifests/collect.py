@@ -6,7 +6,7 @@ import itertools
 import unicodedata
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
 from reference.cluster.cluster import Cluster
@@ -21,7 +21,6 @@ from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.notices import Notices
-from reference.manifests.openb import Table
 from reference.manifests.skipped_kinds import SkippedKinds
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
@@ -30,6 +29,9 @@ from reference.manifests.yunikorn.dump import Dump, read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config
 from reference.parsing.document import Field, ManifestError, VariableError, embedded_yaml
 from reference.parsing.pruning import REMOVED
+
+if TYPE_CHECKING:
+    from reference.manifests.openb import Table
 
 _ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4

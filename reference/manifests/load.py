@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from reference.cluster.cluster import Cluster
@@ -14,7 +15,6 @@ from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import Collection
 from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
-from reference.manifests.openb import Table, choose, read_gangs, read_nodes
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
@@ -22,6 +22,9 @@ from reference.parsing.document import ManifestError
 from reference.parsing.files import find_files
 from reference.parsing.memory import collector_paused
 from reference.parsing.progress import Progress
+
+if TYPE_CHECKING:
+    from reference.manifests.openb import Table
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,8 +69,7 @@ def load(
         with Progress() as progress:
             read = read_files(files, collection, progress)
             progress.stage("Grouping pods into gangs")
-            node_table = choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices)
-            pod_table = choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices)
+            node_table, pod_table = _tables(collection) if collection.tables else (None, None)
             named = _system(system)
             cluster = _native(collection, named) or _assembled(
                 collection, named, node_table, pod_table, gang_seed, shared_gpus
@@ -90,6 +92,16 @@ def load(
         notices.places(),
         _system(cluster.system),
         notices.result(findings_only=True),
+    )
+
+
+def _tables(collection: Collection) -> tuple[Table | None, Table | None]:
+    """Return the node list and the pod list."""
+    from reference.manifests.openb import choose
+
+    return (
+        choose([t for t in collection.tables if t.is_nodes], "gpu_node", collection.notices),
+        choose([t for t in collection.tables if not t.is_nodes], "default", collection.notices),
     )
 
 
@@ -128,6 +140,10 @@ def _assembled(
     gang_seed: int,
     shared_gpus: bool,
 ) -> Cluster:
+    if node_table is None and pod_table is None:
+        return read_cluster(collection, system)
+    from reference.manifests.openb import read_gangs, read_nodes
+
     for node, row in read_nodes(node_table, shared_gpus) if node_table else ():
         collection.add_node(node, row)
     cluster = read_cluster(collection, system)

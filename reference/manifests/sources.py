@@ -9,7 +9,6 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
-from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, recognise
 from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError
 from reference.parsing.files import EmptyFileError, decode, read_bytes
@@ -113,6 +112,8 @@ class _Reader:
         return False
 
     def _read_table(self, file: str, text: str, is_named: bool) -> bool:
+        from reference.manifests.openb import NODE_COLUMNS, POD_COLUMNS, recognise
+
         table = recognise(file, text, is_named)
         if table is not None:
             self._collection.tables.append(table)

@@ -10,7 +10,7 @@ from random import Random
 from typing import Final
 
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from reference.cluster import Reason
+from reference.cluster import Reason, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State
 from reference.dynamics.workloads import is_spare
@@ -166,7 +166,7 @@ class Runs:
         names = self._random.sample(names, len(names)) if order in (Order.SHUFFLED, Order.RANDOM) else names
         if len(names) > MAX_EXPLORED_GANGS:
             return Action(Event.FINISH, tuple(names[: len(names) // 3]))
-        is_gradual = order is Order.OLDEST_FIRST and len(state.pods_of(names[0])) > 1
+        is_gradual = order is Order.OLDEST_FIRST and _may_free_room_early(state, names[0])
         return Action(Event.POD_END if is_gradual else Event.FINISH, (names[0],))
 
     def past_timeouts(self, state: State, first: str = "") -> Iterator[tuple[State, tuple[str, ...]]]:
@@ -341,3 +341,10 @@ def _shape(state: State, name: str) -> Hashable:
             for g in a.task_groups
         ),
     )
+
+
+def _may_free_room_early(state: State, workload: str) -> bool:
+    """Gangs that wait only for the number of applications to fall gain nothing before an application's last pod."""
+    pods, causes = state.pods_of(workload), (state.causes.get(n) for n, gang in state.gangs.items() if gang.lacks_pods)
+    is_gated = {cause and cause.code for cause in causes} == {ReasonCode.MAX_APPLICATIONS}
+    return len(pods) > 1 and not (is_gated and len({pod.application for pod in pods}) == 1)
