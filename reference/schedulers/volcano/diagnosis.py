@@ -5,6 +5,7 @@ from __future__ import annotations
 import sys
 from collections import Counter
 from collections.abc import Hashable, Mapping
+from functools import cached_property
 from typing import Final
 
 from reference.cluster import Reason, ReasonCode, total
@@ -209,6 +210,10 @@ class Diagnosis:
         statement.discard()
         return sorted(victims) if helps else []
 
+    @cached_property
+    def _at_minimum(self) -> list[Job]:
+        return [job for job in self._session.jobs.values() if 0 < job.ready_task_num <= job.min_available]
+
     def _why_no_victims(self, action: str, job: Job, outranks: bool) -> str:
         if action == "reclaim":
             others = [self._session.queues[name] for name in self._lowest if name != job.queue]
@@ -226,7 +231,6 @@ class Diagnosis:
         is_gang_asked = self._session.plugins.get("Gang") in self._session.at(point)
         note = " (the gang plugin protects minMember)" if is_gang_asked else ""
         if is_gang_asked and action == "reclaim":
-            jobs = (each for each in self._session.jobs.values() if each.queue != job.queue)
-            names = [each.name for each in jobs if 0 < each.ready_task_num <= each.min_available]
+            names = [each.name for each in self._at_minimum if each.queue != job.queue]
             note = f" (the gang plugin protects the minMember of {sample(names)})" if names else ""
         return f"the pods that {action} may evict do not make enough room{note}"

@@ -47,7 +47,7 @@ class NodeInfo:
         """Equal for nodes that no resource filter or score tells apart."""
         if not self.releasing and not self.pipelined:
             return self.state.key
-        self._amounts = self._amounts or repr((self.state.key, self.releasing, self.pipelined, self.scored().key))
+        self._amounts = self._amounts or f"{self.state.key}{self.releasing}{self.pipelined}{self.scored().key}"
         return self._amounts
 
     def scored(self) -> NodeState:

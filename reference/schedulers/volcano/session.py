@@ -17,6 +17,7 @@ from reference.schedulers.volcano.index import NodeIndex, Rank
 from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.options import Configuration, Edition, Point
 from reference.schedulers.volcano.plugins import PLUGINS, Plugin
+from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.network_topology import NetworkTopologyAware
 from reference.schedulers.volcano.plugins.plugin import Key, Score
 from reference.schedulers.volcano.statement import Operation, Step, StepKind
@@ -92,6 +93,8 @@ class Session:
             for point in (Point.PREEMPTABLE, Point.RECLAIMABLE)
         )
         self._queue_keys: dict[str, Key] = {}
+        self.are_queues_coupled = any(isinstance(p, Drf) and p.hierarchy for p in self._at[Point.QUEUE_ORDER])
+        """Whether a task changes the sort keys of other queues than its own."""
         self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}
         self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
 
@@ -112,7 +115,7 @@ class Session:
         node.add(task)
         self.index.touch(node.name)
         self.touched[task.name] = task
-        self._queue_keys.clear()
+        self._forget_order(task)
         for plugin in self._counting:
             plugin.allocated(task)
 
@@ -123,7 +126,7 @@ class Session:
         self.index.touch(node.name)
         task.job.set_status(task, TaskStatus.PENDING)
         del self.touched[task.name]
-        self._queue_keys.clear()
+        self._forget_order(task)
         for plugin in self._counting:
             plugin.deallocated(task)
         task.node = ""
@@ -134,13 +137,19 @@ class Session:
         node.remove(task)
         task.job.set_status(task, status)
         node.add(task, is_victim=status is TaskStatus.RELEASING)
-        self._queue_keys.clear()
+        self._forget_order(task)
         self.index.touch(node.name)
         for plugin in self._counting:
             if status is TaskStatus.RELEASING:
                 plugin.deallocated(task)
             else:
                 plugin.allocated(task)
+
+    def _forget_order(self, task: Task) -> None:
+        if self.are_queues_coupled:
+            self._queue_keys.clear()
+        else:
+            self._queue_keys.pop(task.job.queue, None)
 
     def bind_fails(self, operation: Operation) -> bool:
         """Return whether this operation's bind is set to fail. It fails only once."""

@@ -105,6 +105,7 @@ class Preemption:
         usable = {
             node.name: victims
             for node in (nodes if exposed or free else ())
+            if node.name in exposed or node.name in free
             if (victims := self._victims(task, node, own) if node.name in exposed else []) or node.name in free
             if (not victims or would_fit(task, node, victims)) and not (rules and rules.why_not(node.node))
         }

@@ -73,19 +73,16 @@ class Reclamation:
             if (key := attempt_key(task, has_rules=session.pre_predicate(task) is not None)) not in self._failed:
                 self._refresh(job.queue)
                 if self._for_task(statement, task):
-                    self._forget(statement)
+                    self._failed = set()
                 else:
                     self._failed.add(key)
-        if statement.operations:
-            self._forget(statement)
-            if not session.job_pipelined(job):
-                self._failed = failed  # the statement is discarded
+        if statement.operations and session.job_pipelined(job):
+            # Until now the old lists were good enough, because an eviction makes no other task spare.
+            for queue in {op.task.job.queue for op in statement.operations} & self._fresh.keys():
+                self._stale[queue] = self._fresh.pop(queue)
+        else:
+            self._failed = failed  # the statement changes nothing, or is discarded
         return statement
-
-    def _forget(self, statement: Statement) -> None:
-        self._failed = set()
-        for queue in {op.task.job.queue for op in statement.operations} & self._fresh.keys():
-            self._stale[queue] = self._fresh.pop(queue)
 
     def _refresh(self, reclaiming: str) -> None:
         for queue in [each for each in self._stale if each != reclaiming]:

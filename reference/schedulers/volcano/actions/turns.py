@@ -6,8 +6,7 @@ import heapq
 from collections.abc import Iterable
 
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
-from reference.schedulers.volcano.options import Edition, Point
-from reference.schedulers.volcano.plugins.drf import Drf
+from reference.schedulers.volcano.options import Edition
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.ties import Ties
@@ -39,7 +38,6 @@ class Turns:
         self._lines: dict[str, dict[str, Jobs]] = {}
         self._keys: dict[str, Key | None] = {}
         """The sort key of each queue, or None if it is overused. A turn only changes the key of its own queue."""
-        self._are_coupled = any(isinstance(p, Drf) and p.hierarchy for p in session.at(Point.QUEUE_ORDER))
         self._last = ""
         self._placed = -1
         """How many tasks the session had placed before the turn of queue ``_last``."""
@@ -54,7 +52,7 @@ class Turns:
     def pop(self) -> Job | None:
         """Return the next job: by queue, skipping overused ones, then by namespace. SHIPPED puts namespaces first."""
         session, keys = self._session, self._keys
-        if self._are_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
+        if session.are_queues_coupled or self._edition is Edition.SHIPPED or type(session.ties) is not Ties:
             keys.clear()
         elif self._placed == (placed := len(session.touched) + len(session.bound)) and (
             same := self._lines[self._last].get("")
