@@ -1,13 +1,14 @@
 """Lexicographic optimisation: each phase keeps the values of the earlier ones and has its own bound.
 
-A small problem uses one exact model for each phase. A large one takes its bounds from the relaxation or column
-generation, and improves a greedy packing by solving one window at a time.
+A small problem uses one exact model for each phase, or one for all if they only count gangs. A large one takes its
+bounds from the relaxation or column generation, and improves a greedy packing by solving one window at a time.
 """
 
 # float: shares of the time only
 from __future__ import annotations
 
 import itertools
+import math
 import random
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
@@ -21,7 +22,8 @@ from solver_placement.classes.question import Question
 from solver_placement.effort import Effort
 from solver_placement.engine import Outcome, Run, run
 from solver_placement.formulations.layouts import ByNode, ByPattern, ByPool, Exact, Layout, Window
-from solver_placement.objectives.goals import OverNodes
+from solver_placement.formulations.neighbour_rows import total
+from solver_placement.objectives.goals import OverGangs, OverNodes
 from solver_placement.objectives.names import PHASES, first_gangs
 from solver_placement.phases import windows
 from solver_placement.phases.filling import Filler
@@ -32,6 +34,9 @@ FEW_CELLS, MAX_CELLS = 600, 20_000
 
 FEW_PATTERNS, MAX_PATTERNS = 2_000, 20_000
 """The most patterns to list if the node model is an alternative, and if it is not."""
+
+MAX_COMBINED = 2**31
+"""The largest objective that combines several phases."""
 
 WINDOW = 16
 """The initial number of nodes in a window."""
@@ -98,6 +103,7 @@ class Lexicographic:
 
     def solve(self, effort: Effort) -> tuple[Placement, tuple[Phase, ...]]:
         """Return the best placement found, and the value and bound of each phase."""
+        self._all_at_once(effort)
         for phase in range(int(self._first_solved), len(self.goals)):
             self._phase = phase
             self._improve(effort.until(effort.left() * self._time[self._phase] / sum(self._time[self._phase :])))
@@ -113,6 +119,20 @@ class Lexicographic:
             Phase(goal.name, "maximise" if goal.sign > 0 else "minimise", goal.sign * score, goal.sign * bound)
             for goal, score, bound in zip(self.goals, self._scores, self._bounds, strict=True)
         )
+
+    def _all_at_once(self, effort: Effort) -> None:
+        """Briefly try one exact model for phases that only count gangs, each outweighing all later ones."""
+        is_counting = all(isinstance(goal, OverGangs) and goal.sign > 0 for goal in self.goals)
+        factors = [math.prod(goal.limit + 1 for goal in self.goals[i:]) for i in range(len(self.goals) + 1)]
+        unproved = sum(score < bound for score, bound in zip(self._scores, self._bounds, strict=True))
+        if not (self.exact and is_counting and unproved > 1 and factors[0] <= MAX_COMBINED) or effort.gap:
+            return
+        layout = self._whole_layout()
+        layout.model.maximize(total(goal.express(layout) * n for goal, n in zip(self.goals, factors[1:], strict=True)))
+        brief = replace(effort.until(0.2 * effort.left()), workers=1, patience=0.2, all_linear=True)
+        if (found := run(layout.model, brief, maximise=True)).outcome is Outcome.OPTIMAL:
+            self._bounds = self._score(packing := layout.read(found.values))
+            self.offer(packing)
 
     def _open(self, effort: Effort) -> bool:
         """Report progress, and return whether the phase continues."""
@@ -174,10 +194,13 @@ class Lexicographic:
             self.offer(layout.read(found.values))
         return found
 
+    def _whole_layout(self) -> Exact:
+        question, window = self.question, Window.whole(self.question, self.best)
+        return ByNode(question, window) if self._patterns is None else ByPattern(question, window, self._patterns)
+
     def _whole(self, effort: Effort) -> None:
         if self._open(effort):
-            question, window = self.question, Window.whole(self.question, self.best)
-            layout = ByNode(question, window) if self._patterns is None else ByPattern(question, window, self._patterns)
+            layout = self._whole_layout()
             # The linear relaxation over patterns is so tight that it usually proves the optimum at once.
             self._bound(self._run(layout, replace(effort, all_linear=self._patterns is not None)).bound)
 

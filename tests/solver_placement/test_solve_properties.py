@@ -84,6 +84,15 @@ def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataOb
             assert (problem.weight(packing), packing.nodes_used()) == (weight, used)
 
 
+@settings(max_examples=25)
+@given(cluster=clusters(max_nodes=2, max_apps=6, max_groups=2, max_members=3))
+def test_priorities_solved_at_once_agree_with_one_phase_each(cluster: Cluster) -> None:
+    apps = tuple(replace(app, priority=i % 3) for i, app in enumerate(cluster.applications))
+    cluster = replace(cluster, applications=apps)
+    at_once, in_turn = (solve(cluster, objectives=names) for names in (("priority",), ("priority", "nodes")))
+    assert (at_once.phases, at_once.refusals) == (in_turn.phases[:-1], ())
+
+
 def test_every_objective_has_phases() -> None:
     assert tuple(PHASES) == OBJECTIVES
 
