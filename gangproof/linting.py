@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import functools
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -213,7 +214,7 @@ class _Linter:
         return str(found) if found is not None else self._file
 
     def _gang(self, app: Application, succeeded: int) -> Iterator[Finding]:
-        here = self._place(PlaceOf.GANG, app.name)
+        here = functools.partial(self._place, PlaceOf.GANG, app.name)  # finding a line is slow in a large file
         path = self._cluster.queues.path(app.queue)
         if (
             app.is_gang
@@ -221,7 +222,7 @@ class _Linter:
             and path
             and path[-1].sort_policy is SortPolicy.FAIR
         ):
-            places = (here, self._place(PlaceOf.QUEUE, app.queue))
+            places = (here(), self._place(PlaceOf.QUEUE, app.queue))
             why = (
                 f"gang {app.name!r} is in {app.queue}, whose sort policy is fair: YuniKorn accepts gangs only with fifo"
             )
@@ -231,7 +232,7 @@ class _Linter:
         for queue in path:
             for resource, most in queue.maximum.items():
                 if (asked := _least_ask(app, resource)) > most:
-                    places = (here, self._place(PlaceOf.QUEUE, queue.name))
+                    places = (here(), self._place(PlaceOf.QUEUE, queue.name))
                     shown = self._amount(resource, asked)
                     why = (
                         f"gang {app.name!r} requests {shown}, but the maximum of {queue.name} is {show(resource, most)}"
@@ -240,9 +241,9 @@ class _Linter:
         if self._cluster.nodes:
             large = {group.name: self._too_large(app, group) for group in app.task_groups}
             if _cheapest(app, {name: len(why) for name, why in large.items()}):
-                yield from (Finding(Rule.NODE, (here,), why) for each in large.values() for why in each)
+                yield from (Finding(Rule.NODE, (here(),), why) for each in large.values() for why in each)
             else:
-                yield from (Finding(Rule.DOMAIN, (here,), why) for why in self._domains(app))
+                yield from (Finding(Rule.DOMAIN, (here(),), why) for why in self._domains(app))
 
     def _too_large(self, app: Application, group: TaskGroup) -> list[str]:
         """Return why a pod of ``group`` fits no empty node and no node type."""

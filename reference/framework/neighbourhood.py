@@ -27,6 +27,7 @@ Domain = tuple[str, str | None]
 Labels = tuple[tuple[str, str], ...]
 K = TypeVar("K")
 
+_MAX_UNCOUNTED: Final = 200_000
 HARD_POD_AFFINITY_WEIGHT: Final = 1
 """The score that a bound pod's required affinity term gives to the pods that it selects."""
 
@@ -90,6 +91,7 @@ class Neighbourhood:
         self.preferences = TermIndex()
         self.ports: dict[HostPort, dict[str, int]] = {}
         self._pods: dict[tuple[Labels, bool], dict[str, int]] = {}
+        self._uncounted: list[tuple[Labels, bool, str, int]] = []
         self._unindexed: list[tuple[Labels, bool]] = []
         self._by_label: dict[tuple[str, str], list[tuple[Labels, bool]]] = {}
         for pod in pods:
@@ -103,12 +105,9 @@ class Neighbourhood:
 
     def change(self, node: str, pod: InterPodConstraints, count: int, is_terminating: bool = False) -> None:
         """Add ``count`` pods to ``node``, or remove them if it is negative."""
-        key = pod.labels, is_terminating
-        where = self._pods.get(key)
-        if where is None:
-            where = self._pods[key] = {}
-            self._unindexed.append(key)
-        _count(where, node, count)
+        self._uncounted.append((pod.labels, is_terminating, node, count))
+        if len(self._uncounted) > _MAX_UNCOUNTED:
+            self._count_labels()
         for term in pod.anti_affinity:
             self.anti_affinity.change(term, node, count)
         for term in pod.affinity:
@@ -118,8 +117,19 @@ class Neighbourhood:
         for port in pod.host_ports:
             _count(self.ports.setdefault(port, {}), node, count)
 
+    def _count_labels(self) -> None:
+        """Most runs never select a pod by its labels, so they are counted on demand."""
+        for labels, is_terminating, node, count in self._uncounted:
+            where = self._pods.get(key := (labels, is_terminating))
+            if where is None:
+                where = self._pods[key] = {}
+                self._unindexed.append(key)
+            _count(where, node, count)
+        self._uncounted.clear()
+
     def remove_node(self, node: str) -> None:
         """Remove ``node`` and its pods."""
+        self._count_labels()
         for index in (self._pods, self.ports, self.anti_affinity.weights, self.preferences.weights):
             for where in index.values():
                 where.pop(node, None)
@@ -144,6 +154,7 @@ class Neighbourhood:
         self, selector: Selector, within: Container[str] | None = None, *, terminating: bool = True
     ) -> Iterator[tuple[Node, int]]:
         """Yield the nodes of the pods that ``selector`` matches, with their number. A node can occur repeatedly."""
+        self._count_labels()
         for key in self._candidates(selector):
             where = self._pods[key]
             if where and (terminating or not key[1]) and _matches(selector, key[0]):
