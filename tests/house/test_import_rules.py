@@ -268,6 +268,15 @@ def test_what_runs_here_is_what_is_locked() -> None:
     assert {name: version(name) for name in locked()} == locked()
 
 
+@pytest.mark.slow
+def test_a_small_review_loads_no_solver_and_no_other_scheduler(tmp_path: Path) -> None:
+    script = "import sys, gangproof; gangproof.review_cluster(sys.argv[1], output=sys.argv[2]); print(*sys.modules)"
+    command = [sys.executable, "-c", script, "examples/spark-gangs", str(tmp_path / "page.html")]
+    loaded = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout.split()
+    others = (f"reference.schedulers.{name}" for name in ("ray", "volcano", "kueue", "kubernetes", "yunikorn.core"))
+    assert {"ortools", "numba", "reference.simulation", *others} & set(loaded) == set()
+
+
 def test_importing_the_small_packages_pulls_in_no_engine() -> None:
     """`reference` is plain Python: importing it must not load a compiler or a solver."""
     script = (

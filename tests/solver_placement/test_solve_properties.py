@@ -84,6 +84,7 @@ def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataOb
             assert (problem.weight(packing), packing.nodes_used()) == (weight, used)
 
 
+@pytest.mark.slow
 @settings(max_examples=25)
 @given(cluster=clusters(max_nodes=2, max_apps=6, max_groups=2, max_members=3))
 def test_priorities_solved_at_once_agree_with_one_phase_each(cluster: Cluster) -> None:
