@@ -237,6 +237,8 @@ class Outlooks:
         is_cut_short = limit not in ("", TOO_LARGE) and (self._is_small or (not good and self._analysis.rules is None))
         if is_cut_short or (limit and name in self._analysis.suspects(self._budget).gangs):
             raise Exhausted(limit)
+        if limit and name in forecast.endangered:
+            raise Exhausted(forecast.endangered[name])
         advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
         if delayed := outcomes.delayed.get(name):
             timers = [each for each in self._model.timers(delayed) if each.is_harmless]

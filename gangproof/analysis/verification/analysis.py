@@ -143,7 +143,8 @@ class Analysis:
     def spare_cycles(self) -> int:
         """How many cycles a search may use to close the ``gap``."""
         cluster = self.cluster
-        return _SPARE_WORK // (50 + len(cluster.running) + len(cluster.nodes) + 2 * len(cluster.applications))
+        pods = len(cluster.running) + len(cluster.foreign) // 4  # a cycle does little with pods outside the queues
+        return _SPARE_WORK // (50 + pods + len(cluster.nodes) + 2 * len(cluster.applications))
 
     @cached_property
     def start(self) -> State:

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.inventory import may_stay
+from gangproof.analysis.verification.inventory import listed, may_stay
 from gangproof.analysis.verification.parts import Part, isolated, split
-from gangproof.analysis.verification.runs import NOT_SUBMITTED, TOO_LARGE, Order, Runs
+from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, NOT_SUBMITTED, TOO_LARGE, Order, Runs
 from reference.cluster import Reason, ReasonCode
 from reference.dynamics import State
 
@@ -19,7 +20,8 @@ if TYPE_CHECKING:
 
 _MAX_TIE_STATES: Final = 2_000
 """Ties multiply the runs, and must leave time for the other outlooks."""
-_SHUFFLED_RUNS: Final = 16
+_QUIET_RUNS: Final = 12
+"""Random orders are tried until this many in a row leave no further gang waiting."""
 _CYCLES_PER_RUN: Final = 50
 """About what a large cluster needs to finish its work in small steps."""
 _SAMPLED_PODS: Final = 600
@@ -76,6 +78,8 @@ class Forecast:
         """The gangs that start in no run that was tried, and not on their own either."""
         self.limits: dict[str, str] = {}
         """Why the search for a gang is incomplete."""
+        self.endangered: dict[str, str] = {}
+        """The gangs that start in every run that was tried, with the reason why that is not enough."""
         self.sampled: set[str] = set()
         """The gangs that have been tried in one run, and alone if they did not start in it."""
 
@@ -177,15 +181,25 @@ class Forecast:
             self._explore(runs, isolated(self._model, start, part), part, [name], with_pod_orders=True)
 
     def _shuffle(self, names: set[str], budget: Budget) -> None:
-        """Placeholders block each other when room becomes free bit by bit, which the typical orders miss."""
-        analysis, cycles = self._analysis, 4 * self._analysis.spare_cycles
-        if names and cycles >= _CYCLES_PER_RUN:
-            runs = Runs(self._model, budget.share(cycles))
-            exposed = sorted(names.intersection(analysis.exposed(budget)))
-            with contextlib.suppress(Exhausted):
-                for _ in range(_SHUFFLED_RUNS):
-                    if unsettled := [name for name in exposed if not self.outcomes.is_settled(name)]:
-                        self.outcomes.follow(runs, runs.play(self._first_sampled(runs), Order.SHUFFLED), unsettled)
+        """Placeholders block each other when room becomes free bit by bit, which the typical orders miss.
+
+        Once gangs are seen to get stuck, random orders are tried until they stop finding more. If there is no time for
+        that, no gang is cleared that the stuck ones could block.
+        """
+        analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
+        if not (exposed := sorted(names.intersection(analysis.exposed(budget))) if names else []):
+            return
+        runs, quiet = Runs(self._model, budget.share(4 * spare)), 0
+        with contextlib.suppress(Exhausted):
+            while 4 * spare >= _CYCLES_PER_RUN and quiet < _QUIET_RUNS:
+                if (known := len(outcomes.bad.keys() & exposed)) and spare >= _CYCLES_PER_RUN // 2:
+                    runs.budget = budget
+                if unsettled := [name for name in exposed if not outcomes.is_settled(name)]:
+                    outcomes.follow(runs, runs.play(self._first_sampled(runs), Order.SHUFFLED), unsettled)
+                quiet = 0 if len(outcomes.bad.keys() & exposed) > known else quiet + 1
+        if quiet < _QUIET_RUNS and (stuck := [name for name in exposed if name in outcomes.bad]):
+            text = f"{listed(stuck)} can get stuck and keep what it needs, and too few orders were tried to clear it"
+            self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
 
     def _wander(self, state: State, names: list[str], budget: Budget) -> None:
         runs = Runs(self._model, budget.share(2 * self._analysis.spare_cycles))
@@ -230,4 +244,6 @@ class Forecast:
         first = isolated(self._model, self._model.unsubmitted(), part)
         absent = [gang.name for gangs in first.absent.values() for gang in gangs]
         if len(racing := [name for name in absent if name in present.gangs and present.gangs[name].pods]) > 1:
-            self.outcomes.follow(runs, runs.play(first, waves=[*([name] for name in racing), absent]), names)
+            is_few = len(racing) <= MAX_EXPLORED_GANGS
+            turns = itertools.groupby(racing, lambda name: (is_few or name in names) and name)
+            self.outcomes.follow(runs, runs.play(first, waves=[*(list(own) for _, own in turns), absent]), names)

@@ -54,6 +54,10 @@ class Rules:
         """Return whether the scheduler places the gang whenever nodes and quota have room for each of its pods."""
         return not app.composites
 
+    def rejects(self, name: str) -> bool:
+        """Return whether the scheduler is sure to refuse the whole gang, so that it never holds anything."""
+        return False
+
     def may_reserve(self, name: str) -> bool:
         """Return whether a gang that stays pending may keep free room from others."""
         return False

@@ -188,10 +188,11 @@ class Counting(Proof):
         return found
 
     def _is_placed_at_once(self, workload: Workload, gangs: list[Gang], counts: Counter[str]) -> bool:
+        """Return whether it gets all these pods or none."""
         gang = gangs[0]
         if gangs[1:] or self._rules.may_reserve(gang.name):
             return False
-        if counts.total() == 1:
+        if counts.total() == 1 or (self._rules.rejects(gang.name) and not (workload.late or gang.uncreated)):
             return True
         is_rigid = gang.status.minimum >= sum(group.max_pods for group in gang.definition.task_groups)
         needs_more = (workload.may_need is Needs.ALL_PODS or bool(workload.kind or workload.late)) and not is_rigid

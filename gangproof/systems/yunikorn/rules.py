@@ -45,6 +45,14 @@ class YuniKornRules(Rules):
         is_rejected = app.is_gang and self._paths[app.queue][-1].sort_policy is SortPolicy.FAIR
         return super().is_regular(app) and not is_rejected
 
+    def rejects(self, name: str) -> bool:
+        app = self.inventory.left[name]
+        if name in self.inventory.pods or not self.has_timer(name) or self._settings.undersized:
+            return False
+        path = self._paths[app.queue]
+        is_too_large = not all(app.placeholder_ask.fits_in_limit(queue.maximum) for queue in path[1:])
+        return is_too_large or path[-1].sort_policy is SortPolicy.FAIR
+
     def has_timer(self, name: str) -> bool:
         pods = self.inventory.pods.get(name, ())
         reserves = self.inventory.left[name].is_gang and name not in self._settings.without_placeholders

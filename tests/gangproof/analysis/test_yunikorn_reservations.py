@@ -44,3 +44,20 @@ def test_placeholders_deadlock_if_too_many_jobs_for_an_exhaustive_search_end_in_
     cluster = Cluster(tuple(Node(f"n{i}", cpus(8)) for i in range(16)), queues, gangs, running, system="yunikorn")
     assert [each.depends_on_order for each in diagnose(cluster, "yunikorn-current")] == [True, True]
     assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is Verdict.VIOLATED
+
+
+def test_a_rejected_gang_casts_no_doubt_on_the_others():
+    one = Resources(vcore=1000)
+    queues = QueueTree(Queue("root", children=(Queue("root.a", maximum=one * 16),), is_parent=True))
+    running = tuple(RunningPod(f"pod-{i}", f"n{i}", "root.a", one + Resources(pods=1), f"job-{i}") for i in range(16))
+    gangs = (
+        Application("large", "root.a", (TaskGroup("main", 17, one),), 0),
+        Application("small", "root.a", (TaskGroup("main", 2, one),), 1),
+    )
+    cluster = Cluster(tuple(Node(f"n{i}", one * 8) for i in range(16)), queues, gangs, running, system="yunikorn")
+    assert [each.outlook.value for each in diagnose(cluster, "yunikorn-current")] == ["never", "wait"]
+
+
+def test_a_soft_gang_that_gets_stuck_as_pods_end_one_by_one_can_run_below_its_minimum():
+    cluster = snapshot("yunikorn", Random(515).choice, operators=True)
+    assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED

@@ -18,7 +18,7 @@ from gangproof.systems.yunikorn.placeholders import search
 from gangproof.systems.yunikorn.placeholders.allocations import Allocations
 from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses
 from gangproof.systems.yunikorn.rules import YuniKornRules
-from reference.cluster import Caveat, GangStyle, SortPolicy
+from reference.cluster import Caveat, GangStyle
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.dynamics import Gang, State
 from reference.schedulers.yunikorn.current.batch import NAME
@@ -94,9 +94,8 @@ class Placeholders:
 
     def _try_alone(self, budget: Budget) -> Iterator[Violation]:
         """Yield the gangs that the core rejects, or does not start beside nothing but the services."""
-        fair = {queue.name for queue in self._now.cluster.queues if queue.sort_policy is SortPolicy.FAIR}
         for name, app in self._now.waiting.items():
-            if name not in self._now.pods and (name in self._tight or (app.is_gang and app.queue in fair)):
+            if name not in self._now.pods and (name in self._tight or not self._rules.is_regular(app)):
                 state = self._witnesses.alone(name, budget)
                 if name in state.failed:
                     self._rejected.add(name)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import fields, replace
+from functools import cached_property
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
@@ -56,11 +57,16 @@ class ClusterPartition(Partition):
         self._running: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
             self._running.setdefault(pod.node, []).append(pod)
-        self._foreign: dict[str, list[RunningPod]] = {}
-        for pod in cluster.foreign:
-            self._foreign.setdefault(pod.node, []).append(pod)
+        self._cluster = cluster
         self._away = dict(self._running)
         self._held_away = total(pod.resources for pod in cluster.running)
+
+    @cached_property
+    def _foreign(self) -> dict[str, list[RunningPod]]:
+        found: dict[str, list[RunningPod]] = {}
+        for pod in self._cluster.foreign:
+            found.setdefault(pod.node, []).append(pod)
+        return found
 
     def add_node(self, node: Node) -> bool:
         """Add a node. One of the initial cluster comes with its running pods, even after a removal."""
@@ -78,9 +84,7 @@ class ClusterPartition(Partition):
         self.on_node = {name: {} for name in nodes.index}
         for name in [name for name in self._away if name in nodes.index]:
             nodes.occupy(name, total(pod.resources for pod in self._away.pop(name)))
-        for name in nodes.index:
-            for pod in (*self._running.get(name, ()), *self._foreign.get(name, ())):
-                nodes.around.change(name, pod.neighbours, 1, pod.is_terminating)
+        nodes.add_neighbours((*self._cluster.running, *self._cluster.foreign))
         self._held_away = total(pod.resources for pods in self._away.values() for pod in pods)
         sizes = Counter(node.capacity for node in nodes.nodes)
         self._size = total(size * count for size, count in sizes.items())
