@@ -125,7 +125,7 @@ class _Simulation(Gangs):
                 self._submit(self.jobs[str(subject)])
             case Rank.GROUP_ENDS:
                 job = self.jobs[str(subject)]
-                if isinstance(detail, OfAttempt) and job.state is JobState.RUNNING and job.attempt == detail.attempt:
+                if isinstance(detail, OfAttempt) and job.state is JobState.RUNNING and job.epoch == detail.attempt:
                     self._end_group(job, detail.group)
             case Rank.POD_FAILS:
                 self._fail_pod(self.jobs[str(subject)], detail)

@@ -24,7 +24,7 @@ class Faults:
         mean = self._settings.pod_mtbf_ms
         if mean is None:
             return None
-        draw = stream(self._settings.seed, "pods", job.name, job.attempt)
+        draw = stream(self._settings.seed, "pods", job.name, job.epoch)
         found: list[tuple[int, int]] = []
         for group, duration in zip(job.application.task_groups, job.job.durations, strict=True):
             members = (pod for pod in job.pods.values() if pod.task_group == group.name and not pod.placeholder)
@@ -39,7 +39,7 @@ class Faults:
         mean = self._settings.pod_mtbf_ms
         if mean is None:
             return None
-        draw = stream(self._settings.seed, "late pods", job.name, job.attempt, group, job.bound[group])
+        draw = stream(self._settings.seed, "late pods", job.name, job.epoch, group, job.bound[group])
         time = now + exponential_ms(draw, mean)
         return time if time < job.ends[group] else None
 

@@ -133,8 +133,21 @@ class Gangs:
             raise SchedulerError(f"{self.scheduler.name} releases pod {number} of {job.name!r}, which has no such pod")
         self._drop(job, pod)
         self._say("release", application=job.name, pod=number, reason=reason)
-        if not pod.placeholder and not job.state.is_over:
+        if pod.placeholder or job.state.is_over:
+            return
+        if not job.job.has_controller:
             self._gang_fails(job, reason)
+            return
+        job.bound[pod.task_group] -= 1
+        if job.state is JobState.RUNNING and not job.is_whole:
+            self._stall(job, reason)
+
+    def _stall(self, job: TrackedJob, reason: str) -> None:
+        """Stop the work of a gang that keeps its other pods. It starts again once it has its minimum."""
+        for pod in (pod for pod in job.pods.values() if not pod.placeholder):
+            self.meter.run(pod.resources, -1, self.now)
+        job.state, job.stalls, self.progress = JobState.PENDING, job.stalls + 1, self.now
+        self._say("stall", application=job.name, reason=reason)
 
     def _close(self, job: TrackedJob, ending: Ending, reason: str) -> None:
         if job.state is not JobState.PENDING:
@@ -166,7 +179,7 @@ class Gangs:
         groups = zip(job.application.task_groups, job.job.durations, strict=True)
         for duration, name in sorted((duration, group.name) for group, duration in groups):
             job.ends[name] = self.now + duration
-            ends = OfAttempt(job.attempt, group=name)
+            ends = OfAttempt(job.epoch, group=name)
             self.queue.put(Event(job.ends[name], Rank.GROUP_ENDS, job.name, ends))
         members = [pod for pod in job.pods.values() if not pod.placeholder]
         for pod in members:
@@ -174,14 +187,14 @@ class Gangs:
         failure = self.faults.first_failure(job, self.now)
         if failure is not None:
             time, number = failure
-            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=number)))
+            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.epoch, pod=number)))
 
     def _join(self, job: TrackedJob, pod: Pod) -> None:
         """Start a pod beyond the minimum. It works until its task group ends."""
         self.meter.run(pod.resources, 1, self.now)
         time = self.faults.late_failure(job, pod.task_group, self.now)
         if time is not None:
-            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.attempt, pod=pod.number)))
+            self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.epoch, pod=pod.number)))
 
     def _end_group(self, job: TrackedJob, group: str) -> None:
         for pod in [p for p in job.pods.values() if p.task_group == group and not p.placeholder]:
@@ -203,7 +216,7 @@ class Gangs:
         if isinstance(detail, PodFailure):
             running = (n for n, p in job.pods.items() if p.task_group == detail.task_group and not p.placeholder)
             number = next(running, 0)
-        elif isinstance(detail, OfAttempt) and detail.attempt == job.attempt:
+        elif isinstance(detail, OfAttempt) and detail.attempt == job.epoch:
             number = detail.pod
         pod = job.pods.get(number)
         if pod is not None:

@@ -56,6 +56,13 @@ class TrackedJob:
     started: int | None = None
     ended: int | None = None
     reason: str = ""
+    stalls: int = 0
+    """How often it has stopped working until its controller replaced a lost pod."""
+
+    @property
+    def epoch(self) -> int:
+        """A number that grows whenever its work stops, which voids the events of that work."""
+        return self.attempt + self.stalls
 
     @property
     def name(self) -> str:

@@ -49,7 +49,7 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
         is_free = not any(map(is_held, gangs))
         if app is not None and app.queue in leaves and is_free and not any(pod.is_terminating for pod in pods):
             members[name] = name, groups
-            jobs.append(Job(app, 0, (duration,) * len(app.task_groups)))
+            jobs.append(Job(app, 0, (duration,) * len(app.task_groups), has_controller=True))
         elif name in state.running:
             ends[name] = _TERMINATION_MS if pods and all(pod.is_terminating for pod in pods) else duration
     # A placeholder timeout may release the pods of a service.
@@ -97,7 +97,7 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
             for i, group in enumerate(g for g in groups if workload.is_essential(g) is is_essential)
         ]
         minimum = sum(group.min_member for group in groups)
-    elif workload.may_need is Needs.ANY_POD and not runs:
+    elif workload.may_need is Needs.ANY_POD and not workload.kind:
         groups, minimum = [replace(group, min_member=0, size=group.max_pods) for group in groups], 1
     extra = minimum if minimum > sum(group.min_member for group in groups) else None
     return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names

@@ -33,7 +33,7 @@ def summarise(jobs: Sequence[TrackedJob], meter: Meter, window: tuple[int, int])
         rejected=states[JobState.REJECTED],
         killed=states[JobState.KILLED],
         waiting=states[JobState.PENDING] + states[JobState.RUNNING],
-        restarts=sum(job.attempt - 1 for job in came),
+        restarts=sum(job.epoch - 1 for job in came),
         admission_rate=Fraction(len(admitted), len(came)) if came else Fraction(0),
         weighted_admission_rate=Fraction(sum(job.application.weight for job in admitted), weight) if weight else None,
         wait=_waits(came),

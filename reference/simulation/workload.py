@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import ClassVar
 
 from reference.cluster import Application, Cluster, Node
@@ -20,6 +20,8 @@ class Job:
     application: Application
     arrival: int
     durations: tuple[int, ...]
+    has_controller: bool = field(default=False, kw_only=True)
+    """Whether the scheduler's model decides what follows an eviction. Otherwise the whole gang restarts."""
 
     @property
     def name(self) -> str:

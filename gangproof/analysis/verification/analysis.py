@@ -150,14 +150,19 @@ class Analysis:
     def start(self) -> State:
         """The first state of the runs of the snapshot as it is.
 
-        If every late pod is sure to find room, it makes no difference when it is created. The snapshot's first cycle is
-        then the run of the policy that the caller may have made already.
+        If no late pod may have to wait, it makes no difference when it is created. The snapshot's first cycle is then
+        the run of the policy that the caller may have made already. On a large cluster with evictions, where only a
+        few rounds are followed, it is enough that each late pod finds room in the end.
         """
         model = self.model
         staged = {g.workload for n, g in model.initial.gangs.items() if g is not model.snapshot.gangs[n]}
         gangs = (gang for name in staged for gang in model.snapshot.members[name][0])
         if any(gang.pods and not gang.has_minimum for gang in gangs):
             return model.initial  # a late pod could take the room that its own gang needs first
+        names = (gang.name for name in staged for gang in model.snapshot.members[name][0])
+        is_rough = self.spare_cycles < 4 * _MIN_ROUNDS and self.rules and self.rules.evicts()
+        if staged and self.rules and not is_rough and not self.rules.contended.isdisjoint(names):
+            return model.initial
         if staged and self.counting and all(len(model.workloads[name].gangs) == 1 for name in staged):
             with contextlib.suppress(Exhausted):
                 if staged.isdisjoint(self.suspects(self._budget).holders):

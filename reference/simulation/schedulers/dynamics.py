@@ -38,6 +38,7 @@ class DynamicsScheduler:
         policy = model.scheduler.policy
         self.name, self.knows = policy.name, policy.supported(model.scheduler.options) - {Feature.COMPOSITE}
         self._model, self._state = model, model.initial
+        model.before_cycle = lambda: None  # an earlier search may have left its limit there
         self._members, self._ends = dict(members or {}), dict(ends or {})
         self._workloads: dict[str, str] = {}
         """The workload of each job that the simulation has submitted."""
@@ -110,7 +111,9 @@ class DynamicsScheduler:
         return min((*self._deadlines.values(), *self._ends.values()), default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
-        """Report one step at a time, because the simulation restarts a job as soon as it loses a pod."""
+        """Report one step at a time, because the simulation restarts a job of a trace as soon as it loses a pod."""
+        if not self._members.keys() <= self._open.keys():
+            return []  # the jobs of the snapshot come first, so that the log has what happens to their pods
         if self._withdrawn:
             gone = [self._workloads.pop(name) for name in self._withdrawn]
             self._withdrawn.clear()

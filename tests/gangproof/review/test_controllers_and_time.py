@@ -460,6 +460,16 @@ def test_running_work_ends_in_a_simulation(tmp_path):
     assert first.started == 0 < first.ended <= second.started < second.ended
 
 
+@pytest.mark.parametrize(("limit", "state", "stalls"), [(6, "finished", 1), (0, "killed", 1)])
+def test_a_simulated_job_reacts_to_an_eviction_as_its_controller_does(tmp_path, limit, state, stalls):
+    low = job("lo", 4, 1, "lo", pod={"subdomain": "lo"}, completionMode="Indexed", backoffLimit=limit)
+    path = written(tmp_path / "cluster.json", [node(4), *CLASSES, running(low, 4), job("hi", 1, 1, "hi")])
+    run = simulate_cluster(path, "kubernetes").run
+    (found,) = (each for each in run.jobs if "lo" in each.name)
+    assert (found.state.value, found.attempt, found.stalls) == (state, 1, stalls)
+    assert sum(entry.event == "release" for entry in run.log) == (1 if limit else 4)
+
+
 def test_a_volcano_job_takes_no_quota_before_it_is_enqueued(tmp_path):
     jobs = volcano_job("big", task("w", 4)), volcano_job("small", task("w", 2), queue="b")
     objects = [node(8), volcano(), queue("a", capability={"cpu": "2"}), queue("b"), resource_quota(4), *jobs]
