@@ -90,12 +90,18 @@ class Outlooks:
         admitted = starting - {each.gang for each in pending}
         owners = analysis.cluster.owners()
         pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
-        return Prospects(self._placement(admitted), tuple(pending), analysis.caveats, analysis.first_cycle)
+        doomed = (
+            Caveat("pod loss", f"{name} starts, but is evicted soon after, and its controller then gives it up", name)
+            for name in sorted(admitted - present.gangs.keys())
+        )
+        return Prospects(self._placement(admitted), tuple(pending), (*analysis.caveats, *doomed), analysis.first_cycle)
 
     def _starts_now(self, name: str) -> bool:
         present, model = self._present, self._model
         gang = present.gangs.get(name)
-        if gang is None or name in present.looping:
+        if gang is None:  # it has failed, perhaps only after its start
+            return present.has_started(name) and not self._first[name].has_started
+        if name in present.looping:
             return False
         workload = model.workloads[gang.workload]
         return gang.was_admitted and (gang.has_started or model.controllers.has(present, workload, workload.needs))

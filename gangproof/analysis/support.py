@@ -55,6 +55,8 @@ _STALE: Final = frozenset({"namespace.quota"})
 _EVICTING: Final = ("action ", "lost pods", "foreign preemptor", "quotapreemptionenabled", "tolerationSeconds")
 _PROTECTING: Final = ("plugin cdp", "plugin PreemptionToleration")
 """These can save a pod from eviction, so they matter only to a gang that may evict one."""
+_FILTERING: Final = ("plugin deviceshare", "plugin resourcequota", "plugin sla")
+"""These can keep a gang waiting, but choose no victims."""
 _FREEING: Final = ("eviction outcome", "quota-only resource")
 """With these, a gang may end that holds its room for ever in the model."""
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
@@ -98,9 +100,10 @@ class Support:
 
     def against_start(self, gang: str) -> str:
         """Return why we cannot say that the gang starts, now or later."""
-        return next((each.text for each in self._about(gang) if self._may_block(each, gang)), "")
+        return next((each.text for each in self._about(gang) if self.may_block(each, gang)), "")
 
-    def _may_block(self, caveat: Caveat, name: str) -> bool:
+    def may_block(self, caveat: Caveat, name: str) -> bool:
+        """Return whether what a caveat describes could keep the gang from starting."""
         subject, gang = caveat.subject, self._gangs[name]
         if subject in _HARMLESS or subject in _STALE or _is_assumed(caveat):
             return False
@@ -181,6 +184,10 @@ class Support:
     def about_evictions(self) -> Iterator[str]:
         """Yield why we cannot say that every gang keeps its minimum."""
         yield from (each.text for own in self._caveats.values() for each in own if each.subject.startswith(_EVICTING))
+        volcano = self._cluster.settings.volcano
+        has_gangs = any(each.definition.is_gang and each.minimum > 1 for each in self._gangs.values())
+        if has_gangs and self._waiting and (volcano is None or {"preempt", "reclaim"} & {*volcano.actions}):
+            yield from (f"{each.text}, and may choose victims" for each in self._about("") if _is_unknown_plugin(each))
         # Pods tolerate an unreachable node for five minutes by default.
         nodes = self._cluster.nodes
         lost = {
@@ -201,6 +208,11 @@ class Support:
 
 
 _HIDING: Final = frozenset({"REST dump", "missing pods", "sidecar injection", "unreadable object"})
+
+
+def _is_unknown_plugin(caveat: Caveat) -> bool:
+    is_known = caveat.subject in (*_HARMLESS, *_PROTECTING, *_FILTERING)
+    return caveat.subject.startswith("plugin ") and not is_known
 
 
 def _is_assumed(caveat: Caveat) -> bool:

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
+from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
@@ -82,6 +83,9 @@ def simulate_cluster(
         reduced, dropped = reduce_to(loaded.cluster, known, f"the simulation of {policy}")
     warnings = [*loaded.warnings, *dropped]
     caveats = [*(each for each in reduced.caveats if not each.gang), *(Caveat("policy", text) for text in dropped)]
+    if is_live or trace is None:  # the cluster's gangs are the jobs, or their models
+        support, gangs = Support(reduced, reduced.caveats), reduced.gangs()
+        caveats += (each for each in reduced.caveats if each.gang in gangs and support.may_block(each, each.gang))
     caveats += installation_caveats(reduced, policy, lambda: chosen.run(reduced, options).placement)
     if trace is not None:
         found = read_trace(os.fspath(trace), reduced, steps_per_second)

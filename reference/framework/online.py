@@ -35,6 +35,8 @@ class Released:
     application: str
     pod: int
     reason: str
+    is_tolerated: bool = field(default=False, kw_only=True)
+    """Whether a job that has a controller goes on working without the pod."""
 
 
 class Ending(enum.Enum):

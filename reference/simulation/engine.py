@@ -64,7 +64,8 @@ def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineSche
     known = scheduler.knows - {Feature.COMPOSITE} if isinstance(scheduler, KnowsFeatures) else frozenset()
     who = f"the simulation of {scheduler.name}"
     refuse(replace(cluster, applications=()), known, who)
-    for number, job in enumerate(workload.jobs):
+    # The scheduler has the workloads of a snapshot already. Their jobs only say which pods the work needs.
+    for number, job in enumerate(job for job in workload.jobs if not job.has_controller):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
             expected = f"only features that {who} supports; see docs/designers/simulation.md"
             raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")

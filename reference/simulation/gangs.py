@@ -39,6 +39,10 @@ class OfAttempt:
     pod: int = 0
 
 
+_MAX_LOSSES_PER_POD = 100
+"""Timeouts can evict a workload without end. Past this, each loss costs it an attempt, so that the run ends."""
+
+
 class Gangs:
     """The state of a run, and the changes of its gangs.
 
@@ -90,7 +94,7 @@ class Gangs:
             case Bound():
                 self._bind(change)
             case Released(application, number, reason):
-                self._release(self.jobs[application], number, reason)
+                self._release(self.jobs[application], number, reason, is_tolerated=change.is_tolerated)
             case Closed(application, ending, reason):
                 self._close(self.jobs[application], ending, reason)
 
@@ -127,7 +131,7 @@ class Gangs:
             elif job.is_whole:
                 self._start(job)
 
-    def _release(self, job: TrackedJob, number: int, reason: str) -> None:
+    def _release(self, job: TrackedJob, number: int, reason: str, *, is_tolerated: bool) -> None:
         pod = job.pods.get(number)
         if pod is None:
             raise SchedulerError(f"{self.scheduler.name} releases pod {number} of {job.name!r}, which has no such pod")
@@ -135,11 +139,13 @@ class Gangs:
         self._say("release", application=job.name, pod=number, reason=reason)
         if pod.placeholder or job.state.is_over:
             return
-        if not job.job.has_controller:
+        job.losses += 1
+        size = sum(group.max_pods for group in job.application.task_groups)
+        if not job.job.has_controller or job.losses > _MAX_LOSSES_PER_POD * size:
             self._gang_fails(job, reason)
             return
         job.bound[pod.task_group] -= 1
-        if job.state is JobState.RUNNING and not job.is_whole:
+        if job.state is JobState.RUNNING and not job.is_whole and not is_tolerated:
             self._stall(job, reason)
 
     def _stall(self, job: TrackedJob, reason: str) -> None:

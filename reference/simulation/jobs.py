@@ -56,6 +56,8 @@ class TrackedJob:
     started: int | None = None
     ended: int | None = None
     reason: str = ""
+    losses: int = 0
+    """How many of its pods the scheduler has released."""
     stalls: int = 0
     """How often it has stopped working until its controller replaced a lost pod."""
 

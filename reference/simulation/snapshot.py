@@ -97,7 +97,7 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
             for i, group in enumerate(g for g in groups if workload.is_essential(g) is is_essential)
         ]
         minimum = sum(group.min_member for group in groups)
-    elif workload.may_need is Needs.ANY_POD and not workload.kind:
+    elif workload.may_need is Needs.ANY_POD and not runs:
         groups, minimum = [replace(group, min_member=0, size=group.max_pods) for group in groups], 1
     extra = minimum if minimum > sum(group.min_member for group in groups) else None
     return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names

@@ -50,8 +50,10 @@ class DynamicsScheduler:
         self._cycles: Iterator[State] | None = None
 
     def _change(self, state: State) -> None:
-        # Nothing reads the history, which would grow with every event.
-        self._state, self._cycles = replace(state, steps=(), evictions=()), None
+        # The history would grow with every event. A scheduler reads only the counted timeouts of its gangs.
+        steps = (step for step in state.steps if step.event is Event.TIMEOUT and step.count)
+        kept = tuple(step for step in steps if step.gangs[0] in state.gangs)
+        self._state, self._cycles = replace(state, steps=kept, evictions=()), None
 
     def add_node(self, node: Node, now: int) -> None:
         if all(each.name != node.name for each in self._state.base.nodes):
@@ -167,7 +169,8 @@ class DynamicsScheduler:
             job, number = self._reported.pop(key)
             lost[job] += not key[2]
             is_removed = all(node.name != key[1] for node in state.base.nodes)
-            yield Released(job, number, "its node was removed" if is_removed else "released" if key[2] else "evicted")
+            reason = "its node was removed" if is_removed else "released" if key[2] else "evicted"
+            yield Released(job, number, reason, is_tolerated=self._workloads.get(job) in state.running)
         for key, (job, group) in present.items():
             if key not in self._reported and not lost[job]:
                 self._reported[key] = job, (number := next(self._numbers))
@@ -176,7 +179,7 @@ class DynamicsScheduler:
             job for job, workload in self._workloads.items() if workload not in state.members and not lost[job]
         ]:
             names = self._model.workloads[self._workloads.pop(job)].gangs
-            reason = next(
+            cause = next(
                 (state.failed[name] for name in names if name in state.failed), Reason("its controller gave it up")
             )
-            yield Closed(job, Ending.REJECTED if reason.code is ReasonCode.REJECTED else Ending.KILLED, str(reason))
+            yield Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, str(cause))

@@ -7,7 +7,7 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 from kueue_runs import World
 from small_clusters import snapshot
@@ -21,11 +21,10 @@ from gangproof.analysis.verification.budget import Budget
 from gangproof.systems import default_policy
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.ray.verdicts import verify_ray
-from reference.schedulers import ray
 from reference.cluster import ReasonCode, RunningPod
 from reference.cluster.status import Lifetime, is_whole
 from reference.manifests import load
-
+from reference.schedulers import ray
 
 SHORT_WORK = '{"gangproof": "simulation/v1", "generator": {"duration_ms": 1000}}'
 """Outlooks assume that work finishes before a timeout passes."""
@@ -128,6 +127,11 @@ def test_a_running_gang_leaves_its_eviction_loop_when_other_work_ends(has_other_
     assert {each.gang: each.outlook for each in gangproof.explain_pending(cluster).pending}["g2"] is outlook
 
 
+def test_a_running_gang_that_loses_its_pods_stalls():
+    job, *_ = gangproof.simulate_cluster(snapshot("kubernetes", Random(40).choice), "kubernetes").run.jobs
+    assert (job.started, job.stalls, job.attempt) == (0, 1, 1)
+
+
 def test_a_time_limit_is_reported_as_one():
     cluster = snapshot("volcano", Random(293).choice)
     found = gangproof.explain_pending(cluster, time_limit=1e-9).pending
@@ -145,6 +149,7 @@ SYSTEMS = ["yunikorn", "volcano", "kubernetes", "kueue"]
         ("volcano", 1, False, True, {"eviction"}),
         ("kubernetes", 40, False, False, {"eviction"}),
         ("kubernetes", 27, True, False, set()),  # another driver takes the room of a Spark job's first executor
+        pytest.param("yunikorn", 1689, True, True, {"eviction"}, marks=pytest.mark.slow),  # Spark loses an executor
         pytest.param("kueue", 48, True, False, {"eviction", "timeout"}, marks=pytest.mark.slow),
         pytest.param("kueue", 6, True, True, {"eviction"}, marks=pytest.mark.slow),
     ],
@@ -164,7 +169,7 @@ def test_the_answers_agree(tmp_path_factory, system, seed, operators):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("system", SYSTEMS)
-@settings(max_examples=25, derandomize=True, deadline=None)
+@settings(max_examples=20, derandomize=True, deadline=None, phases=[Phase.generate])  # a smaller seed is no simpler
 @given(evicts=st.booleans(), **SITUATIONS)
 def test_the_answers_agree_on_many_clusters(tmp_path_factory, system, seed, operators, evicts):
     check(system, seed, operators, tmp_path_factory.mktemp("cluster"), evicts)

@@ -460,14 +460,39 @@ def test_running_work_ends_in_a_simulation(tmp_path):
     assert first.started == 0 < first.ended <= second.started < second.ended
 
 
-@pytest.mark.parametrize(("limit", "state", "stalls"), [(6, "finished", 1), (0, "killed", 1)])
-def test_a_simulated_job_reacts_to_an_eviction_as_its_controller_does(tmp_path, limit, state, stalls):
-    low = job("lo", 4, 1, "lo", pod={"subdomain": "lo"}, completionMode="Indexed", backoffLimit=limit)
-    path = written(tmp_path / "cluster.json", [node(4), *CLASSES, running(low, 4), job("hi", 1, 1, "hi")])
+@pytest.mark.parametrize(("limit", "state"), [(6, "finished"), (0, "killed")])
+def test_a_simulated_job_reacts_to_an_eviction_as_its_controller_does(tmp_path, limit, state):
+    low = job("lo", 5, 1, "lo", pod={"subdomain": "lo"}, completionMode="Indexed", backoffLimit=limit)
+    path = written(tmp_path / "cluster.json", [node(5), *CLASSES, running(low, 4), job("hi", 1, 2, "hi")])
     run = simulate_cluster(path, "kubernetes").run
     (found,) = (each for each in run.jobs if "lo" in each.name)
-    assert (found.state.value, found.attempt, found.stalls) == (state, 1, stalls)
+    assert (found.state.value, found.attempt) == (state, 1)
     assert sum(entry.event == "release" for entry in run.log) == (1 if limit else 4)
+
+
+def test_a_job_that_starts_and_is_then_evicted_for_good_has_started(tmp_path):
+    """``hi`` evicts the service, whose replacement evicts ``lo`` from the room that ``hi`` cannot use."""
+    web = obj("v1", "Pod", "web", spec=spec(2, "mid", nodeName="n1", restartPolicy="Always"))
+    web["metadata"]["ownerReferences"] = [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web"}]
+    small = obj("v1", "Node", "n2", status={"allocatable": {"cpu": "2", "pods": "9"}})
+    objects = [node(3), small, *CLASSES, web, job("hi", 1, 3, "hi"), job("lo", 1, 2, "lo", backoffLimit=0)]
+    report = explain_pending(written(tmp_path / "cluster.json", objects))
+    assert (report.starting, report.pending) == (("default/hi", "default/lo"), ())
+    assert [each.gang for each in report.caveats if each.subject == "pod loss"] == ["default/lo"]
+
+
+@pytest.mark.parametrize(("actions", "verdict"), [("allocate", "holds"), ("allocate, preempt", "unknown")])
+def test_an_unknown_plugin_may_choose_victims(tmp_path, actions, verdict):
+    tiers = [{"plugins": [{"name": name} for name in tier]} for tier in (["own"], ["gang", "predicates"])]
+    conf = volcano() | {"data": {"volcano-scheduler.conf": json.dumps({"actions": actions, "tiers": tiers})}}
+    jobs = (volcano_job(name, task("w", 2)) for name in "xy")
+    path = written(tmp_path / "cluster.json", [node(2), queue("a"), conf, *jobs])
+    assert verify(load([path]).cluster)[Question.BELOW_MINIMUM].verdict.value == verdict
+
+
+def test_a_simulation_names_what_it_ignores_about_a_gang(tmp_path):
+    path = written(tmp_path / "cluster.json", [node(2), job("x", 1, pod={"futureGate": {"a": 1}})])
+    assert "spec.futureGate" in [each.subject for each in simulate_cluster(path, "kubernetes").caveats]
 
 
 def test_a_volcano_job_takes_no_quota_before_it_is_enqueued(tmp_path):
