@@ -174,6 +174,17 @@ class Forecast:
         self.hopeless -= outcomes.good.keys()
         self.limits.update((name, TOO_LARGE) for name in names if name not in self.proved)
 
+    def covers(self, names: Collection[str], budget: Budget) -> bool:
+        """Return whether every order has been tried for these gangs, with more effort than an outlook gets."""
+        self.examine(self._analysis.waiting(budget), budget)
+        todo, start = set(names) - self.proved - self.outcomes.bad.keys(), self._analysis.start
+        with contextlib.suppress(Exhausted):
+            for part in (part for part in split(self._model, start) if part.gangs & todo):
+                runs, own = Runs(self._model, budget.share(_MAX_TIE_STATES)), sorted(part.gangs & todo)
+                self._explore(runs, isolated(self._model, start, part), part, own)
+            return True
+        return False
+
     def seek_start(self, name: str, budget: Budget) -> None:
         """Try every order of ending pods for a gang that has started in no run. Raises Exhausted."""
         start, runs = self._analysis.start, Runs(self._model, budget.share(_MAX_TIE_STATES))

@@ -40,7 +40,7 @@ class YuniKornScheduler(Scheduler):
         """``known`` is of no use, because the policy runs past the timeouts."""
         run, dropped = self._core(cluster)
         if isinstance(memory, Reservations):
-            memory.restore(run)
+            memory.restore(run, cluster)
         else:
             reserve_by_age(run, cluster)
         run.finish(timeouts=False)

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import Cluster, Resources, RunningPod, total
+from reference.cluster import NOTHING, Cluster, Resources, RunningPod, total
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
@@ -32,6 +32,8 @@ class Reservations:
     nodes: frozenset[tuple[str, str, str]] = frozenset()
     preempted: frozenset[tuple[tuple[str, str], int]] = frozenset()
     """By gang and task group, how many pending asks have preempted. An ask does so only once."""
+    counted: frozenset[str] = frozenset()
+    """The gangs that have had placeholders. They count against maxapplications even after they lose them."""
 
     @classmethod
     def of(cls, run: Gangs) -> Reservations:
@@ -45,11 +47,25 @@ class Reservations:
             if (node := apps[ask.application].reservations.get(ask.key))
         )
         preempted = Counter((n, ask.task_group) for n, own in asks.items() for ask in own if ask.triggered_preemption)
-        return cls(frozenset(asks), frozenset(nodes), frozenset(preempted.items()))
+        partition = run.partition
+        has_limit = partition.users.has_limits or any(q.config.max_applications for q in partition.queues.values())
+        counted = {*partition.root.allocating_accepted} - {
+            n for n in apps if apps[n].reservations and not apps[n].allocations
+        }
+        return cls(
+            frozenset(asks), frozenset(nodes), frozenset(preempted.items()), frozenset(counted if has_limit else ())
+        )
 
-    def restore(self, run: Gangs) -> None:
+    def restore(self, run: Gangs, cluster: Cluster) -> None:
         """Make them again in a core that has not run yet."""
         partition, asks = run.partition, _aged(run, self.waited)
+        holding = {pod.application for pod in cluster.running} if self.counted else set()
+        for app in (
+            each.definition for each in cluster.statuses if each.name in self.counted and each.name not in holding
+        ):
+            queue = partition.queues[partition.queue_names[app.queue]]
+            queue.set_allocating(app.name)
+            partition.users.increase([q.name for q in queue.path()], app.name, app.user.name, app.user.groups, NOTHING)
         for (name, group), count in self.preempted:
             for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][:count]:
                 each.triggered_preemption = True

@@ -61,29 +61,42 @@ def own_order(cluster: Cluster, ended: tuple[str, ...] = ()) -> Iterator[set[str
 
 
 def behind_reservations(cluster: Cluster) -> Iterator[str]:
-    """Submit all gangs at once, in every order, to the core with its node reservations."""
+    """Submit the gangs in every order to the core with its node reservations.
+
+    They come all at once, or one by one while the work goes on, or each after all work has finished that can.
+    """
     left, bound = {app.name: app for app in cluster.applications}, cluster.pods_by_gang()
     started = {name for name, pods in bound.items() if not pods[0].is_placeholder}
     # The asks of a gang that holds placeholders may be old enough to reserve a node.
     ages = (0, 2001) if left.keys() & bound.keys() - started else (0,)
-    for order, age in itertools.product(itertools.permutations(sorted(left.keys() - bound.keys())), ages):
+
+    def wait(run) -> None:
+        for delay in (0, 2001, 27_999):
+            run.partition.set_clock(run.partition.now + delay)
+            run.decide()
+
+    def drain(run) -> Iterator[str]:
+        ended = set(services(cluster))
+        while wait(run) or (ending := (started | {n for n, gang in run.gangs.items() if gang.is_running}) - ended):
+            for name in sorted(ending):
+                run.withdraw(name)
+                run.partition.remove_application(name)
+            ended |= ending
+        for name, gang in run.gangs.items():
+            if gang.bound and run.why(name).code.name == "NODE_RESERVED":
+                yield from [DEADLOCK] * (run.why(name).details["holder"] != name)
+                yield from [MINIMUM] * (gang.application.style is GangStyle.SOFT)
+
+    orders = itertools.permutations(sorted(left.keys() - bound.keys()))
+    for order, age, pause in itertools.product(orders, ages, (None, wait, drain)):
         run = start(replace(cluster, running=tuple(p for p in cluster.running if p.application in left)), submit=False)
         for name in sorted(bound.keys() - left.keys()):
             run.recover(name, bound[name])
         run.partition.set_clock(age)
         for name in order:
+            yield from (pause and pause(run)) or ()
             run.submit(left[name])
-        for _ in range(len(cluster.statuses) + 1):
-            for delay in (0, 2001, 27_999):
-                run.partition.set_clock(run.partition.now + delay)
-                run.decide()
-            for name in sorted((started | {n for n, gang in run.gangs.items() if gang.is_running}) - services(cluster)):
-                run.withdraw(name)
-                run.partition.remove_application(name)
-        for name, gang in run.gangs.items():
-            if gang.bound and run.why(name).code.name == "NODE_RESERVED":
-                yield from [DEADLOCK] * (run.why(name).details["holder"] != name)
-                yield from [MINIMUM] * (gang.application.style is GangStyle.SOFT)
+        yield from drain(run)
 
 
 def visit(first: Any, successors: Callable[[Any], Iterable[Any]]) -> None:

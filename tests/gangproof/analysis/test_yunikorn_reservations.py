@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
+import pytest
 from small_clusters import snapshot
 
 from gangproof.analysis.diagnosis import diagnose
@@ -44,6 +45,23 @@ def test_placeholders_deadlock_if_too_many_jobs_for_an_exhaustive_search_end_in_
     cluster = Cluster(tuple(Node(f"n{i}", cpus(8)) for i in range(16)), queues, gangs, running, system="yunikorn")
     assert [each.depends_on_order for each in diagnose(cluster, "yunikorn-current")] == [True, True]
     assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("seed", [78, 82])
+def test_a_gang_that_comes_later_finds_the_nodes_reserved(seed):
+    cluster = snapshot("yunikorn", Random(seed).choice)
+    assert verify(cluster, questions=[Question.DEADLOCK]).results[0].verdict is Verdict.VIOLATED
+
+
+def test_a_soft_gang_keeps_its_place_among_the_applications_after_its_timeout():
+    one = Resources(vcore=1000)
+    queues = QueueTree(Queue("root", children=(Queue("root.a", max_applications=1),), is_parent=True))
+    gangs = (
+        Application("large", "root.a", (TaskGroup("main", 3, one * 2),), 0),
+        Application("small", "root.a", (TaskGroup("main", 2, one),), 1),
+    )
+    cluster = Cluster((Node("n0", one * 3), Node("n1", one * 3)), queues, gangs, system="yunikorn")
+    assert [each.after_timeouts for each in diagnose(cluster, "yunikorn-current")] == [(), ()]
 
 
 def test_a_rejected_gang_casts_no_doubt_on_the_others():

@@ -25,6 +25,7 @@ from reference.schedulers.yunikorn.current.batch import NAME
 
 MAX_PERMUTED: Final = 4
 """Up to this many gangs, every order of arrival is run with node reservations."""
+_MAX_RESERVATION_STATES: Final = 2_000
 _HOLDS: Final = {
     Question.DEADLOCK: "no interleaving of placeholders leaves gangs blocking each other",
     Question.BELOW_MINIMUM: "each Soft gang completes if the running work finishes before its timeout",
@@ -46,6 +47,7 @@ class Placeholders:
         self._rejected: set[str] = set()
         self._unreplayed = self._was_stuck = False
         self._answers: dict[Question, Result] = {}
+        self._reserved_out: dict[tuple[str, ...], list[str]] = {}
         self._hopeless: list[Violation] | None = None
         self._harmless: set[tuple[str, ...]] = set()
         """The competitors that no greedy order gets stuck."""
@@ -71,6 +73,7 @@ class Placeholders:
         if not found and question is not Question.NEVER_STARTS:
             violations = (self._witnesses.violation(question, each, budget) for each in self._samples(question, budget))
             found = list(itertools.islice(filter(None, violations), 1))
+        found = found or self._behind_reservations(question, budget)
         if found:
             return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
         self._require_exact_placeholders()
@@ -80,7 +83,8 @@ class Placeholders:
 
     def _fatal_deadlocks(self, budget: Budget) -> list[Violation]:
         """Return the deadlocks of gangs that are partly placed already, and those in which a Hard gang can fail."""
-        hard = {claim.name for claim in self._suspects if self._now.left[claim.name].style is GangStyle.HARD}
+        exposed = self._divisible if self._may_reserve else self._suspects
+        hard = {claim.name for claim in exposed if self._now.left[claim.name].style is GangStyle.HARD}
         is_begun = len(self._now.holders) > 1
         found = self.answer(Question.DEADLOCK, budget).violations if hard or is_begun else ()
         return [each for each in found if is_begun or not hard.isdisjoint(each.reasons)]
@@ -290,6 +294,36 @@ class Placeholders:
         if self._may_reserve or analysis.exposed(budget)[1:]:
             analysis.forecast.examine(analysis.waiting(budget), budget)
             yield from {id(each): each for each in analysis.forecast.outcomes.bad.values()}.values()
+
+    def _behind_reservations(self, question: Question, budget: Budget) -> list[Violation]:
+        """Try every run of the model, unless CP-SAT shows that reservations leave no gang with a part."""
+        soft = self._soft(self._divisible)
+        among = tuple(c.name for c in self._divisible if question is not Question.BELOW_MINIMUM or c.name in soft)
+        if not (among and self._may_reserve and (names := self._victims(among, budget))):
+            return []
+        analysis = self._analysis
+        try:
+            if question is Question.NEVER_STARTS:  # a Soft gang in another order of arrival is a matter of DEADLOCK
+                if not analysis.forecast.covers(among, budget):
+                    raise Exhausted(TOO_LARGE)
+                return []
+            states = self._witnesses.in_every_order(among, budget.share(_MAX_RESERVATION_STATES))
+            violations = (self._witnesses.violation(question, each, budget) for each in states)
+            return list(itertools.islice(filter(None, violations), 1))
+        except Exhausted as error:
+            text = f"{listed(names)} may hold a part while other gangs reserve the remaining nodes"
+            raise Exhausted(f"{text}: {error}") from None
+
+    def _victims(self, among: tuple[str, ...], budget: Budget) -> list[str]:
+        if among not in self._reserved_out:
+            from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
+
+            now = self._now
+            names = (n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected)
+            claims = [self._claims.get(name) or self._room.claim(name) for name in names]
+            own = [self._claims[name] for name in among]
+            self._reserved_out[among] = behind_reservations(self._room, claims, own, budget.seconds_left)
+        return self._reserved_out[among]
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:

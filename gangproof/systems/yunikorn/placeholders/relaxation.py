@@ -4,8 +4,9 @@
 from __future__ import annotations
 
 import functools
+import math
 from collections import defaultdict
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
 from ortools.sat.python import cp_model
@@ -17,6 +18,8 @@ from reference.cluster import Resources, total
 MAX_CELLS: Final = 20_000
 """The number of pairs of task group and node above which the model is not built."""
 _MAX_AMOUNT: Final = 2**60
+_MAX_RESERVATION_WORK: Final = 3.0
+"""In CP-SAT's deterministic seconds."""
 
 
 def stuck_state(
@@ -26,23 +29,48 @@ def stuck_state(
 
     Return None if there is none. Otherwise return the pods held for each ask, or no gangs if the solver gave up.
     """
-    cells = sum(len(room.eligible(shape.constraints)) for claim in claims for shape, _ in claim.asks)
-    if room.inventory.coming:  # the model has no services that start and stay
-        return {}
-    if cells > MAX_CELLS or max(total(claim.size for claim in claims).values()) > _MAX_AMOUNT:
+    if room.inventory.coming or _is_too_large(room, claims):  # a service that starts need not be stuck to keep its pods
         return {}
     states = _StuckStates(room, claims)
     states.model.add(sum(states.holds[name] for name in among) >= holders)
-    solver = cp_model.CpSolver()
-    solver.parameters.max_time_in_seconds = seconds / 2  # the rest is for the exhaustive search
-    solver.parameters.num_workers = 1
-    solver.parameters.presolve_inclusion_work_limit = 0  # unsound with large amounts in OR-Tools 9.15
-    status = solver.solve(states.model)
+    solver, status = _solve(states.model, seconds / 2)  # the rest is for the exhaustive search
     if status == cp_model.INFEASIBLE:
         return None
     if status not in (cp_model.OPTIMAL, cp_model.FEASIBLE):
         return {}
     return {name: [solver.value(count) for count in counts] for name, counts in states.counts.items()}
+
+
+def behind_reservations(room: Room, claims: Sequence[Claim], among: Sequence[Claim], seconds: float) -> list[str]:
+    """Return gangs of ``among`` that may hold a part for good while others reserve the nodes that they need.
+
+    The list is empty only if no stuck state has such a gang.
+    """
+    if not _is_too_large(room, claims):
+        states = _ReservedStates(room, claims)
+        victims = states.require_victim(among)
+        solver, status = _solve(states.model, seconds, _MAX_RESERVATION_WORK)
+        if status == cp_model.INFEASIBLE:
+            return []
+        if status in (cp_model.OPTIMAL, cp_model.FEASIBLE):
+            return [name for name, each in victims.items() if solver.value(each)]
+    return [claim.name for claim in among]
+
+
+def _is_too_large(room: Room, claims: Sequence[Claim]) -> bool:
+    cells = sum(len(room.eligible(shape.constraints)) for claim in claims for shape, _ in claim.asks)
+    return cells > MAX_CELLS or max(total(claim.size for claim in claims).values()) > _MAX_AMOUNT
+
+
+def _solve(
+    model: cp_model.CpModel, seconds: float, work: float = math.inf
+) -> tuple[cp_model.CpSolver, cp_model.CpSolverStatus]:
+    solver = cp_model.CpSolver()
+    solver.parameters.max_time_in_seconds = seconds
+    solver.parameters.max_deterministic_time = work
+    solver.parameters.num_workers = 1
+    solver.parameters.presolve_inclusion_work_limit = 0  # unsound with large amounts in OR-Tools 9.15
+    return solver, solver.solve(model)
 
 
 class _StuckStates:
@@ -55,6 +83,7 @@ class _StuckStates:
         self._terms: defaultdict[str | Quota, list[tuple[Resources, cp_model.IntVar]]] = defaultdict(list)
         self._bound: defaultdict[str | Quota, list[Resources]] = defaultdict(list)
         self._load = functools.cache(self._new_load)
+        self._lacking = functools.cache(self._new_shortages)
         self._no_node = functools.cache(self._new_no_node)
         for claim in claims:
             self._add_pods(claim)
@@ -62,7 +91,12 @@ class _StuckStates:
             self._add_blocking(claim)
         for quota in dict.fromkeys(quota for claim in claims for quota in claim.quotas):
             if quota.applications is not None and quota not in room.overrun:
-                self.model.add(sum(self.holds[c.name] for c in claims if quota in c.quotas) <= quota.applications)
+                apps = {room.inventory.left[c.name].counts_as: c.name for c in claims if quota in c.quotas}
+                self.model.add(sum(map(self._is_counted, apps.values())) <= quota.applications)
+
+    def _is_counted(self, name: str) -> cp_model.IntVar:
+        """Return whether the gang is stuck, and so counts as a running application."""
+        return self.holds[name]
 
     def _nodes(self, shape: Shape) -> dict[str, int]:
         nodes = sorted(self._room.eligible(shape.constraints))
@@ -83,7 +117,8 @@ class _StuckStates:
             for place in places:
                 self._terms[place].append((pod.resources, holds))
                 self._bound[place].append(pod.resources)
-        model.add(sum(counts) <= (sum(size for _, size in claim.asks) - 1) * holds)
+        most = sum(size for _, size in claim.asks) - (claim.name not in self._room.inventory.services)
+        model.add(sum(counts) <= most * holds)
         if not claim.bound:
             model.add(sum(counts) >= holds)
 
@@ -91,26 +126,36 @@ class _StuckStates:
         for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
             complete = self.model.new_bool_var("")
             self.model.add(count == size).only_enforce_if(complete)
-            quotas = [
-                short for each in claim.quotas for short in self._shortages(each, self._room.left_of(each), shape)
-            ]
-            self.model.add_bool_or([~self.holds[claim.name], complete, self._no_node(shape), *quotas])
+            quotas = self._quota_shortages(claim, shape)
+            self.model.add_bool_or([~self._is_counted(claim.name), complete, self._no_node(shape), *quotas])
+
+    def _quota_shortages(self, claim: Claim, shape: Shape) -> list[cp_model.IntVar]:
+        return [short for each in claim.quotas for short in self._lacking(each, shape)]
+
+    def _closing(self, node: str, shape: Shape) -> list[cp_model.IntVar]:
+        return self._lacking(node, shape)
 
     def _new_no_node(self, shape: Shape) -> cp_model.IntVar:
         blocked = self.model.new_bool_var("")
         for node in self._nodes(shape):
-            shortages = self._shortages(node, self._room.free[node], shape)
+            shortages = self._closing(node, shape)
             if shape.neighbours is None:  # a rule between pods may close any node
                 self.model.add_bool_or([~blocked, *shortages])
         return blocked
 
-    def _shortages(self, place: str | Quota, limits: Mapping[str, int], shape: Shape) -> list[cp_model.IntVar]:
+    def _new_shortages(self, place: str | Quota, shape: Shape) -> list[cp_model.IntVar]:
         found = []
+        for load, most in self._needs(place, shape):
+            found.append(self.model.new_bool_var(""))
+            self.model.add(load > most).only_enforce_if(found[-1])
+        return found
+
+    def _needs(self, place: str | Quota, shape: Shape) -> Iterator[tuple[cp_model.LinearExpr, int]]:
+        """Yield the load of each resource, with the most that leaves room for a pod."""
+        limits = self._room.free[place] if isinstance(place, str) else self._room.left_of(place)
         for name, amount in shape.request.items():
             if amount > 0 and limits.get(name, 2 * _MAX_AMOUNT) < 2 * _MAX_AMOUNT:
-                found.append(self.model.new_bool_var(""))
-                self.model.add(self._load(place, name, limits[name]) > limits[name] - amount).only_enforce_if(found[-1])
-        return found
+                yield self._load(place, name, limits[name]), limits[name] - amount
 
     def _new_load(self, place: str | Quota, name: str, limit: int) -> cp_model.LinearExpr:
         terms = self._terms[place]
@@ -118,3 +163,66 @@ class _StuckStates:
         # The snapshot may be overcommitted already.
         self.model.add(load <= max(limit, total(self._bound[place]).amount(name)))
         return load
+
+
+class _ReservedStates(_StuckStates):
+    """Also, each pod that a gang lacks may reserve one node on which it cannot start. No other pod gets that node."""
+
+    def __init__(self, room: Room, claims: Sequence[Claim]) -> None:
+        self._reservers: defaultdict[str, list[tuple[str, cp_model.IntVar]]] = defaultdict(list)
+        self._is_reserved = functools.cache(lambda node: self.model.new_bool_var(""))
+        self._present: dict[str, cp_model.IntVar] = {}
+        super().__init__(room, claims)
+        for node in room.free:
+            self.model.add(sum(each for _, each in self._reservers[node]) == self._is_reserved(node))
+
+    def _is_counted(self, name: str) -> cp_model.IntVar:
+        if name not in self._present:
+            self._present[name] = self.model.new_bool_var("")
+            self.model.add_implication(self.holds[name], self._present[name])
+        return self._present[name]
+
+    def _closing(self, node: str, shape: Shape) -> list[cp_model.IntVar]:
+        return [*super()._closing(node, shape), self._is_reserved(node)]
+
+    def _add_blocking(self, claim: Claim) -> None:
+        super()._add_blocking(claim)
+        room, model, nodes = self._room, self.model, self._room.inventory.cluster.nodes
+        for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
+            quotas, eligible = self._quota_shortages(claim, shape), room.eligible(shape.constraints)
+            large = (n.name for n in nodes if n.name in eligible and n.counted(shape.request).fits_in(n.capacity))
+            cells = {node: model.new_bool_var("") for node in large}
+            for node, cell in cells.items():
+                self._reservers[node].append((claim.name, cell))
+                if shape.neighbours is None:
+                    model.add_bool_or([~cell, *quotas, *self._lacking(node, shape)])
+            model.add(sum(cells.values()) <= size * self._is_counted(claim.name) - count)
+
+    def require_victim(self, claims: Sequence[Claim]) -> dict[str, cp_model.IntVar]:
+        """Require that one of these gangs holds a part, and lacks a pod only because another gang reserves a node."""
+        model = self.model
+        victims = {claim.name: model.new_bool_var("") for claim in claims}
+        has_room = functools.cache(self._new_has_room)
+        for claim in claims:
+            ways = []
+            for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
+                ways.append(way := model.new_bool_var(""))
+                model.add(count < size).only_enforce_if(way)
+                model.add_bool_and([has_room(quota, shape) for quota in claim.quotas]).only_enforce_if(way)
+                nodes = {node: model.new_bool_var("") for node in self._nodes(shape)}
+                model.add_bool_or([~way, *nodes.values()])
+                for node, is_wanted in nodes.items():
+                    own = (~cell for name, cell in self._reservers[node] if name == claim.name)
+                    model.add_bool_and([has_room(node, shape), self._is_reserved(node), *own]).only_enforce_if(
+                        is_wanted
+                    )
+            model.add_bool_or([~victims[claim.name], *ways])
+            model.add_implication(victims[claim.name], self.holds[claim.name])
+        model.add_bool_or(list(victims.values()))
+        return victims
+
+    def _new_has_room(self, place: str | Quota, shape: Shape) -> cp_model.IntVar:
+        has_room = self.model.new_bool_var("")
+        for load, most in self._needs(place, shape):
+            self.model.add(load <= most).only_enforce_if(has_room)
+        return has_room

@@ -10,7 +10,7 @@ from functools import cached_property
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, violation
-from gangproof.analysis.verification.progress import deadlock_violation, deadlocked, holding
+from gangproof.analysis.verification.progress import deadlock_violation, deadlocked, every_run, holding
 from gangproof.analysis.verification.results import Question, Violation
 from gangproof.analysis.verification.runs import Runs, without_arrivals
 from gangproof.systems.yunikorn.placeholders.allocations import Move
@@ -53,6 +53,12 @@ class Witnesses:
         for waited in dict.fromkeys((frozenset[str](), frozenset(self._now.holders))):
             yield self._at_rest(runs, runs.submit(replace(self._first, memory=Reservations(waited)), names))
 
+    def in_every_order(self, gangs: Collection[str], budget: Budget) -> Iterator[State]:
+        """Yield the states at rest of all runs in which each gang makes its requests at once."""
+        runs = Runs(self._model, budget)
+        for states, _ in every_run(runs, gangs):
+            yield from (state for state in map(without_arrivals, states) if self._is_at_rest(runs, state))
+
     @cached_property
     def _first(self) -> State:
         return self._model.unsubmitted()
@@ -91,11 +97,12 @@ class Witnesses:
         return state.changed()
 
     def _at_rest(self, runs: Runs, first: State) -> State:
-        for state in runs.play(first):
-            if (rest := runs.rest(state)) and not rest.harmless:
-                if self._workloads(state, self._now.services) >= {each.subjects[0] for each in rest.optional}:
-                    break
-        return state
+        return next(state for state in runs.play(first) if self._is_at_rest(runs, state))
+
+    def _is_at_rest(self, runs: Runs, state: State) -> bool:
+        if (rest := runs.rest(state)) is None or rest.harmless:
+            return False
+        return self._workloads(state, self._now.services) >= {each.subjects[0] for each in rest.optional}
 
     # What a state at rest shows
 
