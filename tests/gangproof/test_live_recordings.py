@@ -10,13 +10,14 @@ import pytest
 from bench.live import score
 
 RECORDINGS = score.read(Path(__file__).parents[1] / "data" / "recorded" / "live.jsonl.gz")
-SLOW = ("yunikorn-7018", "yunikorn-7019", "yunikorn-7023", "yunikorn-8100", "volcano-7096")
+SLOW = ("yunikorn-7018", "yunikorn-7019", "yunikorn-7023", "yunikorn-8100", "yunikorn-9040", "volcano-7096")
 AFTER_A_TIMEOUT = "yunikorn-7088"
 """Another of its gangs lost the race for the freed room, which one run cannot grade."""
+BEHIND_RESERVATIONS = "yunikorn-9009"
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] != AFTER_A_TIMEOUT
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS)
 ]
 
 
@@ -33,6 +34,12 @@ def test_a_resumed_gang_asks_for_nodes_only_from_its_timeout_on():
     (recording,) = (each for each in RECORDINGS if each["id"] == AFTER_A_TIMEOUT)
     diagnosis = score.diagnosis_of(score.ask("explain-pending", recording["snapshot"]), "etl")
     assert (diagnosis["after_timeouts"], score.grade_outlook(recording, "etl", diagnosis)) == (["speech"], "right")
+
+
+@pytest.mark.slow
+def test_nothing_is_promised_to_gangs_that_reservations_can_keep_from_their_last_nodes():
+    (recording,) = (each for each in RECORDINGS if each["id"] == BEHIND_RESERVATIONS)
+    assert [text for _, grade, text in score.grades(recording) if grade in ("wrong", "contradicted")] == []
 
 
 def run(real, **seen):

@@ -47,8 +47,7 @@ class Analysis:
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
         self.forecast = Forecast(self)
-        self.races: list[Races] = []
-        """The system's own searches, which later questions continue."""
+        self._races: dict[Rules, Races] = {}
         self._suspects: Suspects | None = None
         self._alone: dict[str, State] = {}
         self._present: State | None = None
@@ -93,6 +92,14 @@ class Analysis:
     def rules(self) -> Rules | None:
         """What proofs may assume if all work stays that is not sure to end. None for a policy without rules."""
         return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
+
+    def races(self, rules: Rules | None) -> Races | None:
+        """Return the system's own shortcuts under these rules. Later questions continue their work."""
+        if rules is None or self.profile is None or not self.profile.races:
+            return None
+        if rules not in self._races:
+            self._races[rules] = pkgutil.resolve_name(self.profile.races)(rules, self)
+        return self._races[rules]
 
     @cached_property
     def counting(self) -> Proof | None:

@@ -10,7 +10,7 @@ one of its resources until the pod no longer fits.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cache, cached_property, lru_cache, partial
 from typing import Final
@@ -92,7 +92,7 @@ class Room:
         self._costs: dict[tuple[Shape, Shape], int] = {}
         # A fixed point asks about the same claims in every round.
         self._taken_by = cache(lambda shape: cache(partial(self._slots_taken, shape)))
-        self._shares_of = cache(self._shares)
+        self._shares_of, self._crowded = cache(self._shares), cache(self._crowded_nodes)
 
     @cached_property
     def _around(self) -> Neighbourhood:
@@ -172,6 +172,52 @@ class Room:
                 asking = [claim for claim in own if claim.size.amount(name)]
                 found.update(self._short(left, partial(_amount_taken, name), asking, others, services, stuck))
         return found
+
+    def behind_reservations(self, claims: Sequence[Claim]) -> list[Claim]:
+        """Return the claims that may find no node if each pod that a stuck claim lacks reserves one.
+
+        A pod keeps its reservation if it lacks quota or a rule between pods stops it. Otherwise it lacks room there,
+        so it wastes fewer slots than it would take, and only on a node that has pods.
+        """
+        while True:
+            holders = [each for each in claims if each.bound or sum(count for _, count in each.asks) > 1]
+            no_quota = self.short_of_quota(claims, holders)
+            shapes = {shape: None for each in claims for shape, _ in each.asks}
+            short = {n for shape in shapes for n in self._reserved_out(shape, shapes, claims, no_quota)}
+            if len(kept := [each for each in claims if each.name in short or each.name in no_quota]) == len(claims):
+                return kept if any(each.name in short for each in holders) else []
+            claims = kept
+
+    def _reserved_out(
+        self, shape: Shape, shapes: Iterable[Shape], claims: Sequence[Claim], no_quota: Collection[str]
+    ) -> set[str]:
+        slots, supply, most = self._slots_of(shape)
+
+        def is_idle(claim: Claim, other: Shape) -> bool:
+            return claim.name in no_quota or other.neighbours is not None
+
+        def slots_taken(claim: Claim) -> tuple[int, int]:
+            whole, spared = self._taken_by(shape)(claim)[0], 1
+            for other, count in (each for each in claim.asks if self._meet(shape, each[0])):
+                if is_idle(claim, other) or any(n and not shape.request.amount(r) for r, n in other.request.items()):
+                    whole, spared = whole + most * count, 0
+            return whole, spared * all(self._meet(shape, other) for other, _ in claim.asks)
+
+        def nodes_taken(claim: Claim) -> tuple[int, int]:
+            pods = len(claim.bound) + sum(count * self._meet(shape, other) for other, count in claim.asks)
+            return pods, all(self._meet(shape, other) and not is_idle(claim, other) for other, _ in claim.asks)
+
+        own = [each for each in claims if any(other is shape for other, _ in each.asks)]
+        if not (short := set(self._short(supply, slots_taken, own, claims, self._coming, True))):
+            return short
+        roomy = slots.keys() - {node for other in shapes for node in self._crowded(other)}
+        return short.intersection(self._short(len(roomy), nodes_taken, own, claims, self._coming, True))
+
+    def _crowded_nodes(self, shape: Shape) -> set[str]:
+        """Return the nodes that are large enough for a pod, but not beside their services."""
+        others = self.eligible(shape.constraints) - self._slots_of(shape)[0].keys()
+        nodes = (node for node in self.inventory.cluster.nodes if node.name in others)
+        return {node.name for node in nodes if node.counted(shape.request).fits_in(node.capacity)}
 
     def blockable(self, claims: Sequence[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that nodes or quotas may stop."""

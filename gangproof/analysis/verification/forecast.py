@@ -199,6 +199,7 @@ class Forecast:
         """
         analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
         if not (exposed := sorted(names.intersection(analysis.exposed(budget))) if names else []):
+            self._doubt_reservations(names, budget)
             return
         runs, quiet = Runs(self._model, budget.share(4 * spare)), 0
         with contextlib.suppress(Exhausted):
@@ -210,6 +211,13 @@ class Forecast:
                 quiet = 0 if len(outcomes.bad.keys() & exposed) > known else quiet + 1
         if quiet < _QUIET_RUNS and (stuck := [name for name in exposed if name in outcomes.bad]):
             text = f"{listed(stuck)} can get stuck and keep what it needs, and too few orders were tried to clear it"
+            self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
+
+    def _doubt_reservations(self, names: set[str], budget: Budget) -> None:
+        """Random orders rarely show a gang that others keep from its last nodes."""
+        analysis = self._analysis
+        if names and (races := analysis.races(analysis.rules)) and (stuck := races.endangered(budget)):
+            text = f"{listed(stuck)} may be stuck behind node reservations in an order that was not tried"
             self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
 
     def _wander(self, state: State, names: list[str], budget: Budget) -> None:

@@ -20,6 +20,9 @@ class Races(Protocol):
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide a question other than that about quotas. Raises Exhausted."""
 
+    def endangered(self, budget: Budget) -> Collection[str]:
+        """Return the gangs that may get stuck in a way that ``Proof`` leaves out. Raises Exhausted."""
+
     def may_preempt(self, budget: Budget) -> bool:
         """Return False if no pod can evict another in those orders. Raises Exhausted."""
 

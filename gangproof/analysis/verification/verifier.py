@@ -3,7 +3,6 @@
 # float: seconds only
 from __future__ import annotations
 
-import pkgutil
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property
@@ -96,12 +95,7 @@ class _Verifier:
     @cached_property
     def _races(self) -> list[Races]:
         """The system's own search, if all work ends that may, and if none of that work does."""
-        analysis = self._analysis
-        assert analysis.profile is not None
-        if analysis.profile.races and not analysis.races:
-            make = pkgutil.resolve_name(analysis.profile.races)
-            analysis.races = [make(each, analysis) for each in dict.fromkeys((self._rules, analysis.rules))]
-        return analysis.races
+        return list(filter(None, map(self._analysis.races, dict.fromkeys((self._rules, self._analysis.rules)))))
 
     def _raced(self, question: Question, budget: Budget) -> Result:
         result = self._races[0].answer(question, budget)

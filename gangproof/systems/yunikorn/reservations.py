@@ -98,7 +98,7 @@ def reserve_by_age(run: Gangs, cluster: Cluster) -> None:
     """
     partition, unserved, aged = run.partition, list[Request](), _aged(run, seen_gangs(cluster))
     old = _old(cluster)
-    others = [app.name for app in cluster.applications if 0 < app.created < old]
+    others = [app.name for app in sorted(cluster.applications, key=lambda app: app.submitted) if 0 < app.created < old]
 
     def holder(node: str, waiting: Request) -> Request | None:
         # The core tries the predicates on one node only, which was perhaps this one when an older ask came.

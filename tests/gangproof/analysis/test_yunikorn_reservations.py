@@ -79,3 +79,14 @@ def test_a_rejected_gang_casts_no_doubt_on_the_others():
 def test_a_soft_gang_that_gets_stuck_as_pods_end_one_by_one_can_run_below_its_minimum():
     cluster = snapshot("yunikorn", Random(515).choice, operators=True)
     assert verify(cluster, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED
+
+
+def test_reservations_cast_no_doubt_on_a_large_cluster_with_nodes_to_spare():
+    def gpus(count):
+        return Resources(gpu=1000 * count)
+
+    queues = QueueTree(Queue("root", children=(Queue("root.a"),), is_parent=True))
+    running = tuple(RunningPod(f"p{i}", f"n{i}", "root.a", gpus(7) + Resources(pods=1), f"job-{i}") for i in range(60))
+    gangs = tuple(Application(f"g{i}", "root.a", (TaskGroup("main", 3, gpus(2 << i % 3)),), i) for i in range(15))
+    cluster = Cluster(tuple(Node(f"n{i}", gpus(8)) for i in range(60)), queues, gangs, running, system="yunikorn")
+    assert {each.verdict for each in verify(cluster).results} == {Verdict.HOLDS}

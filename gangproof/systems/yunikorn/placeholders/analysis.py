@@ -315,15 +315,25 @@ class Placeholders:
             raise Exhausted(f"{text}: {error}") from None
 
     def _victims(self, among: tuple[str, ...], budget: Budget) -> list[str]:
+        """Return the gangs that reservations may leave with a part, by counting and then by CP-SAT."""
         if among not in self._reserved_out:
-            from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
-
             now = self._now
             names = (n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected)
             claims = [self._claims.get(name) or self._room.claim(name) for name in names]
-            own = [self._claims[name] for name in among]
-            self._reserved_out[among] = behind_reservations(self._room, claims, own, budget.seconds_left)
+            stuck, self._reserved_out[among] = self._room.behind_reservations(claims), []
+            if own := [each for each in stuck if each.name in among]:
+                from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
+
+                claims = [each for each in claims if each in stuck or each.name in now.coming]
+                self._reserved_out[among] = behind_reservations(self._room, claims, own, budget.seconds_left)
         return self._reserved_out[among]
+
+    def endangered(self, budget: Budget) -> list[str]:
+        """Return the gangs that node reservations may leave with a part."""
+        if self._hopeless is None:
+            self._hopeless = list(self._try_alone(budget))
+        among = tuple(claim.name for claim in self._divisible)
+        return self._victims(among, budget) if among and self._may_reserve else []
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:
