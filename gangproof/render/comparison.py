@@ -7,7 +7,7 @@ from gangproof.render.amounts import show_limit
 from gangproof.render.gap import gap_text
 from gangproof.render.metrics import compaction_text, metrics_text
 from gangproof.render.text import paragraph, percent, table
-from gangproof.render.witness import free, members, reasons
+from gangproof.render.witness import free, reasons, whole_request
 
 
 def comparison_text(result: ComparisonReport) -> str:
@@ -50,7 +50,7 @@ def comparison_text(result: ComparisonReport) -> str:
     parts.append(paragraph(witness.sentence))
     parts += [paragraph(f"{reason}.") for reason in reasons(witness)]
     system = result.snapshot.system
-    gang_rows = [(a.name, members(a, system)) for a in witness.cluster.applications]
+    gang_rows = [(a.name, whole_request(a, system)) for a in witness.cluster.applications]
     node_rows = [(n.name, free(witness.cluster, n, system)) for n in witness.cluster.nodes]
     queue_rows = [(q.name, show_limit(q.maximum, system)) for q in witness.cluster.queues if q.maximum]
     parts += [table(["gang", "members"], gang_rows), table(["node", "free"], node_rows)]

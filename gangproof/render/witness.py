@@ -7,12 +7,25 @@ from collections.abc import Iterator
 from gangproof.render.amounts import show_resources
 from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup
 from reference.cluster.node import Operator, Taint, TaintEffect, Toleration
+from reference.cluster.status import required_pods
+from solver_placement.comparison.resize import least_request
 from solver_placement.comparison.witness import Witness
 
 
 def members(app: Application, system: str = "") -> str:
     """Return ``driver: 1 x (cpu 1), executor: 3 x (cpu 2; only zone=a)``."""
     return ", ".join(f"{g.name}: {g.min_member} x ({_group(g, system)})" for g in app.task_groups)
+
+
+def whole_request(app: Application, system: str = "") -> str:
+    """Return the members, and the sizes that they do not imply."""
+    parts, most = [members(app, system)], sum(group.max_pods for group in app.task_groups)
+    if (least := required_pods(app)) != app.members or most != app.members:
+        parts.append(f"needs {least} of {most} pods")
+    implied = least_request(app)
+    if app.min_resources and any(amount != implied.amount(name) for name, amount in app.min_resources.items()):
+        parts.append(f"minResources {show_resources(app.min_resources, system)}")
+    return "; ".join(parts)
 
 
 def free(cluster: Cluster, node: Node, system: str | None = None) -> str:

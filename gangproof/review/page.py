@@ -18,7 +18,7 @@ from gangproof.render.amounts import show_resources
 from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
-from gangproof.render.witness import free, members, reasons
+from gangproof.render.witness import free, reasons, whole_request
 from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
@@ -83,7 +83,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         **{f.__name__: f for f in (percent, reasons, sample, describe, without_fix)},
         **{
             f.__name__: partial(f, system=cluster.system)
-            for f in (show_resources, members, free, lacking, resource_name)
+            for f in (show_resources, whole_request, free, lacking, resource_name)
         },
     )
 

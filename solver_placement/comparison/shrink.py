@@ -10,7 +10,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from reference.cluster import Application, Cluster, Queue, QueueTree, TaskGroup
+from reference.cluster import Application, Cluster, Queue, QueueTree, RunningPod, TaskGroup
+from solver_placement.comparison.resize import resizable, with_groups
 from solver_placement.explain.edits import without_guarantee, without_max_applications, without_maximum
 
 Judge = Callable[[Cluster], bool]
@@ -65,12 +66,26 @@ def fewer_gangs(cluster: Cluster, judge: Judge) -> Cluster:
     return cluster if len(kept) == len(cluster.applications) else with_gangs(cluster, kept)
 
 
+def _with_pods(cluster: Cluster, pods: tuple[RunningPod, ...]) -> Cluster:
+    """Keep only these bound pods. The rest of a gang that loses one goes too, because its minimum counts on them."""
+    if len(pods) == len(cluster.running):
+        return cluster
+    kept = {pod.name for pod in pods}
+    broken = {pod.application for pod in cluster.running if pod.name not in kept} & {s.name for s in cluster.statuses}
+    gone = broken - {pod.application for pod in pods}
+    return replace(
+        cluster,
+        running=pods,
+        applications=tuple(app for app in cluster.applications if app.name not in broken),
+        statuses=tuple(each for each in cluster.statuses if each.name not in gone),
+    )
+
+
 def on_nodes(cluster: Cluster, names: set[str]) -> Cluster:
     """Keep only these nodes and their pods."""
     return replace(
-        cluster,
+        _with_pods(cluster, tuple(p for p in cluster.running if p.node in names)),
         nodes=tuple(n for n in cluster.nodes if n.name in names),
-        running=tuple(p for p in cluster.running if p.node in names),
         foreign=tuple(p for p in cluster.foreign if p.node in names),
     )
 
@@ -87,35 +102,28 @@ def _lowered(group: TaskGroup, least: int) -> TaskGroup:
     return replace(group, min_member=least, size=size)
 
 
-def _with_groups(cluster: Cluster, app: Application, groups: tuple[TaskGroup, ...]) -> Cluster:
-    least = app.min_members
-    if least is not None:  # lowered with the groups' minima, and kept reachable
-        least = max(1, min(least - app.members + sum(g.min_member for g in groups), sum(g.max_pods for g in groups)))
-    changed = replace(app, task_groups=groups, min_members=least)
-    return replace(cluster, applications=tuple(changed if a.name == app.name else a for a in cluster.applications))
-
-
 def fewer_task_groups(cluster: Cluster, judge: Judge) -> Cluster:
     """Remove task groups, leaving at least one in each gang."""
-    for name in [app.name for app in cluster.applications if len(app.task_groups) > 1]:
+    for name in [app.name for app in resizable(cluster) if len(app.task_groups) > 1]:
         app = next(a for a in cluster.applications if a.name == name)
         at = cluster
 
         def keeps(groups: tuple[TaskGroup, ...], app: Application = app, at: Cluster = at) -> bool:
-            if not groups:
+            gone = {g.name for g in app.task_groups} - {g.name for g in groups}
+            if not groups or any(gone.intersection(each.children) for each in app.composites):
                 return False
-            candidate = _with_groups(at, app, groups)
-            return not candidate.problems() and judge(candidate)  # a composite may name a group that is gone
+            candidate = with_groups(at, app, groups)
+            return not candidate.problems() and judge(candidate)
 
         kept = _fewer(app.task_groups, keeps)
         if len(kept) < len(app.task_groups):
-            cluster = _with_groups(cluster, app, kept)
+            cluster = with_groups(cluster, app, kept)
     return cluster
 
 
 def fewer_members(cluster: Cluster, judge: Judge) -> Cluster:
     """Lower minMember: to 1, else by halves, else by one."""
-    for name, group_name in [(a.name, g.name) for a in cluster.applications for g in a.task_groups]:
+    for name, group_name in [(a.name, g.name) for a in resizable(cluster) for g in a.task_groups]:
         step = True
         while step:
             step = False
@@ -125,7 +133,7 @@ def fewer_members(cluster: Cluster, judge: Judge) -> Cluster:
                 if not 1 <= fewer < now:
                     continue
                 groups = tuple(_lowered(g, fewer) if g.name == group_name else g for g in app.task_groups)
-                candidate = _with_groups(cluster, app, groups)
+                candidate = with_groups(cluster, app, groups)
                 if judge(candidate):
                     cluster, step = candidate, True
                     break
@@ -152,17 +160,17 @@ def _narrower(cluster: Cluster) -> Iterator[Cluster]:
     }
     for name in kinds.values():
         part = on_nodes(cluster, {n.name for n in cluster.nodes} - {name})
-        for app in part.applications:
+        for app in resizable(part):
             for group in app.task_groups:
                 if group.min_member > 1:
                     fewer = _lowered(group, group.min_member - 1)
-                    yield _with_groups(part, app, tuple(fewer if g is group else g for g in app.task_groups))
+                    yield with_groups(part, app, tuple(fewer if g is group else g for g in app.task_groups))
 
 
 def fewer_running_pods(cluster: Cluster, judge: Judge) -> Cluster:
     """Remove running pods."""
-    kept = _fewer(cluster.running, lambda pods: judge(replace(cluster, running=pods)))
-    return cluster if len(kept) == len(cluster.running) else replace(cluster, running=kept)
+    kept = _fewer(cluster.running, lambda pods: judge(_with_pods(cluster, pods)))
+    return cluster if len(kept) == len(cluster.running) else _with_pods(cluster, kept)
 
 
 def fewer_limits(cluster: Cluster, judge: Judge) -> Cluster:
