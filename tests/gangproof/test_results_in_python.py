@@ -1,5 +1,6 @@
 """What a result says to `if`, `repr` and a terminal."""
 
+import os
 import sys
 import warnings
 
@@ -8,6 +9,7 @@ import pytest
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from gangproof.cli import run
+from gangproof.commands.terminal import warn
 from model.language import Machine, Sort, all_, require
 
 GANGS = tuple(Application(f"g{i}", "root.q", (TaskGroup("w", 1, Resources(vcore=1000)),)) for i in range(30))
@@ -45,6 +47,17 @@ def test_an_error_is_wrapped_only_on_a_terminal(capsys, monkeypatch, is_terminal
     monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
     assert run(["fuzz", "--policy", "none-such"]) == 2
     assert (max(map(len, capsys.readouterr().err.splitlines())) <= 80) == is_terminal
+
+
+@pytest.mark.parametrize(("columns", "width"), [(50, 50), (120, 120), (0, 80)])
+def test_a_warning_is_as_wide_as_the_terminal(monkeypatch, columns, width):
+    termios = pytest.importorskip("termios")
+    reader, writer = os.openpty()
+    termios.tcsetwinsize(writer, (24, columns))
+    with os.fdopen(reader) as screen, os.fdopen(writer, "w") as terminal, monkeypatch.context() as patch:
+        patch.setattr(sys, "stderr", terminal)
+        warn(["word " * 60])
+        assert width - 5 < len(screen.readline().rstrip()) <= width
 
 
 def test_show_names_what_a_nested_helper_captures_and_how_data_was_declared():
