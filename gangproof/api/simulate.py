@@ -14,7 +14,7 @@ from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import Input, paths_of, policy_name, reading
 from gangproof.files import check_file, write_text
-from gangproof.systems import default_policy, installation_caveats, profile_of
+from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.edits import leaves
 from reference.cluster.features import RULES, Feature, features, reduce_to
@@ -55,7 +55,7 @@ class Simulated(AboutCluster):
 @with_checked_limits
 def simulate_cluster(
     cluster: Input,
-    policy: PolicyLike,
+    policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
     trace: StrPath | None = None,
@@ -67,14 +67,16 @@ def simulate_cluster(
     log: StrPath | None = None,
     system: str | None = None,
 ) -> Simulated:
-    """Simulate the jobs of ``trace``, by default random ones, under a policy."""
+    """Simulate the jobs of ``trace``, by default random ones, under a policy or the cluster's own scheduler."""
     policy = policy_name(policy)
     if log is not None:
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
         check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])
     given = read_settings(None if settings is None else os.fspath(settings), seed)
-    chosen = get_policy(policy)
     with reading(cluster, system) as loaded:
+        stand_in = stand_in_caveats(loaded.cluster, default_policy(loaded.cluster)) if policy is None else ()
+        policy = default_policy(loaded.cluster) if policy is None else policy
+        chosen = get_policy(policy)
         has_flags = order != "fifo" or strict
         is_live = not has_flags and _needs_model(
             loaded.cluster, chosen, options, replays=trace is None and not given.generator.jobs
@@ -83,6 +85,7 @@ def simulate_cluster(
         reduced, dropped = reduce_to(loaded.cluster, known, f"the simulation of {policy}")
     warnings = [*loaded.warnings, *dropped]
     caveats = [*(each for each in reduced.caveats if not each.gang), *(Caveat("policy", text) for text in dropped)]
+    caveats += stand_in
     if is_live or trace is None:  # the cluster's gangs are the jobs, or their models
         support, gangs = Support(reduced, reduced.caveats), reduced.gangs()
         caveats += (each for each in reduced.caveats if each.gang in gangs and support.may_block(each, each.gang))

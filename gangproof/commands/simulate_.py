@@ -26,7 +26,7 @@ _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log
 @click.option("--steps", type=Count(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
 @click.option("--time-limit", type=Seconds(), help="Stop the walks after this many seconds.")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
-@click.option("--policy", metavar="NAME", help="Simulate a cluster under this policy, such as yunikorn or first-fit.")
+@click.option("--policy", metavar="NAME", help="Policy, such as first-fit.  [default: the cluster's own scheduler]")
 @policy_options
 @system_option
 @click.option("--trace", metavar="FILE", help="Job trace: Gavel, openb, CSV or JSON.  [default: random jobs]")
@@ -52,25 +52,26 @@ _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log
 def command(
     ctx: click.Context, /, target: str, more: tuple[str, ...], policy: str | None, as_json: bool, **options: Any
 ) -> int:
-    """Simulate jobs on a cluster (with --policy), or random runs of a spec.
+    """Simulate jobs on a cluster, or random runs of a spec.
 
-    With --policy, jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
+    Jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
     output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/designers/simulation.md.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
     checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
     shortest. Walks never prove a property.
 
-    Exit status: 0 answered (with --policy), 1 violated, 2 bad input, 3 unknown (no violation was found).
+    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found).
     """
-    for name in _OF_CLUSTERS if policy is None else _OF_WALKS:
+    is_input = target not in SHIPPED and not target.endswith(".py") and os.path.exists(target)  # noqa: PTH110 - never raises
+    is_spec = policy is None and not is_input
+    for name in _OF_CLUSTERS if is_spec else _OF_WALKS:
         del options[name]
         if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE:
-            problem = "needs" if policy is None else "cannot be combined with"
-            raise UsageError(f"`{name}` {problem} `policy`")
-    if policy is None:
-        if target not in SHIPPED and not target.endswith(".py") and os.path.exists(target):  # noqa: PTH110 - never raises
-            raise UsageError(f"to simulate the cluster in {target}, give `policy`, such as yunikorn or first-fit")
+            if is_spec:
+                raise UsageError(f"`{name}` needs a cluster, but {target} is a spec or does not exist")
+            raise UsageError(f"`{name}` cannot be combined with {'a cluster' if policy is None else '`policy`'}")
+    if is_spec:
         return _walk(target, more, as_json, **options)
     from gangproof.render.cluster_simulation import cluster_simulation_text
 

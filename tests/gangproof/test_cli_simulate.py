@@ -9,7 +9,10 @@ from typing import Any
 import pytest
 from command_line import EXAMPLE, validator
 
+import gangproof
+from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
 from gangproof.cli import run
+from reference.manifests.native.write import to_native
 
 OPENB_NODES = "sn,cpu_milli,memory_mib,gpu,model\nn0,8000,1024,2,T4\nn1,8000,1024,1,P100\n"
 OPENB_PODS = (
@@ -258,8 +261,8 @@ def test_bad_settings_are_reported_in_one_line(
         ([EXAMPLE, "--policy", "yunikorn", "--walks", "3"], "--walks cannot be combined with --policy"),
         ([EXAMPLE, "--policy", "yunikorn", "--trace", "no/such/file"], "no/such/file"),
         ([EXAMPLE, "--policy", "yunikorn", "--log", "no/such/dir/log"], "no/such/dir/log"),
-        (["gang", "--trace", "x"], "--trace needs --policy"),
-        (["gang", "--strict"], "--strict needs --policy"),
+        (["gang", "--trace", "x"], "--trace needs a cluster"),
+        (["gang", "--strict"], "--strict needs a cluster"),
         (["no/such/input", "--policy", "yunikorn"], "no/such/input"),
     ],
 )
@@ -326,3 +329,13 @@ def test_only_resources_that_no_node_ever_has_give_a_warning(
     trace.write_text(json.dumps({"gangproof": "trace/v1", "jobs": jobs, "nodes": nodes}))
     _, answer, err = told(capsys, cluster, "--policy", "volcano", "--trace", trace)
     assert err.count("no node has") == err.count(f"the label {key!r}") == answer["waiting"] == missing
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kueue", "kubernetes"])
+def test_the_default_policy_is_the_scheduler_of_the_cluster(system, tmp_path, capsys):
+    gang = Application("job", "root.q", (TaskGroup("worker", 2, Resources(vcore=1000)),))
+    queues = QueueTree(Queue("root", children=(Queue("root.q"),)))
+    own = Cluster((Node("n", Resources(vcore=2000, pods=10)),), queues, (gang,), system=system)
+    (path := tmp_path / "cluster.json").write_text(json.dumps(to_native(own)))
+    status, answer, _ = told(capsys, path)
+    assert (status, answer["policy"]) == (0, gangproof.schedule(own).policy)
