@@ -167,7 +167,7 @@ class Analysis:
         if any(gang.pods and not gang.has_minimum for gang in gangs):
             return model.initial  # a late pod could take the room that its own gang needs first
         names = (gang.name for name in staged for gang in model.snapshot.members[name][0])
-        is_rough = self.spare_cycles < 4 * _MIN_ROUNDS and self.rules and self.rules.evicts()
+        is_rough = self.spare_cycles // 4 <= _MIN_ROUNDS and self.rules and self.rules.evicts()
         if staged and self.rules and not is_rough and not self.rules.contended.isdisjoint(names):
             return model.initial
         if staged and self.counting and all(len(model.workloads[name].gangs) == 1 for name in staged):

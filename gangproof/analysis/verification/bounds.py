@@ -179,13 +179,16 @@ class Room:
         A pod keeps its reservation if it lacks quota or a rule between pods stops it. Otherwise it lacks room there,
         so it wastes fewer slots than it would take, and only on a node that has pods.
         """
+        # A reservation does not count among the applications of a user.
+        ungated = {c: replace(c, quotas=tuple(q for q in c.quotas if not q.whose)) for c in claims}
         while True:
             holders = [each for each in claims if each.bound or sum(count for _, count in each.asks) > 1]
             no_quota = self.short_of_quota(claims, holders)
             shapes = {shape: None for each in claims for shape, _ in each.asks}
-            short = {n for shape in shapes for n in self._reserved_out(shape, shapes, claims, no_quota)}
+            rivals = [ungated[each] for each in claims]
+            short = {n for shape in shapes for n in self._reserved_out(shape, shapes, rivals, no_quota)}
             if len(kept := [each for each in claims if each.name in short or each.name in no_quota]) == len(claims):
-                return kept if any(each.name in short for each in holders) else []
+                return kept if short else []
             claims = kept
 
     def _reserved_out(
@@ -201,6 +204,8 @@ class Room:
             for other, count in (each for each in claim.asks if self._meet(shape, each[0])):
                 if is_idle(claim, other) or any(n and not shape.request.amount(r) for r, n in other.request.items()):
                     whole, spared = whole + most * count, 0
+                elif _ratio(other.request, shape.request) > most:
+                    spared = 0
             return whole, spared * all(self._meet(shape, other) for other, _ in claim.asks)
 
         def nodes_taken(claim: Claim) -> tuple[int, int]:

@@ -54,7 +54,7 @@ class YuniKornScheduler(Scheduler):
             reserving=reserving,
             resumed=frozenset(name for name in past if waiting[name].preempted or name in had_placeholders),
             rejected={name: run.why(name) for name, gang in run.ended.items() if gang.rejected},
-            memory=Reservations.of(run),
+            memory=Reservations.of(run, memory),
         )
 
     def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:

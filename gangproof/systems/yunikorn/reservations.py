@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Hashable, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -36,8 +36,8 @@ class Reservations:
     """The gangs that have had placeholders. They count against maxapplications even after they lose them."""
 
     @classmethod
-    def of(cls, run: Gangs) -> Reservations:
-        """Return the reservations of a core that is idle."""
+    def of(cls, run: Gangs, before: Hashable = None) -> Reservations:
+        """Return the reservations of a core that is idle. ``before`` is the memory that it started with."""
         asks = {name: own for name in run.gangs if (own := run.pending(name))}
         apps = run.partition.applications
         nodes = (
@@ -52,6 +52,7 @@ class Reservations:
         counted = {*partition.root.allocating_accepted} - {
             n for n in apps if apps[n].reservations and not apps[n].allocations
         }
+        counted |= before.counted & partition.root.allocating_accepted if isinstance(before, Reservations) else set()
         return cls(
             frozenset(asks), frozenset(nodes), frozenset(preempted.items()), frozenset(counted if has_limit else ())
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
+from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quotas
 from gangproof.analysis.verification.rules import Rules
@@ -59,12 +60,19 @@ class YuniKornRules(Rules):
         return reserves and all(pod.is_placeholder for pod in pods)
 
     def gap(self) -> Caveat | None:
-        if len(self.contended) > 1 and any(self.inventory.gangs[name].minimum > 1 for name in self.contended):
+        has_gangs = len(self.contended) > 1 and any(self.inventory.gangs[name].minimum > 1 for name in self.contended)
+        if has_gangs or (self.contended and self._may_cross()):
             text = (
                 "placeholders and node reservations can block each other until a timeout, though not in the sample runs"
             )
             return Caveat("placeholderTimeoutInSeconds", text)
         return super().gap()
+
+    def _may_cross(self) -> bool:
+        """Return whether pods of different shapes may each reserve the node that another needs."""
+        room = Room(self.inventory)
+        claims = [room.claim(name) for name in self.inventory.waiting if not self.rejects(name)]
+        return len({shape for each in claims for shape, _ in each.asks}) > 1 and bool(room.behind_reservations(claims))
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         app = self.inventory.gangs[victim].definition

@@ -13,6 +13,7 @@ from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import Runs
 from gangproof.systems import scheduler_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
+from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 
 
@@ -90,3 +91,22 @@ def test_reservations_cast_no_doubt_on_a_large_cluster_with_nodes_to_spare():
     gangs = tuple(Application(f"g{i}", "root.a", (TaskGroup("main", 3, gpus(2 << i % 3)),), i) for i in range(15))
     cluster = Cluster(tuple(Node(f"n{i}", gpus(8)) for i in range(60)), queues, gangs, running, system="yunikorn")
     assert {each.verdict for each in verify(cluster).results} == {Verdict.HOLDS}
+
+
+def test_two_pods_can_each_reserve_the_node_that_the_other_needs():
+    def size(cpus, memory):
+        return Resources(vcore=1000 * cpus, memory=memory << 30)
+
+    def pod(name, node, cpus, memory, lifetime=Lifetime.BATCH):
+        return RunningPod(name, node, "root.a", size(cpus, memory) + Resources(pods=1), name, lifetime=lifetime)
+
+    queues = QueueTree(Queue("root", children=(Queue("root.a"),), is_parent=True))
+    services = pod("s1", "n1", 6, 1, Lifetime.SERVICE), pod("s2", "n2", 1, 6, Lifetime.SERVICE)
+    running = (*services, pod("b1", "n1", 1, 6), pod("b2", "n2", 6, 1))
+    asks = ("x", size(4, 1)), ("y", size(1, 4))
+    gangs = tuple(Application(n, "root.a", (TaskGroup("pod", 1, own),), is_gang=False) for n, own in asks)
+    # Without the third node, the root queue has no headroom for a reservation.
+    nodes = (Node("n1", size(8, 8)), Node("n2", size(8, 8)), Node("n3", size(3, 3)))
+    cluster = Cluster(nodes, queues, gangs, running, system="yunikorn")
+    assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is Verdict.VIOLATED
+    assert "wait" not in [each.outlook.value for each in diagnose(cluster, "yunikorn-current")]

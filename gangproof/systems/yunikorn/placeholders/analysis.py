@@ -47,7 +47,7 @@ class Placeholders:
         self._rejected: set[str] = set()
         self._unreplayed = self._was_stuck = False
         self._answers: dict[Question, Result] = {}
-        self._reserved_out: dict[tuple[str, ...], list[str]] = {}
+        self._reserved_out: dict[Question, list[str]] = {}
         self._hopeless: list[Violation] | None = None
         self._harmless: set[tuple[str, ...]] = set()
         """The competitors that no greedy order gets stuck."""
@@ -83,7 +83,7 @@ class Placeholders:
 
     def _fatal_deadlocks(self, budget: Budget) -> list[Violation]:
         """Return the deadlocks of gangs that are partly placed already, and those in which a Hard gang can fail."""
-        exposed = self._divisible if self._may_reserve else self._suspects
+        exposed = self._divisible if self._divisible and self._may_reserve else self._suspects
         hard = {claim.name for claim in exposed if self._now.left[claim.name].style is GangStyle.HARD}
         is_begun = len(self._now.holders) > 1
         found = self.answer(Question.DEADLOCK, budget).violations if hard or is_begun else ()
@@ -271,9 +271,7 @@ class Placeholders:
 
     @cached_property
     def _may_reserve(self) -> bool:
-        """Whether a pod that finds no node may reserve one that a different pod of a gang could use."""
-        if not self._divisible:
-            return False
+        """Whether a pod that finds no node may reserve one that a different pod could use."""
         room = Room(self._now, busy=True)
         claims = [room.claim(name) for name in self._now.left if name not in self._rejected]
         shapes = {shape for claim in claims for shape, _ in claim.asks}
@@ -286,7 +284,7 @@ class Placeholders:
     def _samples(self, question: Question, budget: Budget) -> Iterator[State]:
         """Yield states at rest of runs in which asks reserve nodes, which the shortcuts leave out."""
         analysis, names = self._analysis, tuple(self._now.left)
-        if question is Question.BELOW_MINIMUM and not self._soft(self._divisible):
+        if not (self._soft(self._divisible) if question is Question.BELOW_MINIMUM else self._divisible):
             return
         if len(names) <= MAX_EXPLORED_GANGS and self._may_reserve:
             for order in itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]:
@@ -297,10 +295,9 @@ class Placeholders:
 
     def _behind_reservations(self, question: Question, budget: Budget) -> list[Violation]:
         """Try every run of the model, unless CP-SAT shows that reservations leave no gang with a part."""
-        soft = self._soft(self._divisible)
-        among = tuple(c.name for c in self._divisible if question is not Question.BELOW_MINIMUM or c.name in soft)
-        if not (among and self._may_reserve and (names := self._victims(among, budget))):
+        if not (names := self._victims(question, budget)):
             return []
+        among = self._among(question)
         analysis = self._analysis
         try:
             if question is Question.NEVER_STARTS:  # a Soft gang in another order of arrival is a matter of DEADLOCK
@@ -311,36 +308,49 @@ class Placeholders:
             violations = (self._witnesses.violation(question, each, budget) for each in states)
             return list(itertools.islice(filter(None, violations), 1))
         except Exhausted as error:
-            text = f"{listed(names)} may hold a part while other gangs reserve the remaining nodes"
+            text = f"{listed(names)} may wait for nodes that other waiting pods reserve"
             raise Exhausted(f"{text}: {error}") from None
 
-    def _victims(self, among: tuple[str, ...], budget: Budget) -> list[str]:
-        """Return the gangs that reservations may leave with a part, by counting and then by CP-SAT."""
-        if among not in self._reserved_out:
-            now = self._now
-            names = (n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected)
-            claims = [self._claims.get(name) or self._room.claim(name) for name in names]
-            stuck, self._reserved_out[among] = self._room.behind_reservations(claims), []
-            if own := [each for each in stuck if each.name in among]:
+    def _among(self, question: Question) -> list[str]:
+        if question is Question.NEVER_STARTS:
+            return [name for name in self._claims if name not in self._rejected]
+        return [c.name for c in self._divisible] if question is Question.DEADLOCK else self._soft(self._divisible)
+
+    @cached_property
+    def _reserving(self) -> list[Claim]:
+        """The gangs that counting does not keep out of a stuck state with reservations, and the coming services."""
+        now = self._now
+        names = (n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected)
+        claims = [self._claims.get(name) or self._room.claim(name) for name in names]
+        stuck = self._room.behind_reservations(claims) if self._may_reserve else []
+        return [each for each in claims if each in stuck or each.name in now.coming] if stuck else []
+
+    def _victims(self, question: Question, budget: Budget) -> list[str]:
+        """Return the gangs that reservations may keep from their nodes, by counting and then by CP-SAT."""
+        if question not in self._reserved_out:
+            among = self._among(question)
+            claims = self._reserving if among else []
+            found = []
+            if own := [each for each in claims if each.name in among]:
                 from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
 
-                claims = [each for each in claims if each in stuck or each.name in now.coming]
-                self._reserved_out[among] = behind_reservations(self._room, claims, own, budget.seconds_left)
-        return self._reserved_out[among]
+                is_clear = question is not Question.NEVER_STARTS and not self._victims(Question.NEVER_STARTS, budget)
+                found = [] if is_clear else behind_reservations(self._room, claims, own, question, budget.seconds_left)
+            self._reserved_out[question] = found
+        return self._reserved_out[question]
 
     def endangered(self, budget: Budget) -> list[str]:
-        """Return the gangs that node reservations may leave with a part."""
+        """Return the gangs that node reservations may keep from their nodes."""
         if self._hopeless is None:
             self._hopeless = list(self._try_alone(budget))
-        among = tuple(claim.name for claim in self._divisible)
-        return self._victims(among, budget) if among and self._may_reserve else []
+        return self._victims(Question.NEVER_STARTS, budget)
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:
             timed = [c.name for c in self._divisible if self._now.left[c.name].style is GangStyle.HARD]
         else:
             timed = self._soft(self._divisible) if question is Question.BELOW_MINIMUM else []
-            if (timed or question is Question.DEADLOCK or any(self._rules.threats())) and self._may_reserve:
+            if self._divisible and any(self._rules.threats()) and self._may_reserve:
                 yield Caveat("node reservations", "node reservations were tried in sample runs only")
         if waiting := [name for name in timed if name in self._rules.contended]:
             effect = "fail" if question is Question.NEVER_STARTS else "start below the minimum"

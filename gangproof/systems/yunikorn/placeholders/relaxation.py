@@ -13,6 +13,7 @@ from ortools.sat.python import cp_model
 
 from gangproof.analysis.verification.bounds import Claim, Room, Shape, slots_in
 from gangproof.analysis.verification.quotas import Quota
+from gangproof.analysis.verification.results import Question
 from reference.cluster import Resources, total
 
 MAX_CELLS: Final = 20_000
@@ -41,14 +42,16 @@ def stuck_state(
     return {name: [solver.value(count) for count in counts] for name, counts in states.counts.items()}
 
 
-def behind_reservations(room: Room, claims: Sequence[Claim], among: Sequence[Claim], seconds: float) -> list[str]:
-    """Return gangs of ``among`` that may hold a part for good while others reserve the nodes that they need.
+def behind_reservations(
+    room: Room, claims: Sequence[Claim], among: Sequence[Claim], question: Question, seconds: float
+) -> list[str]:
+    """Return gangs of ``among`` that reservations may keep for good from the nodes that they need.
 
-    The list is empty only if no stuck state has such a gang.
+    The list is empty only if no stuck state has such a gang that matters to the question.
     """
     if not _is_too_large(room, claims):
         states = _ReservedStates(room, claims)
-        victims = states.require_victim(among)
+        victims = states.require_victim(among, question)
         solver, status = _solve(states.model, seconds, _MAX_RESERVATION_WORK)
         if status == cp_model.INFEASIBLE:
             return []
@@ -92,7 +95,9 @@ class _StuckStates:
         for quota in dict.fromkeys(quota for claim in claims for quota in claim.quotas):
             if quota.applications is not None and quota not in room.overrun:
                 apps = {room.inventory.left[c.name].counts_as: c.name for c in claims if quota in c.quotas}
-                self.model.add(sum(map(self._is_counted, apps.values())) <= quota.applications)
+                # A reservation takes a place in the queue, but not among the applications of a user.
+                counted = (self.holds[name] if quota.whose else self._is_counted(name) for name in apps.values())
+                self.model.add(sum(counted) <= quota.applications)
 
     def _is_counted(self, name: str) -> cp_model.IntVar:
         """Return whether the gang is stuck, and so counts as a running application."""
@@ -182,6 +187,15 @@ class _ReservedStates(_StuckStates):
             self.model.add_implication(self.holds[name], self._present[name])
         return self._present[name]
 
+    def _quota_shortages(self, claim: Claim, shape: Shape) -> list[cp_model.IntVar]:
+        """Another application of its user may have started since the gang reserved."""
+        found = super()._quota_shortages(claim, shape)
+        if any(quota.whose and quota.applications for quota in claim.quotas):
+            found.append(is_overtaken := self.model.new_bool_var(""))
+            self.model.add_implication(is_overtaken, ~self.holds[claim.name])
+            self.model.add_bool_or([~is_overtaken, bool(self._room.inventory.staying), *self.holds.values()])
+        return found
+
     def _closing(self, node: str, shape: Shape) -> list[cp_model.IntVar]:
         return [*super()._closing(node, shape), self._is_reserved(node)]
 
@@ -198,10 +212,11 @@ class _ReservedStates(_StuckStates):
                     model.add_bool_or([~cell, *quotas, *self._lacking(node, shape)])
             model.add(sum(cells.values()) <= size * self._is_counted(claim.name) - count)
 
-    def require_victim(self, claims: Sequence[Claim]) -> dict[str, cp_model.IntVar]:
-        """Require that one of these gangs holds a part, and lacks a pod only because another gang reserves a node."""
+    def require_victim(self, claims: Sequence[Claim], question: Question) -> dict[str, cp_model.IntVar]:
+        """Require that one of these gangs lacks a pod only because a node is reserved."""
         model = self.model
         victims = {claim.name: model.new_bool_var("") for claim in claims}
+        is_mutual = question is Question.DEADLOCK
         has_room = functools.cache(self._new_has_room)
         for claim in claims:
             ways = []
@@ -212,12 +227,13 @@ class _ReservedStates(_StuckStates):
                 nodes = {node: model.new_bool_var("") for node in self._nodes(shape)}
                 model.add_bool_or([~way, *nodes.values()])
                 for node, is_wanted in nodes.items():
-                    own = (~cell for name, cell in self._reservers[node] if name == claim.name)
+                    own = (~cell for name, cell in self._reservers[node] if name == claim.name and is_mutual)
                     model.add_bool_and([has_room(node, shape), self._is_reserved(node), *own]).only_enforce_if(
                         is_wanted
                     )
             model.add_bool_or([~victims[claim.name], *ways])
-            model.add_implication(victims[claim.name], self.holds[claim.name])
+            is_stuck = self._is_counted(claim.name) if question is Question.NEVER_STARTS else self.holds[claim.name]
+            model.add_implication(victims[claim.name], is_stuck)
         model.add_bool_or(list(victims.values()))
         return victims
 

@@ -117,7 +117,8 @@ class Witnesses:
             return deadlock_violation(self._analysis, state, stuck, budget)
         for name, gang in state.gangs.items():
             if gang.pods and not gang.has_started and (cause := holding(state, name)).code is ReasonCode.NODE_RESERVED:
-                if (other := str(cause.details["holder"])) != name and other in state.gangs:
+                rivals = (n for n, g in state.gangs.items() if g.left and g.left.counts_as == cause.details["holder"])
+                if other := next((each for each in rivals if each != name), ""):
                     text = f"{name} can hold a part while {other} reserves the node that it needs"
                     return self.about(text, state, (name, other))
         return None
