@@ -217,6 +217,8 @@ def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement:
     victims = tuple(Victim(each, lost[each], running[each]) for each in sorted(lost))
     placed = sum(each.count for each in placement.assignments if each.application == name)
     size = sum(group.max_pods for app in cluster.applications if app.name == name for group in app.task_groups)
+    charges = (each for quota in cluster.resource_quotas for each in quota.charges if each.gang == name)
+    size = max(size, sum({each.task_group: each.uncreated + each.pending for each in charges}.values()))
     return GangAnswer(name, diagnosis, tuple(nodes), victims, owner=cluster.owners().get(name), pods=(placed, size))
 
 

@@ -213,7 +213,8 @@ def _with_needs(
     if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
         may_need = Needs.ALL_PODS
     is_gang = any(gang.definition.is_gang for gang in gangs)
-    if is_gang or workload.lifetime is Lifetime.SERVICE or len(groups) > len(gangs):
+    pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
+    if is_gang or workload.lifetime is Lifetime.SERVICE or len(pod_sets) > len(gangs):
         may_need = max(may_need, Needs.MINIMUM, key=_ORDER.index)
     if (is_gang and not controller.is_elastic) or workload.lifetime is Lifetime.SERVICE:
         needs = max(needs, Needs.MINIMUM, key=_ORDER.index)

@@ -29,7 +29,7 @@ from reference.cluster import (
     Topology,
     total,
 )
-from reference.cluster.controller import JOB_LABELS, Controller, PodLoss, ResourceQuota, either
+from reference.cluster.controller import JOB_LABELS, Controller, Needs, PodLoss, ResourceQuota, either
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
@@ -317,7 +317,8 @@ class ClusterBuilder:
         if hold is not None:
             blocked = {part.name for part in parts if any(pod.hold for pod in part.pods)}
             available = {part.name: part.size for part in parts if part.name not in blocked}
-            if all(pod.hold for pod in pods if pod.is_waiting) or not is_whole(gang, available):
+            may_start = is_whole(gang, available) or (hold.code is ReasonCode.QUOTA and _needs_any_pod(gang, pods))
+            if all(pod.hold for pod in pods if pod.is_waiting) or not may_start:
                 return None, hold
             gang = without_groups(gang, blocked)
         labels = {
@@ -425,6 +426,14 @@ class ClusterBuilder:
             return pod.lifetime
         deadline = timestamp(pod.source.need("metadata", "metadata").get("deletionTimestamp")) or 0
         return Lifetime.UNCERTAIN if deadline + _OVERDUE_MICROSECONDS < self._latest else Lifetime.BATCH
+
+
+def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
+    """Return whether it is a Job without gang scheduling, whose pods finish one by one."""
+    job = pods[0].workload
+    if gang.is_gang or job is None or job.source.group != "batch":
+        return False
+    return job.controller.may_need is Needs.ANY_POD
 
 
 def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:

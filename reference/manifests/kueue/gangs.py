@@ -204,6 +204,7 @@ class WorkloadReader:
             ),
             reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
             is_evicted=each.has_condition("Evicted"),
+            has_uncreated_pods=any(map(_is_over_quota, pods)),
             uid=each.metadata.optional("uid", Field.string, ""),
         )
         workload, hold = self._queued(with_readiness(workload, each), queue, local, each.namespace)
@@ -367,6 +368,7 @@ class WorkloadReader:
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
         implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)
+        implied = replace(implied, has_uncreated_pods=any(map(_is_over_quota, pods)))
         implied, hold = self._queued(implied, queue, local, first.namespace)
         if named and not is_running:
             hold = hold or self._missing_class(named.string(), workload.source.field if workload else first.source)
