@@ -31,6 +31,18 @@ class VolcanoScheduler(Scheduler):
             return gang
         return replace(gang, status=replace(gang.status, holds_quota=False)).submitted_as(state.next_submitted)
 
+    def visible_settings(self, state: State) -> Settings:
+        """A pod that does not exist adds nothing to the request of its queue, and so nothing to its share."""
+        settings = state.base.settings
+        counts = {name: tuple(gang.uncreated.items()) for name, gang in state.gangs.items() if gang.uncreated}
+        if not settings.volcano or not (counts or state.base.resource_quotas):
+            return settings
+        groups = (
+            each if each.uncreated == (own := counts.get(each.name, ())) else replace(each, uncreated=own)
+            for each in settings.volcano.pod_groups
+        )
+        return replace(settings, volcano=replace(settings.volcano, pod_groups=tuple(groups)))
+
     def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
         """The snapshot's phase and pending pods are out of date for a gang whose pods have changed."""
         settings = after.base.settings

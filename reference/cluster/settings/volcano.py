@@ -61,6 +61,8 @@ class PodGroupStatus:
     """Whether its controller creates the pods only after the PodGroup is enqueued."""
     has_topology: bool = False
     """Whether it has a networkTopology. Even one that restricts nothing keeps it from preempting."""
+    uncreated: tuple[tuple[str, int], ...] = ()
+    """How many pods of each task group a ResourceQuota refuses, or a controller has yet to create."""
 
 
 def pod_index(name: str) -> int:

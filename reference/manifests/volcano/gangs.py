@@ -24,6 +24,7 @@ from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.neighbours import read_label_selector
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.kubernetes.resource_quotas import is_over_quota
 from reference.manifests.volcano import QUEUE_NAME
 from reference.manifests.volcano.configuration import parse_bool
 from reference.manifests.volcano.hypernodes import HyperNodes
@@ -172,6 +173,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Seque
         tuple(sorted({part for part, pod in waiting if not _is_preemptable(pod)})),
         is_delayed and all(pod.is_template for pod in group.pods),
         group.topology is not None,
+        tuple((part.name, count) for part in parts if (count := pod_count(filter(is_over_quota, part.pods)))),
     )
 
 

@@ -8,12 +8,14 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
+    NOTHING,
     Application,
     Cluster,
     GangState,
     GangStatus,
     Reason,
     ReasonCode,
+    Resources,
     RunningPod,
     total,
 )
@@ -53,7 +55,8 @@ class Snapshot:
         self.groups: dict[str, str] = {}
         """By task, the task group of each pod that was pending."""
         self.refused: dict[str, Reason] = {}
-        self._uncreated: dict[str, list[TaskSpec]] = {}
+        self._uncreated: dict[str, tuple[list[TaskSpec], Resources]] = {}
+        """The pods that a job gets once it is enqueued, and the requests of those that are then on hold."""
         self._pod_groups = {each.name: each for each in self.settings.pod_groups} if self.settings else {}
         self._network = network_of(cluster)
         configuration, queues = installation(cluster, options)
@@ -75,7 +78,10 @@ class Snapshot:
         for name in list(self._uncreated):
             job = self.scheduler.jobs[name]
             if of_all or job.phase is not PodGroupPhase.PENDING:
-                for task in self._uncreated.pop(name):
+                tasks, unready = self._uncreated.pop(name)
+                job.spec = replace(job.spec, unready=unready)
+                job.changes += 1
+                for task in tasks:
                     self.scheduler.restore_task(job, task, TaskStatus.PENDING)
 
     def _add_jobs(self) -> None:
@@ -115,12 +121,12 @@ class Snapshot:
         # The members that are neither bound nor left to place have succeeded, or are on hold.
         waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
         succeeded: list[str] = []
-        held = []
+        held, uncreated = [], dict(stored.uncreated if stored else ())  # the scheduler counts only pods that exist
         for group in whole.task_groups:
             if (others := group.max_pods - placed[group.name] - waiting.get(group.name, 0)) > 0:
                 done = min(others, gang.succeeded - len(succeeded))
                 succeeded += [group.name] * done
-                held.append(group.pod_resource * (others - done))
+                held.append(group.pod_resource * max(others - done - uncreated.get(group.name, 0), 0))
         placed.update(succeeded)
         minimum, minima = gang.minimum, Counter[str]()
         if rest is not None and stored is not None and not whole.composites:
@@ -158,7 +164,8 @@ class Snapshot:
             self.scheduler.restore_task(job, task, TaskStatus.SUCCEEDED)
         tasks = list(self._pending(rest, stored, roles, placed)) if rest else []
         if stored and stored.awaits_enqueue:
-            self._uncreated[gang.name] = tasks
+            self._uncreated[gang.name] = tasks, job.spec.unready
+            job.spec = replace(job.spec, unready=NOTHING)
         else:
             for task in tasks:
                 self.scheduler.restore_task(job, task, TaskStatus.PENDING)

@@ -584,3 +584,35 @@ def test_a_launcher_that_counts_for_the_minimum_can_take_the_place_of_a_worker(t
     nodes = [gpu_node("n1", 2), gpu_node("n2", 8, taints=[{"key": "k", "effect": "NoSchedule"}])]
     found = review(written(tmp_path / "cluster.json", [nodes, queue("default"), jobs]))
     assert found.checks[0].result.verdict.value == "unknown"
+
+
+def queued(made):
+    return made | {"metadata": made["metadata"] | {"labels": {"kueue.x-k8s.io/queue-name": "a"}}}
+
+
+@pytest.mark.parametrize("policy", ["kubernetes", "kueue"])
+def test_a_plain_job_larger_than_its_resource_quota_runs_pod_by_pod(tmp_path, policy):
+    work = [job("a", 3)] if policy == "kubernetes" else [kueue_queues(), queued(job("a", 3, suspend=True))]
+    path = written(tmp_path / "cluster.json", [node(8), resource_quota(1), *work])
+    placement = schedule(path).placement
+    assert (placement.admitted, sum(each.count for each in placement.assignments)) == (("default/a",), 1)
+    assert not explain_pending(path).pending
+    assert review(path).checks[3].outcome.name == "HOLDS"
+    assert [each.state.name for each in simulate_cluster(path, policy).run.jobs] == ["FINISHED"]
+
+
+def test_kueue_charges_a_job_for_the_pods_that_a_resource_quota_refuses(tmp_path):
+    objects = [node(200), resource_quota(1), kueue_queues(), queued(job("a", 100, suspend=True))]
+    assert not schedule(written(tmp_path / "cluster.json", objects)).placement.admitted
+
+
+def test_pods_that_do_not_exist_take_no_share_from_another_queue(tmp_path):
+    """As on a real Volcano: ``b`` is not enqueued beside ``a``, so it has no pods, and ``a`` deserves all four CPUs."""
+    jobs = [volcano_job(name, task("w", 4), queue=name) for name in "ab"]
+    conf = volcano("enqueue, allocate")
+    conf["data"] = {
+        key: text.replace('"gang"}', '"gang"}, {"name": "overcommit"}') for key, text in conf["data"].items()
+    }
+    path = written(tmp_path / "cluster.json", [node(6), resource_quota(7), conf, queue("a"), queue("b"), *jobs])
+    assert schedule(path).placement.admitted == ("default/a",)
+    assert explain_pending(path).starting == ("default/a",)
