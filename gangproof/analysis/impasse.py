@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.verification.progress import holders
 from gangproof.analysis.verification.runs import Runs
 from reference.dynamics import State
@@ -20,7 +21,7 @@ class Impasse:
     def __init__(self, runs: Runs, present: State) -> None:
         self._runs, self._present = runs, present
         self._stalled: dict[frozenset[str], frozenset[str]] = {}
-        self._finishes: dict[tuple[str, frozenset[str]], State] = {}
+        self._finishes: dict[tuple[str, frozenset[str]], tuple[State, State]] = {}
 
     def blocks(self, gang: str, final: State) -> bool:
         """Return whether the gang cannot start. ``final`` ends a run in which it has not, and suggests the blockers."""
@@ -33,25 +34,33 @@ class Impasse:
         if candidates not in self._stalled:
             self._stalled[candidates] = self._never_finishing(candidates)
         stalled = self._stalled[candidates]
-        return bool(stalled) and not self._served_first(present.gangs[gang].workload, stalled).has_started(gang)
+        if not stalled:
+            return False
+        workload = self._runs.model.workloads[present.gangs[gang].workload]
+        before, after = self._served_first(workload.name, stalled)
+        return not (
+            after.has_started(gang) or may_fit_otherwise(self._runs, before, after, workload.name, workload.may_need)
+        )
 
     def _never_finishing(self, names: frozenset[str]) -> frozenset[str]:
         """Drop the workloads that may finish beside the others, until none is left to drop."""
-        while free := {name for name in names if self._may_finish(name, self._served_first(name, names))}:
+        while free := {name for name in names if self._may_finish(name, *self._served_first(name, names))}:
             names -= free
         return names
 
-    def _may_finish(self, name: str, state: State) -> bool:
-        ending = {each.subjects[0] for each in self._runs.model.endings(state)}
-        return name in ending or name in state.running or name not in state.members
+    def _may_finish(self, name: str, before: State, after: State) -> bool:
+        ending = {each.subjects[0] for each in self._runs.model.endings(after)}
+        if name in ending or name in after.running or name not in after.members:
+            return True
+        return may_fit_otherwise(self._runs, before, after, name, self._runs.model.workloads[name].needs)
 
-    def _served_first(self, workload: str, stalled: frozenset[str]) -> State:
-        """Schedule one workload beside nothing but services, and what the stalled workloads hold now."""
+    def _served_first(self, workload: str, stalled: frozenset[str]) -> tuple[State, State]:
+        """Schedule one workload beside only services and what the stalled ones hold. Return both ends of that run."""
         if (workload, stalled) not in self._finishes:
             present = self._present
             state = self._runs.beside_services(present, workload, stalled)
             # A gang that has been admitted keeps its quota, even without a bound pod.
             others = (g for name in stalled - {workload} for g in present.members[name][0] if g.status.holds_quota)
             state = replace(state.with_gangs(others), memory=self._runs.model.scheduler.no_memory)
-            self._finishes[workload, stalled] = self._runs.settle(state)
+            self._finishes[workload, stalled] = state, self._runs.settle(state)
         return self._finishes[workload, stalled]

@@ -14,6 +14,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders, in_words
 from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.support import NODE_CONDITIONS, exceeds_limit, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -28,6 +29,7 @@ from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Gang, Model, State, Timer
 from reference.dynamics.pods import is_held
+from reference.dynamics.workloads import SPARK
 from reference.errors import sample
 
 _MAX_STATES: Final = 10**9
@@ -192,7 +194,7 @@ class Outlooks:
         if answer.outlook is Outlook.WAIT and (
             doubt := self._support.against_start(name) or self._behind_doubts.get(name)
         ):
-            if hold is not None:
+            if hold is not None and not self._may_outlast(name, hold):
                 return _Answer(Outlook.EXTERNAL, _next_step(hold))
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}.")
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and (
@@ -203,6 +205,12 @@ class Outlooks:
             if answer.outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return _Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
         return answer
+
+    def _may_outlast(self, name: str, hold: Reason) -> bool:
+        """Finished pods leave every ResourceQuota but ``count/pods``. A refused Spark driver does not wait for that."""
+        gang = self._present.gangs.get(name, self._first[name])
+        lacks_driver = self._model.workloads[gang.workload].kind == SPARK and not (gang.pods or gang.waiting)
+        return hold.code is ReasonCode.QUOTA and hold.details.get("resource") != "count/pods" and not lacks_driver
 
     def _needs_no_scheduler(self, name: str, outlook: Outlook) -> bool:
         """Return whether an outlook follows from the sizes of pods, nodes and maxima, as a stand-in's must."""
@@ -279,13 +287,23 @@ class Outlooks:
     def _rare_start(self, name: str) -> State | None:
         """Placeholders and single pods take each freed slot, so the pod that ends first can decide who starts."""
         forecast = self._forecast
-        if name in forecast.hopeless or name not in forecast.proved or self._is_blocked_for_good(name):
+        if name in forecast.hopeless:
+            if not self._may_fit_otherwise(name):
+                return None
+        elif name not in forecast.proved or self._is_blocked_for_good(name):
             return None
         try:
             forecast.seek_start(name, self._budget)
         except Exhausted as error:
             raise Exhausted(f"{_ONLY_TRIED}, but {error}") from None
         return forecast.outcomes.good.get(name)
+
+    def _may_fit_otherwise(self, name: str) -> bool:
+        """Return whether a gang that fails beside only the services might start with another choice of nodes."""
+        workload = self._model.workloads[self._first[name].workload]
+        before = self._runs.beside_services(self._model.initial, workload.name)
+        after = self._analysis.alone(name, self._budget)
+        return may_fit_otherwise(self._runs, before, after, workload.name, workload.may_need)
 
     def _is_blocked_for_good(self, name: str) -> bool:
         return self._impasse.blocks(name, self._forecast.outcomes.bad[name])
@@ -339,6 +357,8 @@ class Outlooks:
             return str(cause)
         partial = holders(self._model, state)
         found = [each for each in Holders(state).of(gang, cause) if each.workload in partial]
+        if not found and name in self._forecast.hopeless:
+            return f"even with the other work gone, {cause}"
         if not found:
             text = f"it would start without {self._rivals(gang, state)}"
             return text if cause == self._cause(name) else f"{text}. After the other work ends, the cause is: {cause}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from random import Random
 
 import pytest
@@ -43,6 +44,49 @@ def test_the_pod_that_ends_first_decides_which_node_a_service_takes(system, need
     cluster = Cluster(nodes, QUEUES, (web, picky), running, statuses=(service,), system=system)
     found = {each.gang: each for each in diagnose(cluster, default_policy(cluster))}
     assert (found["picky"].outlook, found["picky"].depends_on_order) == (Outlook.UNKNOWN, True)
+
+
+def cpus(count):
+    return Resources(vcore=1000 * count, pods=1)
+
+
+def two_shapes(nodes, sizes, *, first=0, has_holder=False):
+    """One job fills the nodes of pool x, which ``g`` needs. As a holder, it keeps ``behind`` out of pool y."""
+    x, y = (Constraints((("pool", each),)) for each in "xy")
+    pool = [Node(f"n{i}", Resources(vcore=1000 * n, pods=9), {"pool": "x"}) for i, n in enumerate(nodes)]
+    names = [f"old-{(i + first) % len(nodes)}" for i in range(len(nodes))]
+    pods = [
+        RunningPod(names[i], f"n{i}", "root.a", cpus(n), "old", lifetime=Lifetime.BATCH) for i, n in enumerate(nodes)
+    ]
+    pods.sort(key=lambda pod: pod.name)
+    groups = tuple(TaskGroup(f"t{i}", 1, Resources(vcore=1000 * n), x) for i, n in enumerate(sizes))
+    gang = Application("g", "root.a", groups, 0)
+    if not has_holder:
+        return Cluster(tuple(pool), QUEUES, (gang,), tuple(pods), system="yunikorn")
+    whole = Application("g", "root.a", (TaskGroup("held", 1, CPU, y), *groups), 0)
+    return Cluster(
+        (*pool, Node("y", Resources(vcore=1000, pods=9), {"pool": "y"})),
+        QUEUES,
+        (gang, Application("behind", "root.a", (TaskGroup("main", 1, CPU, y),), 1)),
+        (*pods, RunningPod("ph", "y", "root.a", POD, "g", "held", is_placeholder=True)),
+        statuses=(GangStatus(whole, GangState.PARTLY_PLACED, len(groups) + 1),),
+        system="yunikorn",
+    )
+
+
+@pytest.mark.parametrize("first", [0, 1])
+@pytest.mark.parametrize("has_holder", [False, True])
+def test_a_gang_that_fails_on_the_emptied_cluster_may_start_on_a_fuller_one(first, has_holder):
+    cluster = two_shapes([4, 1], [1, 4], first=first, has_holder=has_holder)
+    found = diagnose(cluster, default_policy(cluster))
+    assert [(each.outlook, each.depends_on_order) for each in found] == [(Outlook.UNKNOWN, True)] * (1 + has_holder)
+
+
+@pytest.mark.parametrize("sizes", [[1, 5], [2, 3, 3]])
+def test_a_gang_that_no_choice_of_nodes_fits_never_starts_among_many_jobs(sizes):
+    cluster = two_shapes([4, 4, *[1] * 14], sizes)
+    cluster = replace(cluster, running=tuple(replace(pod, application=pod.name) for pod in cluster.running))
+    assert [each.outlook for each in diagnose(cluster, default_policy(cluster))] == [Outlook.NEVER]
 
 
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])

@@ -1,0 +1,78 @@
+"""Tells a workload that cannot fit from one that the scheduler's greedy choice of nodes has failed to fit.
+
+With pods of several shapes, a small pod may take the only node that fits a large one. If that node is still busy, the
+small pod goes elsewhere. So such a workload can fail on an emptied cluster, and start on a fuller one.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+from typing import Final
+
+from gangproof.analysis.verification.runs import Runs, cause_of
+from reference.cluster import Application, ReasonCode, Settings, TaskGroup
+from reference.cluster.controller import Needs
+from reference.cluster.features import reduce_with_caveats
+from reference.cluster.status import remainder
+from reference.dynamics import Model, State
+from reference.dynamics.workloads import SPARK
+
+_NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
+_SOLVER_SECONDS: Final = 2.0
+
+
+def may_fit_otherwise(runs: Runs, before: State, after: State, workload: str, needs: Needs) -> bool:
+    """Return whether other nodes might give a workload the pods that it ``needs``. Raises Exhausted.
+
+    The scheduler has run from ``before`` to ``after``, and has not placed them.
+    """
+    gangs = after.members[workload][0] if workload in after.members else []
+    if not any(gang.waiting and cause_of(after, gang.name).code in _NO_NODE for gang in gangs):
+        return False
+    app = _missing_pods(runs.model, before, after, workload, needs)
+    if app is None or not _is_order_sensitive(app):
+        return False
+    from solver_placement import ProblemTooLarge, solve  # slow to import
+    from solver_placement.solve import SUPPORTED_FEATURES
+
+    runs.budget.check()
+    cluster = replace(runs.model.cluster_of(before), applications=(app,), statuses=(), settings=Settings())
+    cluster, _ = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "the solver")
+    try:
+        return solve(cluster, time_limit=_SOLVER_SECONDS, workers=1, fewest_nodes=False).bound > 0
+    except ProblemTooLarge:
+        return True
+
+
+def _is_order_sensitive(app: Application) -> bool:
+    """Equal pods without rules about their neighbours fill the same slots in any order."""
+    shapes = {(group.pod_resource, group.constraints) for group in app.task_groups}
+    return len(shapes) > 1 or any(group.neighbours.has_required_rules for group in app.task_groups)
+
+
+def _missing_pods(model: Model, before: State, after: State, name: str, needs: Needs) -> Application | None:
+    """Return the pods that the workload lacks in ``before`` as one gang, with the flavors that it has in ``after``."""
+    workload, apps = model.workloads[name], list[Application]()
+    for gang in after.members[name][0]:
+        old = before.gangs.get(gang.name, gang)
+        done = Counter({group.name: group.max_pods for group in old.definition.task_groups})
+        done -= Counter(old.waiting) + Counter(old.uncreated)
+        if left := remainder(gang.definition, done, {pod.task_group: model.labels[pod.node] for pod in old.pods}):
+            apps.append(left)
+    if not apps:
+        return None
+    has_one = any(not pod.is_placeholder and workload.is_essential(pod) for pod in before.pods_of(name))
+
+    def needed(app: Application, group: TaskGroup) -> TaskGroup:
+        nonlocal has_one
+        least = group.max_pods if needs is Needs.ALL_PODS and workload.kind != SPARK else group.min_member
+        if workload.is_essential(group):
+            least, has_one = max(least * app.is_gang, not has_one), True
+        label = f"{app.name}/{group.name}" if apps[1:] else group.name
+        return replace(group, name=label, min_member=least, size=group.max_pods if least < group.max_pods else None)
+
+    groups = tuple(needed(app, group) for app in apps for group in app.task_groups)
+    first = replace(apps[0], composites=(), topology=(), min_members=None) if apps[1:] else apps[0]
+    minimum = first.min_members or (None if any(group.min_member for group in groups) else 1)
+    return replace(first, task_groups=groups, min_members=minimum, weight=1)
