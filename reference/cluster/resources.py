@@ -94,7 +94,8 @@ class Resources(Mapping[str, int]):
         return made
 
     def __mul__(self, count: int) -> Resources:
-        return Resources({name: amount * count for name, amount in self.items()})
+        amounts = {name: amount * count for name, amount in self._amounts.items()}
+        return _unchecked(amounts) if type(count) is int else Resources(amounts)
 
     def fits_in(self, free: Resources) -> bool:
         """Return whether the request fits a node. A resource that ``free`` does not list is unavailable."""
@@ -123,6 +124,13 @@ class Resources(Mapping[str, int]):
 
 
 NOTHING: Final = Resources()
+
+
+def _unchecked(amounts: dict[str, int]) -> Resources:
+    """Wrap integer amounts that are already in name order."""
+    made = Resources.__new__(Resources)
+    made._amounts, made._hash = amounts, None
+    return made
 
 
 def total(amounts: Iterable[Resources]) -> Resources:

@@ -26,31 +26,32 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
         return None
     # Large pods first narrow the tree early.
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))
-    by_device, smallest_first = any(node.devices), list(enumerate(classes))[::-1]
+    by_device = any(node.devices)
+    smallest_first = [(i, node.fits[t], problem.pods[t].request) for i, t in enumerate(classes)][::-1]
     level: list[tuple[tuple[int, ...], tuple[int, ...]]] = [((), node.free)]
 
     def fit(counts: Sequence[int]) -> bool:
-        return not by_device or bool(problem.arranged(node, list(zip(classes, counts, strict=False))))
+        return bool(problem.arranged(node, list(zip(classes, counts, strict=False))))
 
     def is_maximal(counts: tuple[int, ...], free: tuple[int, ...]) -> bool:
-        return not any(
-            counts[i] < node.fits[t]
-            and all(map(operator.le, problem.pods[t].request, free))
-            and fit((*counts[:i], counts[i] + 1, *counts[i + 1 :]))
-            for i, t in smallest_first
-        )
+        for i, limit, request in smallest_first:
+            if counts[i] < limit and all(map(operator.le, request, free)):
+                if not by_device or fit((*counts[:i], counts[i] + 1, *counts[i + 1 :])):
+                    return False
+        return True
 
     try:
         for i, t in enumerate(classes):
             most -= len(level)
             request, parents, level = problem.pods[t].request, level, []
+            asked = [(r, amount) for r, amount in enumerate(request) if amount]
             for counts, free in parents:
-                room = min(f // a for a, f in zip(request, free, strict=True) if a)
+                room = min([free[r] // amount for r, amount in asked])
                 for k in range(min(room, node.fits[t]), -1, -1):
-                    if fit(more := (*counts, k)):
-                        level.append(
-                            (more, tuple(f - a * k for a, f in zip(request, free, strict=True)) if k else free)
-                        )
+                    more = (*counts, k)
+                    if not by_device or fit(more):
+                        left = tuple([f - a * k for a, f in zip(request, free, strict=True)]) if k else free
+                        level.append((more, left))
                     if len(level) * (len(classes) - i) > most:  # no later level is smaller
                         return None
         maximal = [counts for counts, free in level if is_maximal(counts, free)]

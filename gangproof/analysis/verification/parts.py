@@ -69,6 +69,11 @@ class _Footprints:
         self._with_copies = with_copies
         self._model, self._state, self._quotas = model, state, Quotas(model.cluster)
         self._nodes = functools.cache(self._usable_nodes)
+        nodes = state.base.nodes
+        self._admitting = functools.cache(lambda wanted: frozenset(n.name for n in nodes if n.admits(wanted)))
+        self._large_enough = functools.cache(
+            lambda request: frozenset(n.name for n in nodes if n.counted(request).fits_in(n.capacity))
+        )
         gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
         demand = self._quotas.usage(state.pods.values())
         applications = Counter(
@@ -91,8 +96,7 @@ class _Footprints:
         self._pod_quotas = {pod: quota.name for quota in model.cluster.resource_quotas for pod, _ in quota.pods}
 
     def _usable_nodes(self, request: Resources, constraints: Constraints) -> frozenset[str]:
-        nodes = (node for node in self._state.base.nodes if node.admits(constraints))
-        return frozenset(node.name for node in nodes if node.counted(request).fits_in(node.capacity))
+        return self._admitting(constraints) & self._large_enough(request)
 
     def _limits(self, quotas: Iterable[Quota]) -> set[Hashable]:
         return {each for each in quotas if self._with_copies or each in self._binding}

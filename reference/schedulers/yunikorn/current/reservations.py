@@ -37,10 +37,10 @@ def candidate(partition: PartitionState, app: Application, request: Request) -> 
 
 def reconsider(partition: PartitionState) -> None:
     """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
-    sizes = {request.resources for request, _, _ in partition.refused.values()}
-    nodes = {size: partition.nodes.best_to_reserve(size) for size in sizes}
+    nodes: dict[Resources, str | None] = {}
     for shape, (request, node, apps) in list(partition.refused.items()):
-        best = nodes[request.resources]
+        if (best := nodes.get(request.resources)) is None:
+            best = nodes[request.resources] = partition.nodes.best_to_reserve(request.resources)
         if best == node:
             continue
         if best is not None and not passes(partition, request, best):
