@@ -88,7 +88,7 @@ def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[V
 def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Review) -> None:
     check = visit("plain").locator("#check-1")
     steps, trace = plain.checks[0].result.violations[0].steps, plain.checks[0].counterexamples[0].trace
-    assert check.locator("output").inner_text() == "Step 4 of 4"
+    assert check.locator("output").inner_text() == f"Step {len(steps)} of {len(steps)}"
     for number, (step, changed) in enumerate(zip(steps, trace.changes(), strict=True), 1):
         check.get_by_role("slider").fill(str(number))
         lines = check.locator(".difference").inner_text().replace("\xa0", " ").splitlines()
@@ -97,16 +97,21 @@ def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Revie
         assert sorted(check.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
 
 
-def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
-    page = visit("plain")
+def test_keyboard_and_mouse_move_one_cursor(visit: Visit, plain: Review) -> None:
+    page, last = visit("plain"), len(plain.checks[0].result.violations[0].steps)
+    assert last >= 3
     for focus in ("#check-1 input", "#check-1 .run"):
         page.focus(focus)
-        for key, step in (("Home", 0), ("ArrowLeft", 0), ("ArrowRight", 1), ("End", 4), ("ArrowRight", 4)):
+        for key, step in (("Home", 0), ("ArrowLeft", 0), ("ArrowRight", 1), ("End", last), ("ArrowRight", last)):
             page.keyboard.press(key)
-            assert page.inner_text("#check-1 output") == f"Step {step} of 4"
-    for target, step in (("[aria-label='Previous step']", 3), ("tr[data-step='1']", 1), ("input", 2)):
+            assert page.inner_text("#check-1 output") == f"Step {step} of {last}"
+    for target, step in (("[aria-label='Previous step']", last - 1), ("tr[data-step='1']", 1)):
         page.click(f"#check-1 {target}")
-        assert page.inner_text("#check-1 output") == f"Step {step} of 4"
+        assert page.inner_text("#check-1 output") == f"Step {step} of {last}"
+    slider = page.locator("#check-1 input")
+    box = slider.bounding_box()
+    slider.click(position={"x": box["width"] * 2 / last, "y": box["height"] / 2})
+    assert page.inner_text("#check-1 output") == f"Step 2 of {last}"
 
 
 def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) -> None:
@@ -119,8 +124,11 @@ def test_an_arrow_runs_from_the_gang_to_its_node(visit: Visit, plain: Review) ->
 
 def test_each_counterexample_has_its_own_cursor(visit: Visit) -> None:
     page = visit("plain")
+    ends = [text.split()[3] for text in page.locator(".player output").all_inner_texts()]
+    assert len(ends) >= 3
+    assert "1" not in ends
     page.get_by_role("slider").last.fill("1")
-    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == ["4", "8", "1"]
+    assert [text.split()[1] for text in page.locator(".player output").all_inner_texts()] == [*ends[:-1], "1"]
 
 
 def test_names_with_markup_stay_text(visit: Visit) -> None:
