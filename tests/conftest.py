@@ -32,6 +32,7 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_configure(config: pytest.Config) -> None:
+    gc.set_threshold(20_000)
     if not hasattr(config, "workerinput"):
         # One fresh cache for this run: workers and subprocesses share it, and earlier runs cannot affect it.
         cache = tempfile.TemporaryDirectory(prefix="gangproof-cache-")
@@ -45,6 +46,8 @@ def pytest_configure(config: pytest.Config) -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Random tests are not traced: they take the same lines hundreds of times, at nearly twice the time."""
     for item in items:
+        if item.get_closest_marker("peers") and not item.path.is_relative_to(ROOT / "tests" / "model" / "export"):
+            raise pytest.UsageError(f"{item.nodeid} is marked `peers`, but `make test-peers` does not look there")
         if getattr(getattr(item, "function", None), "is_hypothesis_test", False):
             item.add_marker(pytest.mark.no_cover)
 
@@ -52,7 +55,6 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_collection_finish() -> None:
     """Thousands of collected tests live to the end: the garbage collector need not walk them again and again."""
     gc.freeze()
-    gc.set_threshold(20_000)
 
 
 def pytest_report_header() -> str:
