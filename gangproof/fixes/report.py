@@ -26,7 +26,8 @@ def describe(fix: Fix) -> str:
     effects = [f"'{question.title}' becomes {after.name}" for question, _, after in fix.verdicts]
     effects += [f"{sample(list(fix.gains))} can start"] if fix.gains else []
     effects += [f"{sample(list(fix.unblocks))} can start after running work ends"] if fix.unblocks else []
-    if fix.loses or not fix.worsens:
+    effects += [f"{sample(list(fix.at_risk))} can be left behind work that may never end"] if fix.at_risk else []
+    if fix.loses or not (fix.worsens or fix.at_risk):
         effects.append(f"worse off: {sample(list(fix.loses))}" if fix.loses else "no gang is worse off")
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)

@@ -36,6 +36,8 @@ class Fix:
     """Whether the problem stays resolved when more gangs of the same shapes arrive."""
     lasts_for: tuple[str, ...] = ()
     """If only the affected part of the cluster was examined, and the fix lasts there: the gangs of that part."""
+    at_risk: tuple[str, ...] = ()
+    """Gangs that can then be left waiting behind work that may never end, such as a RayJob that keeps its cluster."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:

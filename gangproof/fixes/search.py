@@ -168,7 +168,7 @@ def _places(changes: Iterable[Change]) -> set[object]:
 
 
 def _is_harmless(fix: Fix) -> bool:
-    return not (fix.risk.is_costly or fix.worsens or fix.loses)
+    return not (fix.risk.is_costly or fix.worsens or fix.loses or fix.at_risk)
 
 
 class _Search:
@@ -427,7 +427,7 @@ def _rank(fix: Fix) -> tuple[object, ...]:
         len(fix.worsens),
         lasts is not Verdict.HOLDS,
         lasts is Verdict.VIOLATED,
-        len(fix.loses),
+        len(fix.loses) + len(fix.at_risk),
         fix.risk.level,
         len(fix.changes),
     )

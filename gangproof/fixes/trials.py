@@ -10,8 +10,9 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
+from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
@@ -104,6 +105,10 @@ class Trial:
     described: Fix | None = None
     fixes: dict[Question | None, Fix | None] = field(default_factory=dict)
     """``described`` for each problem, with whether it lasts."""
+
+
+def _never_starts(gang: Diagnosis) -> bool:
+    return gang.outlook is Outlook.NEVER or (gang.outlook is Outlook.EXTERNAL and exceeds_limit(gang.reason))
 
 
 def _starts_in_every_order(forecast: Forecast, gang: str) -> bool:
@@ -323,9 +328,9 @@ class Trials:
         ]
         if failing := self._failing(trial):
             verdicts = [each for each in verdicts if (each[0], each[2]) != (Question.NEVER_STARTS, Verdict.HOLDS)]
-        never = {name for name, each in after.diagnoses.items() if each.outlook is Outlook.NEVER}
+        never = {name for name, each in after.diagnoses.items() if _never_starts(each)}
         outlooks = ((name, before.diagnosis(name)) for name, now in trial.names.items() if now in never)
-        if names := [name for name, was in outlooks if was is None or was.outlook is not Outlook.NEVER]:
+        if names := [name for name, was in outlooks if was is None or not _never_starts(was)]:
             trial.harm = f"{sample(names)} could never start"
             return None
         old = {name: before.prospect(name) for name in trial.names}
@@ -343,6 +348,8 @@ class Trials:
         loses |= {old_names.get(name, name) for each in broken for name in each.gangs} - {
             name for name, was in old.items() if was is Prospect.BLOCKED
         }
+        at_risk = {old_names.get(name, name) for name in after.result(Question.NEVER_STARTS).doubtful} - loses
+        at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
         regrouped = after.starting - old_names.keys() - doubtful
         gains = {*(name for name in better if trial.names[name] in after.starting), *regrouped}
         unblocks = {name for name in better if new[name] is Prospect.WAITS and not before.is_likely(name)}
@@ -362,6 +369,7 @@ class Trials:
             plan.steps(),
             tuple(sorted(unblocks)),
             max((each.risk for each in plan.changes), key=lambda risk: risk.level),
+            at_risk=tuple(sorted(at_risk)),
         )
 
     @cached_property

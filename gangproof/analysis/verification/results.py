@@ -78,6 +78,8 @@ class Result:
     """Whether some order of events avoids the violation. A review sets this and ``after_timeouts``."""
     after_timeouts: tuple[str, ...] = ()
     """The gangs whose timeout must pass before the gangs of the violations can go on."""
+    doubtful: tuple[str, ...] = ()
+    """If the verdict is UNKNOWN: the gangs that can be left behind work that may never end."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

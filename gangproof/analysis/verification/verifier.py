@@ -100,9 +100,9 @@ class _Verifier:
     def _raced(self, question: Question, budget: Budget) -> Result:
         result = self._races[0].answer(question, budget)
         if result.verdict is Verdict.HOLDS and self._races[1:]:
-            if self._races[1].answer(question, budget.renewed()).verdict is not Verdict.HOLDS:
+            if (worst := self._races[1].answer(question, budget.renewed())).verdict is not Verdict.HOLDS:
                 text = f"it holds if {listed(self._uncertain, 'ends', 'end')}, but that work may keep its resources"
-                return Result(question, Verdict.UNKNOWN, text, caveats=result.caveats)
+                return Result(question, Verdict.UNKNOWN, text, caveats=result.caveats, doubtful=worst.gangs)
         return result
 
 
@@ -119,6 +119,7 @@ def _combined(parts: list[Result]) -> Result:
     return replace(
         deciding[0],
         summary="; ".join(dict.fromkeys(part.summary for part in deciding if part.summary)),
+        doubtful=tuple(sorted({name for part in deciding for name in part.doubtful})),
         by_design=all(part.by_design for part in parts),
         caveats=tuple(each for part in parts for each in part.caveats),
     )
