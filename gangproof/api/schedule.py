@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, overload
 
 from gangproof._notebook import Viewed
+from gangproof.analysis.one_order import partial_starts, quota_races
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
@@ -99,16 +100,19 @@ def schedule(
             if policy is not None:
                 raise
             return _autoscale(paths_of(cluster), options)
+    scheduler = scheduler_of(run.policy, options)
+    refusals = tuple(validate(run.cluster, run.placement))
+    notes = () if refusals else (*quota_races(loaded.cluster, run), *partial_starts(loaded.cluster, run, scheduler))
     return Scheduled(
         run.policy,
         run.placement,
         run.log,
-        run.caveats,
+        (*run.caveats, *notes),
         cluster=run.cluster,
         snapshot=loaded.cluster,
-        refusals=tuple(validate(run.cluster, run.placement)),
+        refusals=refusals,
         seconds=seconds,
-        after_timeouts=scheduler_of(run.policy, options).timeouts_before(loaded.cluster, run),
+        after_timeouts=scheduler.timeouts_before(loaded.cluster, run),
         warnings=loaded.warnings_with(run.caveats),
     )
 

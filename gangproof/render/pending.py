@@ -17,7 +17,7 @@ from solver_placement.explain import Explanation, Kind, Status
 
 _URGENCY: Final = (Outlook.STUCK, Outlook.NEVER, Outlook.EXTERNAL, Outlook.UNKNOWN, Outlook.WAIT)
 _OUTLOOKS: Final = {
-    Outlook.STUCK: "blocked by other pending gangs, so waiting will not help",
+    Outlook.STUCK: "blocked by work that cannot finish, so waiting will not help",
     Outlook.NEVER: "waiting will not help",
     Outlook.EXTERNAL: "a user or controller must act",
     Outlook.UNKNOWN: "unknown whether waiting will help",

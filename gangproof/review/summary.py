@@ -128,16 +128,14 @@ def _main_problems(review: Review) -> Iterator[str]:
 def _details(review: Review) -> str:
     """Return the evidence of each violation, the pending gangs and the caveats."""
     placed, parts = review.placed, [""]
-    explained: set[str] = set()
+    is_last: dict[str, bool] = {}
     causes = {**placed.greedy.pending, **{w.gang.name: w.diagnosis.reason for w in review.waiting if w.diagnosis}}
 
     def line(gang: str, why: str) -> str:
-        """Print the scheduler's reason for a gang only once."""
+        """Print the scheduler's reason for a gang only once, unless another has been printed since."""
         cause = causes.get(gang, "")
-        if len(cause) > _SHORT and cause in why:
-            why = why.replace(cause, "cause as above") if gang in explained else why
-            explained.add(gang)
-        return f"- {gang}: {why}"
+        was_last, is_last[gang] = is_last.get(gang), len(cause) > _SHORT and cause in why
+        return f"- {gang}: {why.replace(cause, 'cause as above') if was_last and is_last[gang] else why}"
 
     for number, check in enumerate(review.checks):
         if earlier := check.repeats(review.checks[:number]):

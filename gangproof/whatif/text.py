@@ -12,6 +12,7 @@ from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph
 from gangproof.whatif.api import GangAnswer, Moves, WhatIf
 from gangproof.whatif.timing import StartTime
+from reference.cluster import ReasonCode
 from reference.errors import one_line, sample
 
 _SHOWN: Final = 10
@@ -74,6 +75,9 @@ def _gang(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> Iterator[
         yield _line(f"{name} start{s} now{part}, on {sample(list(nodes))}.{doubt}")
     elif answer.diagnosis is None:
         yield _line(f"{name} {'is' if s else 'are'} running.")
+    elif answer.diagnosis.reason.code is ReasonCode.UNSUPPORTED:
+        yield _line(f"It is unknown whether {name} start{s} now: {answer.diagnosis.reason}.")
+        yield _line(answer.diagnosis.advice.removeprefix("Unknown. "))
     else:
         yield _line(f"{name} {'does' if s else 'do'} not start now: {answer.diagnosis.reason}.")
         yield _line(f"Will waiting help? {answer.diagnosis.advice}")

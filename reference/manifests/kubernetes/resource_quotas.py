@@ -267,6 +267,7 @@ class _Quota(_Limits):
     def refusals(self, pod: Pod) -> list[tuple[int, Reason]]:
         """Return how many replicas each exceeded limit still allows, with the reason."""
         found = []
+        role = f"{pod.role} " if pod.role and pod.workload and pod.workload.pod_sets[1:] else ""
         for key, hard in self.hard.items():
             each, left, unit = self.usage(pod, key), max(hard - self.used[key], 0), base_name(_resource(key))
             if _resource(key) in _MANDATORY and not _is_stated(pod.spec, key):
@@ -274,7 +275,7 @@ class _Quota(_Limits):
                 found.append((0, Reason(text, ReasonCode.REJECTED, quota=self.name, resource=key)))
             elif (needed := each * pod.count) > left:
                 text = (
-                    f"ResourceQuota {self.name} allows {left // each} of {pod.count} new pods: "
+                    f"ResourceQuota {self.name} allows {left // each} of {pod.count} new {role}pods: "
                     f"{key} {show(unit, needed)} needed, {show(unit, left)} of {show(unit, hard)} left"
                 )
                 figures = {"needed": needed, "available": left, "limit": hard}
