@@ -28,6 +28,7 @@ from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Gang, Model, State, Timer
+from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
 from reference.dynamics.workloads import SPARK
 from reference.errors import sample
@@ -201,6 +202,9 @@ class Outlooks:
             doubt := self._support.against_refusal(name, cause, is_hopeless=answer.outlook is Outlook.NEVER)
         ):
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
+        if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and name not in answer.after_timeouts:
+            for own in (each for each in self._timers if (each.gang, each.name) == (name, DEADLINE)):
+                answer = replace(answer, advice=f"{answer.advice} It fails at its deadline ({_duration(own)}).")
         for each in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
             if answer.outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return _Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
@@ -260,7 +264,7 @@ class Outlooks:
             advice = f"Yes, after {_timeouts(timers)}.{note}"
         elif rival := self._overtaken.get(name):
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
-        elif self._is_independent(self._first[name]):
+        elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):
             advice = "Yes. Its pods start one by one as running pods finish."
         for each in self._timers:
             if each.gang == name and not each.is_harmless:

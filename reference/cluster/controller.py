@@ -93,6 +93,10 @@ class Controller:
     """Whether its bound pods stay when its deadline has passed."""
     has_later_pods: bool = False
     """Whether it creates more pods as the present ones succeed."""
+    active_seconds: int = 0
+    """If not 0, it gives up the workload this long after its start, even if it runs."""
+    pending_seconds: int = 0
+    """If not 0, it gives up a waiting workload one of whose pods has existed without a node for this long."""
 
     @property
     def may_abort(self) -> bool:

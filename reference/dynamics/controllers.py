@@ -34,6 +34,7 @@ from reference.dynamics.workloads import SPARK, Workload, is_spare, spark_role
 _NOT_DUE: Final = Reason(
     "its pods are created only after the workload's first pods have started", ReasonCode.SHORT_OF_PODS, transient=1
 )
+PAST_DEADLINE: Final = Reason("its deadline has passed")
 _LOST_FOR_GOOD: Final = Reason("it has lost pods that no controller creates again", ReasonCode.SHORT_OF_PODS)
 
 
@@ -238,10 +239,9 @@ class Controllers:
         """Return the workloads that are present and fail if this one does."""
         return [name for name in self._jobs.get(workload.job, [workload.name]) if name in state.members]
 
-    def give_up(self, state: State, gang: str) -> State:
-        """Remove a workload whose deadline has passed."""
-        workload, cause = state.gangs[gang].workload, Reason("its deadline has passed")
-        failed = {each.name: cause for each in state.members[workload][0] if not each.has_started}
+    def give_up(self, state: State, workload: str, gang: str) -> State:
+        """Remove a workload whose deadline has passed. The step names ``gang``."""
+        failed = {each.name: PAST_DEADLINE for each in state.members[workload][0] if not each.has_started}
         step = Step(Event.TIMEOUT, (gang,), f"{gang} fails at its deadline")
         return replace(state.without_workloads([workload]), failed={**state.failed, **failed}).changed(step)
 

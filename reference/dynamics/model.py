@@ -21,7 +21,7 @@ from reference.cluster import (
     ReasonCode,
     RunningPod,
 )
-from reference.cluster.controller import Needs
+from reference.cluster.controller import Controller, Needs
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
@@ -35,7 +35,8 @@ from reference.framework import PolicyRun
 MAX_ENDING_STEPS: Final = 8
 """The pods of a workload that ends gradually end in at most this many steps."""
 _MAX_CACHED: Final = 20_000
-_DEADLINE: Final = "deadline"
+DEADLINE: Final = "deadline"
+"""The name of a controller's timer."""
 _NOTHING_PLACED: Final = Placement((), ())
 
 
@@ -175,24 +176,47 @@ class Model:
         """Return each gang's next timeout: one of its scheduler, or the deadline of a workload that waits."""
         found = {each.gang: each for each in self.scheduler.timers(state)}
         for name in self._deadlines.keys() & state.gangs.keys():
-            gang, seconds = state.gangs[name], self._deadlines[name]
-            is_suspended = self.scheduler.has_admission and not gang.status.holds_quota
-            stays = gang.pods and gang.status.controller and gang.status.controller.keeps_failed_pods
-            if gang.left and gang.workload not in state.running and not is_suspended and not stays:
-                if name not in found or seconds < found[name].remaining:
-                    found[name] = Timer(name, seconds, seconds, name=_DEADLINE)
+            gang, controller = state.gangs[name], self._deadlines[name]
+            is_waiting = (gang.waiting or gang.uncreated) and gang.workload not in state.running and not is_held(gang)
+            if not is_waiting or self._is_suspended(state, gang) or (gang.pods and controller.keeps_failed_pods):
+                continue
+            has_pending_pods = bool(gang.waiting) and self.scheduler.may_create(state, gang)
+            limits = (controller.deadline_seconds, controller.pending_seconds * has_pending_pods)
+            seconds = min(filter(None, limits), default=0)
+            if seconds and (name not in found or seconds < found[name].remaining):
+                found[name] = Timer(name, seconds, seconds, name=DEADLINE)
         return list(found.values())
+
+    def active_deadlines(self, state: State) -> dict[str, int]:
+        """Return the workloads whose time is limited even while they run, and is passing, each with its seconds."""
+        found = {}
+        for name in self._active_seconds.keys() & state.members.keys():
+            if not any(is_held(gang) or self._is_suspended(state, gang) for gang in state.members[name][0]):
+                found[name] = self._active_seconds[name]
+        return found
+
+    def _is_suspended(self, state: State, gang: Gang) -> bool:
+        return self.scheduler.has_admission and not self.scheduler.may_create(state, gang)
 
     def expire(self, state: State, timer: Timer) -> State:
         """Return the state after one of ``timers`` has fired."""
-        if timer.name == _DEADLINE:
-            return self.controllers.give_up(state, timer.gang)
+        if timer.name == DEADLINE:
+            return self.controllers.give_up(state, state.gangs[timer.gang].workload, timer.gang)
         return self.scheduler.expire(state, timer)
 
     @cached_property
-    def _deadlines(self) -> dict[str, int]:
+    def _deadlines(self) -> dict[str, Controller]:
         controllers = ((each.name, each.controller) for each in self.cluster.statuses)
-        return {name: each.deadline_seconds for name, each in controllers if each and each.deadline_seconds}
+        return {name: each for name, each in controllers if each and (each.deadline_seconds or each.pending_seconds)}
+
+    @cached_property
+    def _active_seconds(self) -> dict[str, int]:
+        return {
+            name: each.active_seconds
+            for name, (gangs, pods) in self.snapshot.members.items()
+            for each in (*(gang.status.controller for gang in gangs), *(pod.controller for pod in pods))
+            if each and each.active_seconds and not each.keeps_failed_pods
+        }
 
     def join(self, state: State, node: Node) -> State:
         """Add a node."""

@@ -156,7 +156,7 @@ class Gangs:
         self._say("stall", application=job.name, reason=reason)
 
     def _close(self, job: TrackedJob, ending: Ending, reason: str) -> None:
-        if job.state is not JobState.PENDING:
+        if job.state is not JobState.PENDING and not (job.state is JobState.RUNNING and job.job.has_controller):
             return
         for pod in list(job.pods.values()):
             self._drop(job, pod)

@@ -18,11 +18,13 @@ from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs, cau
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, State
+from reference.dynamics.model import DEADLINE
 from reference.dynamics.workloads import SPARK
 
 MAX_ORDERS: Final = 12
 """How many gangs are each tried as the first to arrive."""
 EVERY_ORDER: Final = "every order of arrival and completion was tried"
+_FOREVER: Final = "can wait forever, even after all other work has finished"
 
 
 class Progress:
@@ -63,8 +65,9 @@ class Progress:
                 is_complete = self._search(outcomes, names)
         if bad := outcomes.bad | forecast.outcomes.bad:
             return Result.violated(question, *self._starvations(bad, names))
-        for name, state in (outcomes.doubtful | forecast.outcomes.doubtful).items():
-            return Result(question, Verdict.UNKNOWN, f"{name} starts only if {condition(self._runs, state)}")
+        for name, state in (doubtful := outcomes.doubtful | forecast.outcomes.doubtful).items():
+            text = f"{name} starts only if {condition(self._runs, state)}"
+            return Result(question, Verdict.UNKNOWN, text, doubtful=tuple(sorted(doubtful)))
         if is_complete and not self._is_covered:
             return replace(holds, summary=EVERY_ORDER)
         is_proved = is_complete and all(name in forecast.proved or name in forecast.outcomes.good for name in names)
@@ -96,7 +99,7 @@ class Progress:
     def _starvation(self, state: State, names: Sequence[str]) -> Violation:
         reasons = {name: cause_of(state, name) for name in names}
         workloads = list(dict.fromkeys(state.gangs[name].workload for name in names if name in state.gangs))
-        text = f"{listed(names)} can wait forever, even after all other work has finished"
+        text = f"{listed(names)} {_FOREVER}"
         rest, already = self._runs.rest(state), False
         if state.looping:
             text = f"{listed(sorted(state.looping))} can be evicted and placed again without end"
@@ -104,9 +107,30 @@ class Progress:
             text = f"{listed(names)} can fail before {'they start' if names[1:] else 'it starts'}"
         elif staged := _staged(self._model, state, workloads):
             text, already = staged, _is_in_snapshot(self._analysis, state, workloads, self._budget)
-        elif rest and rest.timeouts and not self._analysis.forecast.hopeless.issuperset(names):
-            text = f"{listed(names)} may not start until a {self._model.timers(state)[0].name} passes"
+        elif rest and rest.timeouts:
+            text = self._with_timeouts(state, names)
         return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+
+    def _with_timeouts(self, state: State, names: Sequence[str]) -> str:
+        """Say which of these gangs a timeout lets start, which it fails, and which wait all the same."""
+        timers = sorted(self._model.timers(state), key=lambda each: (each.remaining, each.gang))
+        candidates = {name for name in names if name not in self._analysis.forecast.hopeless}
+        runs, freed = Runs(self._model, self._budget.share(self._analysis.spare_cycles)), set[str]()
+        failing = {each.gang for each in timers if each.name == DEADLINE}
+        try:
+            for first in timers:
+                if freed != candidates:
+                    for later, _ in runs.past_timeouts(state, first.gang):
+                        freed.update(filter(later.has_started, candidates))
+                        failing.update(candidates & later.failed.keys())
+        except Exhausted:
+            freed = candidates
+        fates = (
+            (freed, f"may not start until a {timers[0].name} passes"),
+            (set(names) - freed - failing, _FOREVER),
+            (failing - freed, "can time out before starting"),
+        )
+        return "; ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
 
     # Deadlock
 

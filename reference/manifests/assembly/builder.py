@@ -37,11 +37,11 @@ from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints, read_toleration
-from reference.manifests.core.objects import Object, is_stored, timestamp, whole_number
+from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
-from reference.manifests.core.templates import at, text_at
+from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import ExclusiveClaims, volume_ties
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
@@ -54,7 +54,6 @@ DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 _ONE_POD: Final = Resources({PODS: 1})
 _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
-_DEADLINES: Final = (("activeDeadlineSeconds",), ("runPolicy", "activeDeadlineSeconds"), ("preRunningDeadlineSeconds",))
 _JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
@@ -442,18 +441,14 @@ def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None
         return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(map(_is_bare, pods)) else None
     roles = {each.name for each in workload.pod_sets if each.starts_late}
     late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
-    controller, spec = workload.controller, workload.source.spec
+    controller = workload.controller
     rules, by_group = {role: (loss, rule) for role, loss, rule in controller.by_task_group}, []
     for part in parts if rules else ():
         own = sorted({pod.role or pod.labels.raw.get("volcano.sh/task-spec", "") for pod in part.pods} - {""})
         if not rules.keys().isdisjoint(own):
             reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
             by_group.append((part.name, *either(reactions, "the role of the pod")))
-    stated = (at(spec, *path) for path in _DEADLINES)
-    deadlines = (controller.deadline_seconds, *(whole_number(each, 0) for each in stated))
-    return replace(
-        controller, late=late, by_task_group=tuple(by_group), deadline_seconds=min(filter(None, deadlines), default=0)
-    )
+    return replace(controller, late=late, by_task_group=tuple(by_group))
 
 
 @functools.lru_cache(maxsize=1024)

@@ -13,9 +13,9 @@ from reference.cluster import Caveat
 from reference.cluster.controller import DRIVER_LABEL, RESTARTS, Needs, PodLoss
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE, Object, is_stored, texts
+from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
 from reference.manifests.core.pods import Pod, PodState, template_pod
-from reference.manifests.core.templates import merged, patched, text_at
+from reference.manifests.core.templates import at, merged, patched, text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS, with_schedule
 from reference.parsing.document import Field, ManifestError
@@ -46,7 +46,8 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
     workloads: list[Workload] = []
     for each in owners.top_level():
         with _isolated(each, index):
-            workloads += [with_schedule(own, index) for own in ADAPTERS[each.group, each.kind](each, index)]
+            made = ADAPTERS[each.group, each.kind](each, index)
+            workloads += [_with_deadlines(with_schedule(own, index)) for own in made]
     finder = _Finder(workloads)
     members: dict[int, list[Pod]] = {id(each): [] for each in workloads}
     for pod in pods:
@@ -301,3 +302,14 @@ class _Finder:
                 return owned[0]
         candidates = (each for pair in labels.items() for each in self._by_label.get((pod.namespace, *pair), ()))
         return next((each for each in candidates if _matches(each.selector, labels) and _may_own(each, pod)), None)
+
+
+def _with_deadlines(workload: Workload) -> Workload:
+    spec = workload.source.spec
+    active = whole_number(spec.get("activeDeadlineSeconds") or at(spec, "runPolicy", "activeDeadlineSeconds"), 0)
+    limits = [each for each in (active, whole_number(spec.get("preRunningDeadlineSeconds"), 0)) if each]
+    if not limits:
+        return workload
+    return replace(
+        workload, controller=replace(workload.controller, deadline_seconds=min(limits), active_seconds=active)
+    )

@@ -509,8 +509,10 @@ def _with_job_name(template: Field, workload: Object) -> Field:
 def _add_deadline(pods: Sequence[Pod], seconds: int) -> None:
     """Kueue deactivates a Workload that has been admitted for longer, whether its pods run or not."""
     if seconds and (job := next((pod.workload for pod in pods if pod.workload), None)):
-        seconds = min(seconds, job.controller.deadline_seconds or seconds)
-        limited = replace(job, controller=replace(job.controller, deadline_seconds=seconds, keeps_failed_pods=False))
+        own = job.controller
+        waiting, active = (min(seconds, each or seconds) for each in (own.deadline_seconds, own.active_seconds))
+        controller = replace(own, deadline_seconds=waiting, active_seconds=active, keeps_failed_pods=False)
+        limited = replace(job, controller=controller)
         for pod in (pod for pod in pods if pod.workload is job):
             pod.workload = limited
 

@@ -107,7 +107,7 @@ def _controller(obj: Object, pod_sets: Sequence[PodSet]) -> Controller:
     # The controller counts a restart before it compares the count with maxRetry.
     retries = (whole_number(spec.get("maxRetry"), 0) or _MAX_RETRY) - whole_number(obj.status.get("retryCount"), 0)
     left = max(retries - 1, 0) if any(reaction in RESTARTS for _, reaction, _ in rules) else None
-    return Controller(by_task_group=tuple(rules), deadline_seconds=min(deadlines, default=0), restarts_left=left)
+    return Controller(by_task_group=tuple(rules), pending_seconds=min(deadlines, default=0), restarts_left=left)
 
 
 def _after_eviction(policies: Sequence[Field], pods: PodSet, exit_code: int) -> Reaction:

@@ -11,6 +11,7 @@ from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, Ru
 from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
+from reference.dynamics.controllers import PAST_DEADLINE
 from reference.dynamics.pods import refreshed
 from reference.framework import Policy
 from reference.simulation.clock import MS_PER_SECOND
@@ -31,6 +32,17 @@ def without_work(cluster: Cluster, policy: Policy, options: Mapping[str, object]
     return Model(replace(cluster, applications=(), statuses=(), running=running), Scheduler(policy, options))
 
 
+def _time_left(model: Model) -> dict[str, int]:
+    """Return the milliseconds until each active deadline of the snapshot. Bound pods show when its clock started."""
+    state, found = model.initial, {}
+    times = (max(pod.started, pod.created) for pod in (*model.cluster.running, *model.cluster.foreign))
+    now = model.cluster.taken_at or max(times, default=0)
+    for name, seconds in model.active_deadlines(state).items():
+        began = min(filter(None, (pod.created or pod.started for pod in state.pods_of(name))), default=now)
+        found[name] = max(seconds * MS_PER_SECOND - max(now - began, 0) // 1000, 0)
+    return found
+
+
 class DynamicsScheduler:
     """An ``OnlineScheduler``. The workloads in ``ends`` are no jobs of the simulation, and end at the given times."""
 
@@ -47,6 +59,9 @@ class DynamicsScheduler:
         """The job and the number of each pod, by its name, its node and whether it is a placeholder."""
         self._numbers, self._withdrawn = itertools.count(1), set[str]()
         self._deadlines: dict[str, int] = {}
+        self._limits = _time_left(model)
+        """When each workload's active deadline passes."""
+        self._expired: set[str] = set()
         self._cycles: Iterator[State] | None = None
 
     def _change(self, state: State) -> None:
@@ -110,7 +125,7 @@ class DynamicsScheduler:
         self._change(state.changed())
 
     def next_timer(self) -> int | None:
-        return min((*self._deadlines.values(), *self._ends.values()), default=None)
+        return min((*self._deadlines.values(), *self._ends.values(), *self._limits.values()), default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
         """Report one step at a time, because the simulation restarts a job of a trace as soon as it loses a pod."""
@@ -124,9 +139,12 @@ class DynamicsScheduler:
             if ended := [name for name, time in self._ends.items() if time <= now]:
                 self._ends = {name: time for name, time in self._ends.items() if time > now}
                 self._change(self._state.without_workloads(ended).changed())
+            elif overdue := self._overdue(now):
+                self._expired.add(overdue)
+                self._change(self._model.controllers.give_up(self._state, overdue, overdue))
             elif timer := self._due(now):
                 self._change(self._model.expire(self._state, timer))
-            elif not self._state.is_idle:
+            elif not self._state.is_idle or self._model.controllers.competing(self._state):
                 self._advance()
             else:
                 break
@@ -138,6 +156,12 @@ class DynamicsScheduler:
         else:
             self._cycles = self._cycles or self._model.cycles(self._state)
             self._state = next(self._cycles)
+
+    def _overdue(self, now: int) -> str:
+        """Return a workload that has passed its active deadline. A suspension resets that clock."""
+        active = sorted(self._model.active_deadlines(self._state).items())
+        self._limits = {name: self._limits.get(name, now + seconds * MS_PER_SECOND) for name, seconds in active}
+        return next((name for name, time in self._limits.items() if time <= now), "")
 
     def _due(self, now: int) -> Timer | None:
         """Timers start in an idle state. Those of one instant all fire before the scheduler runs again."""
@@ -167,6 +191,8 @@ class DynamicsScheduler:
         lost: Counter[str] = Counter()
         for key in [key for key in self._reported if key not in present]:
             job, number = self._reported.pop(key)
+            if self._workloads.get(job) in self._expired:
+                continue  # its pods go when it is closed
             lost[job] += not key[2]
             is_removed = all(node.name != key[1] for node in state.base.nodes)
             reason = "its node was removed" if is_removed else "released" if key[2] else "evicted"
@@ -178,8 +204,7 @@ class DynamicsScheduler:
         for job in [
             job for job, workload in self._workloads.items() if workload not in state.members and not lost[job]
         ]:
-            names = self._model.workloads[self._workloads.pop(job)].gangs
-            cause = next(
-                (state.failed[name] for name in names if name in state.failed), Reason("its controller gave it up")
-            )
+            ended = self._model.workloads[self._workloads.pop(job)]
+            cause = PAST_DEADLINE if ended.name in self._expired else Reason("its controller gave it up")
+            cause = next((state.failed[name] for name in ended.gangs if name in state.failed), cause)
             yield Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, str(cause))

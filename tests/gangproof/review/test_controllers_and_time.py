@@ -11,6 +11,7 @@ from review_objects import VOLCANO, node, obj, queue, resource_quota, written, y
 from gangproof import explain_pending, schedule, simulate_cluster, to_json
 from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question, verify
+from gangproof.fixes import find_fixes
 from gangproof.review import review
 from gangproof.systems import scheduler_of
 from reference.cluster import Reason
@@ -616,3 +617,70 @@ def test_pods_that_do_not_exist_take_no_share_from_another_queue(tmp_path):
     path = written(tmp_path / "cluster.json", [node(6), resource_quota(7), conf, queue("a"), queue("b"), *jobs])
     assert schedule(path).placement.admitted == ("default/a",)
     assert explain_pending(path).starting == ("default/a",)
+
+
+def test_a_deadline_that_lets_no_gang_start_is_not_awaited(tmp_path):
+    objects = [node(2), pytorch("big", 3, 2), job("j", 1, activeDeadlineSeconds=60)]
+    found = review(written(tmp_path / "cluster.json", objects))
+    forever, failing = found.checks[3].result.summary.split("; ")
+    assert forever.startswith("default/big can wait forever")
+    assert failing.startswith("default/j can time out")
+    assert "deadline (60 s)" in diagnoses(found)["j"].advice
+
+
+@pytest.mark.parametrize("bound", [0, 1])
+def test_a_simulation_ends_running_work_at_its_deadline(tmp_path, bound):
+    objects = [node(1), running(job("a", 1, activeDeadlineSeconds=2), bound), job("b", 1)]
+    jobs = simulate_cluster(written(tmp_path / "cluster.json", objects), "kubernetes").run.jobs
+    found = {each.name: (each.state.name, each.started, each.stalls) for each in jobs}
+    assert found == {"default/b": ("FINISHED", 2000, 0)} | ({} if bound else {"default/a": ("KILLED", 0, 0)})
+
+
+@pytest.mark.parametrize(("limit", "state"), [(2, "KILLED"), (0, "PENDING")])
+def test_the_pod_pending_timeout_runs_if_a_resource_quota_admits_any_pod(tmp_path, limit, state):
+    late = volcano_job("a", task("w", 3), policies=[{"event": "PodPending", "action": "AbortJob", "timeout": "5m"}])
+    path = written(tmp_path / "cluster.json", [node(8), resource_quota(limit), queue("a"), late])
+    assert [each.state.name for each in simulate_cluster(path, "volcano").run.jobs] == [state]
+
+
+def test_kueue_admits_a_plain_job_as_a_whole(tmp_path):
+    jobs = [queued(job(name, 2, cpu=30, suspend=True)) for name in "ab"]
+    (found,) = explain_pending(written(tmp_path / "cluster.json", [node(200), kueue_queues(), *jobs])).pending
+    assert found.outlook is Outlook.WAIT
+    assert "one by one" not in found.advice
+
+
+@pytest.mark.parametrize(("names", "racing"), [("a", []), ("ab", ["default/a"])])
+def test_schedule_marks_a_start_that_wins_the_race_for_a_resource_quota(tmp_path, names, racing):
+    jobs = [volcano_job(name, task("w", 3), minAvailable=2) for name in names]
+    found = schedule(written(tmp_path / "cluster.json", [node(8), resource_quota(2), queue("a"), *jobs]))
+    assert [each.gang for each in found.caveats if each.subject == "quota race"] == racing
+    assert {each.state.name for each in simulate_cluster(tmp_path / "cluster.json", "volcano").run.jobs} == {"FINISHED"}
+
+
+def test_schedule_marks_a_pending_workload_that_runs_with_some_pods(tmp_path):
+    for made, expected in ((job("a", 3), ["default/a"]), (pytorch("a", 3, 0), [])):
+        found = schedule(written(tmp_path / "cluster.json", [node(2), made]))
+        assert [each.gang for each in found.caveats if each.subject == "partial start"] == expected
+
+
+def test_a_gang_behind_work_that_may_stay_is_named_as_doubtful(tmp_path):
+    stays = pytorch("a", 2, 0)[0]
+    stays["spec"]["pytorchReplicaSpecs"]["Master"]["template"]["spec"]["containers"][0]["command"] = [
+        "sleep",
+        "infinity",
+    ]
+    found = verify(load([written(tmp_path / "cluster.json", [node(2), stays, job("b", 1, cpu=2)])]).cluster)
+    assert (found[Question.NEVER_STARTS].verdict.name, found[Question.NEVER_STARTS].doubtful) == (
+        "UNKNOWN",
+        ("default/b",),
+    )
+
+
+@pytest.mark.slow
+def test_no_fix_raises_a_minimum_above_the_resource_quota(tmp_path):
+    jobs = [volcano_job(name, task("w", 6), minAvailable=3) for name in "ab"]
+    found = find_fixes(written(tmp_path / "cluster.json", [node(8), resource_quota(4), queue("a"), *jobs]))
+    changes = [change for problem in found.problems for fix in problem.fixes for change in fix.changes]
+    assert changes
+    assert not [each for each in changes if "from 3 to 6" in each]
