@@ -19,7 +19,7 @@ from reference.dynamics import Model, State
 from reference.dynamics.workloads import SPARK
 
 _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
-_SOLVER_SECONDS: Final = 2.0
+_SOLVER_SECONDS: Final = 2.0  # float: seconds
 
 
 def may_fit_otherwise(runs: Runs, before: State, after: State, workload: str, needs: Needs) -> bool:
