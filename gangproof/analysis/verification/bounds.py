@@ -173,6 +173,11 @@ class Room:
                 found.update(self._short(left, partial(_amount_taken, name), asking, others, services, stuck))
         return found
 
+    def may_idle(self, claims: Sequence[Claim]) -> bool:
+        """Return whether a pod may be unable to use a node that it has reserved, while another pod could."""
+        shapes = {shape for claim in claims for shape, _ in claim.asks}
+        return len(shapes) > 1 or any(each.neighbours for each in shapes) or bool(self.short_of_quota(claims, claims))
+
     def behind_reservations(self, claims: Sequence[Claim]) -> list[Claim]:
         """Return the claims that may find no node if each pod that a stuck claim lacks reserves one.
 

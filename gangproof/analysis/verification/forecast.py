@@ -198,18 +198,18 @@ class Forecast:
         that, no gang is cleared that the stuck ones could block.
         """
         analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
-        if not (exposed := sorted(names.intersection(analysis.exposed(budget))) if names else []):
+        if not names or names.isdisjoint(analysis.exposed(budget)):
             self._doubt_reservations(names, budget)
             return
-        runs, quiet = Runs(self._model, budget.share(4 * spare)), 0
+        runs, quiet, watched = Runs(self._model, budget.share(4 * spare)), 0, sorted(names)
         with contextlib.suppress(Exhausted):
             while 4 * spare >= _CYCLES_PER_RUN and quiet < _QUIET_RUNS:
-                if (known := len(outcomes.bad.keys() & exposed)) and spare >= _CYCLES_PER_RUN // 2:
+                if (known := len(outcomes.bad.keys() & watched)) and spare >= _CYCLES_PER_RUN // 2:
                     runs.budget = budget
-                if unsettled := [name for name in exposed if not outcomes.is_settled(name)]:
+                if unsettled := [name for name in watched if not outcomes.is_settled(name)]:
                     outcomes.follow(runs, runs.play(self._first_sampled(runs), Order.SHUFFLED), unsettled)
-                quiet = 0 if len(outcomes.bad.keys() & exposed) > known else quiet + 1
-        if quiet < _QUIET_RUNS and (stuck := [name for name in exposed if name in outcomes.bad]):
+                quiet = 0 if len(outcomes.bad.keys() & watched) > known else quiet + 1
+        if quiet < _QUIET_RUNS and (stuck := [name for name in watched if name in outcomes.bad]):
             text = f"{listed(stuck)} can get stuck and keep what it needs, and too few orders were tried to clear it"
             self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
 

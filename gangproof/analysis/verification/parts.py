@@ -68,12 +68,12 @@ class _Footprints:
     def __init__(self, model: Model, state: State, with_copies: bool) -> None:
         self._with_copies = with_copies
         self._model, self._state, self._quotas = model, state, Quotas(model.cluster)
-        self._nodes = functools.cache(self._usable_nodes)
         nodes = state.base.nodes
         self._admitting = functools.cache(lambda wanted: frozenset(n.name for n in nodes if n.admits(wanted)))
         self._large_enough = functools.cache(
             lambda request: frozenset(n.name for n in nodes if n.counted(request).fits_in(n.capacity))
         )
+        self._nodes, self._domains = functools.cache(self._usable_nodes), functools.cache(self._nodes_in_domains)
         gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
         demand = self._quotas.usage(state.pods.values())
         applications = Counter(
@@ -98,6 +98,11 @@ class _Footprints:
     def _usable_nodes(self, request: Resources, constraints: Constraints) -> frozenset[str]:
         return self._admitting(constraints) & self._large_enough(request)
 
+    def _nodes_in_domains(self, names: frozenset[str], key: str) -> set[str]:
+        nodes = [node for node in self._state.base.nodes if key in node.labels]
+        values = {node.labels[key] for node in nodes if node.name in names}
+        return {node.name for node in nodes if node.labels[key] in values}
+
     def _limits(self, quotas: Iterable[Quota]) -> set[Hashable]:
         return {each for each in quotas if self._with_copies or each in self._binding}
 
@@ -117,7 +122,9 @@ class _Footprints:
         found: set[Hashable] = set()
         for group in (group for gang in gangs for group in gang.definition.task_groups):
             rules = group.neighbours
-            if rules.affinity or rules.spread or rules.anti_affinity:  # their domains may be wider than its nodes
+            if rules.affinity or rules.spread:  # a pod on any node can count for these
                 return {node.name for node in self._state.base.nodes}
-            found |= self._nodes(group.pod_resource, group.constraints)
+            found |= (nodes := self._nodes(group.pod_resource, group.constraints))
+            for term in rules.anti_affinity:
+                found |= self._domains(nodes, term.topology_key)
         return found

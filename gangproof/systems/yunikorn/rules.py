@@ -69,10 +69,10 @@ class YuniKornRules(Rules):
         return super().gap()
 
     def _may_cross(self) -> bool:
-        """Return whether pods of different shapes may each reserve the node that another needs."""
+        """Return whether a pod may keep a reserved node that it cannot use from one that could."""
         room = Room(self.inventory)
         claims = [room.claim(name) for name in self.inventory.waiting if not self.rejects(name)]
-        return len({shape for each in claims for shape, _ in each.asks}) > 1 and bool(room.behind_reservations(claims))
+        return room.may_idle(claims) and bool(room.behind_reservations(claims))
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         app = self.inventory.gangs[victim].definition

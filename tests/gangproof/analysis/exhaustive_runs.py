@@ -218,7 +218,7 @@ class Interleavings:
         if (
             any(size > free[r] for r, size in group.pod_resource.items())
             or any(node.labels[key] != value for key, value in group.constraints.node_selector)
-            or (node.taints and not group.constraints.tolerations)
+            or ({t.key for t in node.taints} - {t.key for t in group.constraints.tolerations})
             or (group.neighbours.host_ports and any(pod.neighbours.host_ports for pod in here))
             or any(each.anti_affinity or group.neighbours.anti_affinity for each in siblings)
         ):

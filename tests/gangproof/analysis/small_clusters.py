@@ -40,6 +40,18 @@ TAINT = Taint("dedicated", "", TaintEffect.NO_SCHEDULE)
 Pick = Callable[[Sequence[Any]], Any]
 
 
+def with_spare_node(cluster: Cluster) -> Cluster:
+    """Add a node that no pod tolerates. It gives YuniKorn's root queue headroom, without which no ask reserves."""
+    size, taint = Resources(vcore=64_000, memory=64 * GI, pods=64, gpu=64_000), replace(TAINT, key="spare")
+    return replace(
+        cluster,
+        nodes=(
+            *cluster.nodes,
+            Node("spare", size, {"host": "spare", "pool": "spare"}, taints=(taint,), occupied=Resources(vcore=0)),
+        ),
+    )
+
+
 def snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cluster:
     """With ``operators``, most gangs are Spark, Ray or training jobs."""
     nodes = tuple(

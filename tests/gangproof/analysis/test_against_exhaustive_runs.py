@@ -8,7 +8,7 @@ from random import Random
 
 import pytest
 from exhaustive_runs import Sessions, own_order, violated
-from small_clusters import snapshot
+from small_clusters import snapshot, with_spare_node
 
 from gangproof.analysis.diagnosis import Outlook, diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
@@ -16,10 +16,11 @@ from gangproof.analysis.verification import Question, Verdict, verify
 SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 
 
-def check(system: str, seed: int, operators: bool = False) -> tuple[Verdict, ...]:
+def check(system: str, seed: int, operators: bool = False, spare: bool = False) -> tuple[Verdict, ...]:
     """Return the verdicts of one cluster, after checking them and the outlooks."""
     # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
     cluster = snapshot(system, Random(seed).choice, operators=operators)
+    cluster = with_spare_node(cluster) if spare else cluster
     verified, (expected, possible) = verify(cluster, time_limit=200), violated(cluster)
     for each in verified.results:
         if each.question.value in expected:
@@ -36,8 +37,8 @@ def check(system: str, seed: int, operators: bool = False) -> tuple[Verdict, ...
 
 
 def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
-    """A third of the clusters have Spark, Ray and training jobs."""
-    return [check(system, seed, operators=seed % 3 == 2) for seed in range(examples)]
+    """A third of the clusters have Spark, Ray and training jobs. Half of YuniKorn's have a spare node."""
+    return [check(system, seed, seed % 3 == 2, system == "yunikorn" and seed % 2 == 1) for seed in range(examples)]
 
 
 @pytest.mark.parametrize("system", SYSTEMS)

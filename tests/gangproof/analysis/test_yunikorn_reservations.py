@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from random import Random
 
 import pytest
-from small_clusters import snapshot
+from small_clusters import snapshot, with_spare_node
 
 from gangproof.analysis.diagnosis import diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
@@ -110,3 +111,29 @@ def test_two_pods_can_each_reserve_the_node_that_the_other_needs():
     cluster = Cluster(nodes, queues, gangs, running, system="yunikorn")
     assert verify(cluster, questions=[Question.NEVER_STARTS]).results[0].verdict is Verdict.VIOLATED
     assert "wait" not in [each.outlook.value for each in diagnose(cluster, "yunikorn-current")]
+
+
+def test_an_ask_that_loses_its_quota_keeps_its_node_from_equal_pods():
+    one, slot = Resources(vcore=1000), Resources(pods=1)
+    leaves = Queue("root.a", maximum=one * 2), Queue("root.b")
+    service = RunningPod("s", "spare", "root.a", one + slot, "service", lifetime=Lifetime.SERVICE)
+    running = tuple(RunningPod(f"p{i}", f"n{i}", "root.b", one * 4 + slot, f"job-{i}") for i in range(2))
+    gangs = tuple(
+        Application(n, f"root.{n}", (TaskGroup("m", count, one),), count) for n, count in (("a", 2), ("b", 5))
+    )
+    queues = QueueTree(Queue("root", children=leaves, is_parent=True))
+    cluster = with_spare_node(Cluster((Node("n0", one * 4), Node("n1", one * 4)), queues, gangs, system="yunikorn"))
+    cluster = replace(cluster, running=(service, *running))
+    assert verify(cluster, questions=[Question.DEADLOCK]).results[0].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("seed", [2, 10])
+def test_jobs_on_a_node_that_no_gang_can_use_change_no_verdict(seed):
+    cluster = with_spare_node(snapshot("yunikorn", Random(seed).choice))
+    root = replace(cluster.queues.root, children=(*cluster.queues.root.children, Queue("root.far")))
+    cluster = replace(cluster, queues=QueueTree(root))
+    jobs = (RunningPod(f"far-{i}", "spare", "root.far", Resources(vcore=100, pods=1), f"far-{i}") for i in range(14))
+    padded = replace(cluster, running=(*cluster.running, *jobs))
+    before, after = ([each.verdict for each in verify(each).results] for each in (cluster, padded))
+    assert before == after
+    assert Verdict.UNKNOWN not in after

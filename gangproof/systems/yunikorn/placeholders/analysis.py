@@ -12,6 +12,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import has_minimum, listed
+from gangproof.analysis.verification.parts import split
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
 from gangproof.systems.yunikorn.placeholders import search
@@ -63,10 +64,8 @@ class Placeholders:
         return self._answers[question]
 
     def _answer(self, question: Question, budget: Budget) -> Result:
-        if self._hopeless is None:
-            self._hopeless = list(self._try_alone(budget))
-        if question is Question.NEVER_STARTS and self._hopeless:
-            return Result.violated(question, *self._hopeless)
+        if (hopeless := self._alone(budget)) and question is Question.NEVER_STARTS:
+            return Result.violated(question, *hopeless)
         found = self._search(question, budget)
         if not found and question is Question.NEVER_STARTS:
             found = [_until_timeout(each) for each in self._fatal_deadlocks(budget)]
@@ -95,6 +94,12 @@ class Placeholders:
             raise Exhausted(f"the pods of {listed(undersized)} are larger than their placeholders")
 
     # Counting
+
+    def _alone(self, budget: Budget) -> list[Violation]:
+        """Return the violations of single gangs. It must come first, because it finds the rejected ones."""
+        if self._hopeless is None:
+            self._hopeless = list(self._try_alone(budget))
+        return self._hopeless
 
     def _try_alone(self, budget: Budget) -> Iterator[Violation]:
         """Yield the gangs that the core rejects, or does not start beside nothing but the services."""
@@ -224,16 +229,13 @@ class Placeholders:
                 shorter = sorted((move.gang, move.group) for move in state.moves if move.gang in state.pods)
                 for each in (shorter, requests):
                     search.play(state, each, budget)
-                    if violation := self._confirmed(question, budget):
+                    if violation := self._confirmed(question, state, budget):
                         return violation
         return None
 
     def _explore(self, question: Question, budget: Budget) -> list[Violation]:
-        now = self._now
-        if len({*now.left, *now.running}) > MAX_EXPLORED_GANGS:
-            raise Exhausted(TOO_LARGE)
-        for _ in search.explore(self._state, budget):
-            if violation := self._confirmed(question, budget):
+        for state in self._every_state(budget):
+            if violation := self._confirmed(question, state, budget):
                 return [violation]
         if self._unreplayed:
             self._require_exact_placeholders()
@@ -242,6 +244,18 @@ class Placeholders:
             raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")
         return []
 
+    def _every_state(self, budget: Budget, *, is_limited: bool = True) -> Iterator[Allocations]:
+        """Yield the allocations in every state of each part that shares no node and no quota with the others."""
+        now, model = self._now, self._analysis.model
+        for part in sorted(split(model, model.snapshot), key=lambda part: len(part.workloads)):
+            pods = {pod.name for name in part.workloads for pod in model.snapshot.pods_of(name)}
+            own = part.gangs | {name for name, bound in now.pods.items() if any(pod.name in pods for pod in bound)}
+            if is_limited and len(own.intersection([*now.left, *now.running])) > MAX_EXPLORED_GANGS:
+                raise Exhausted(TOO_LARGE)
+            state = Allocations(self._room, self._rejected | (now.left.keys() - own))
+            others = [name for name in now.pods if name not in own and name not in now.staying]
+            yield from (state for _ in search.explore(state, budget, others))
+
     def may_preempt(self, budget: Budget) -> bool:
         """Return False if no interleaving reaches a state in which a pod can evict another. Raises Exhausted."""
         settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
@@ -249,17 +263,17 @@ class Placeholders:
             return False
         if settings.undersized or any(name in self._now.left for name, _ in settings.required_nodes):
             return True
-        return any(self._state.may_preempt(self._rules) for _ in search.explore(self._state, budget))
+        return any(each.may_preempt(self._rules) for each in self._every_state(budget, is_limited=False))
 
-    def _confirmed(self, question: Question, budget: Budget) -> Violation | None:
+    def _confirmed(self, question: Question, abstract: Allocations, budget: Budget) -> Violation | None:
         """Return the violation in the current state, if it has one and the model reaches it."""
-        gangs, moves = self._state.affected(question), self._state.moves
+        gangs, moves = abstract.affected(question), abstract.moves
         if not gangs:
             return None
-        state, violation = self._witnesses.after(moves, sorted({*gangs, *self._state.holders()}), budget), None
+        state, violation = self._witnesses.after(moves, sorted({*gangs, *abstract.holders()}), budget), None
         if question is not Question.NEVER_STARTS:
             violation = self._witnesses.violation(question, state, budget)
-        elif all(n in state.gangs and len(state.gangs[n].pods) == len(self._state.pods.get(n, ())) for n in gangs):
+        elif all(n in state.gangs and len(state.gangs[n].pods) == len(abstract.pods.get(n, ())) for n in gangs):
             text = f"{listed(gangs)} can wait forever, even after all other work has finished"
             violation = self._witnesses.about(
                 text, state, gangs, in_snapshot=all(m.event is Event.FINISH for m in moves)
@@ -271,15 +285,14 @@ class Placeholders:
 
     @cached_property
     def _may_reserve(self) -> bool:
-        """Whether a pod that finds no node may reserve one that a different pod could use."""
+        """Whether a pod that finds no node may reserve one that another pod could use."""
         room = Room(self._now, busy=True)
         claims = [room.claim(name) for name in self._now.left if name not in self._rejected]
-        shapes = {shape for claim in claims for shape, _ in claim.asks}
         # Under a common maxapplications of 1, an application has no rival while it asks for nodes.
         gates = {q for c in claims[:1] for q in c.quotas if q.applications == 1 and not q.whose} - room.overrun
         are_apart = len({self._now.left[claim.name].counts_as for claim in claims}) == len(claims)
         take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
-        return len(shapes) > 1 and bool(room.short_of_nodes(claims, () if take_turns else claims))
+        return room.may_idle(claims) and bool(room.short_of_nodes(claims, () if take_turns else claims))
 
     def _samples(self, question: Question, budget: Budget) -> Iterator[State]:
         """Yield states at rest of runs in which asks reserve nodes, which the shortcuts leave out."""
@@ -341,8 +354,7 @@ class Placeholders:
 
     def endangered(self, budget: Budget) -> list[str]:
         """Return the gangs that node reservations may keep from their nodes."""
-        if self._hopeless is None:
-            self._hopeless = list(self._try_alone(budget))
+        self._alone(budget)
         return self._victims(Question.NEVER_STARTS, budget)
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
@@ -351,7 +363,10 @@ class Placeholders:
         else:
             timed = self._soft(self._divisible) if question is Question.BELOW_MINIMUM else []
             if self._divisible and any(self._rules.threats()) and self._may_reserve:
-                yield Caveat("node reservations", "node reservations were tried in sample runs only")
+                yield Caveat(
+                    "node reservations",
+                    "the evictions that node reservations can lead to were tried in sample runs only",
+                )
         if waiting := [name for name in timed if name in self._rules.contended]:
             effect = "fail" if question is Question.NEVER_STARTS else "start below the minimum"
             text = f"{listed(waiting)} may {effect} if other gangs hold the room beyond the placeholder timeout"

@@ -70,13 +70,15 @@ def towards(counts: Mapping[tuple[str, int], int]) -> Iterator[Requests]:
         yield shuffler.sample(requests, len(requests))
 
 
-def explore(state: Allocations, budget: Budget) -> Iterator[None]:
-    """Visit every state that is reachable from the snapshot, depth first."""
+def explore(state: Allocations, budget: Budget, finished: Sequence[str] = ()) -> Iterator[None]:
+    """Visit every state that is reachable from the snapshot without the work in ``finished``, depth first."""
     state.rewind(0)
+    for name in finished:
+        state.apply(Move(Event.FINISH, name))
     seen, stack = {state.key()}, [iter(state.enabled())]
     yield
     while stack:
-        state.rewind(len(stack) - 1)
+        state.rewind(len(finished) + len(stack) - 1)
         move = next(stack[-1], None)
         if move is None:
             stack.pop()
