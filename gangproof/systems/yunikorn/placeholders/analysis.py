@@ -163,7 +163,9 @@ class Placeholders:
         is_proved = True
         for claims, among, holders in goals:
             budget.spend()
-            held = stuck_state(self._room, claims, among, holders, budget.seconds_left)
+            # A service can leave a gang no room at all, and the model of stuck states has only holders.
+            with_services = question is not Question.NEVER_STARTS
+            held = stuck_state(self._room, claims, among, holders, budget.seconds_left, with_services=with_services)
             is_proved = is_proved and held is None
             counts = {(n, i): c for n, own in (held or {}).items() for i, c in zip(self._asking(n), own, strict=True)}
             if counts and (violation := self._first(question, search.towards(counts), budget)):

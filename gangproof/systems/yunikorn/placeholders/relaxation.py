@@ -24,22 +24,32 @@ _MAX_RESERVATION_WORK: Final = 3.0
 
 
 def stuck_state(
-    room: Room, claims: Sequence[Claim], among: Collection[str], holders: int, seconds: float
+    room: Room,
+    claims: Sequence[Claim],
+    among: Collection[str],
+    holders: int,
+    seconds: float,
+    *,
+    with_services: bool = False,
 ) -> dict[str, list[int]] | None:
     """Look for a stuck state in which at least ``holders`` gangs of ``among`` hold a part.
 
     Return None if there is none. Otherwise return the pods held for each ask, or no gangs if the solver gave up.
+    It gives up on a cluster with waiting services, unless ``with_services`` is set and they are single pods.
     """
-    if room.inventory.coming or _is_too_large(room, claims):  # a service that starts need not be stuck to keep its pods
+    now = room.inventory
+    if any(now.left[name].is_gang or not with_services for name in now.coming):
         return {}
-    states = _StuckStates(room, claims)
+    if _is_too_large(room, every := [*claims, *map(room.claim, now.coming)]):
+        return {}
+    states = _StuckStates(room, every)
     states.model.add(sum(states.holds[name] for name in among) >= holders)
     solver, status = _solve(states.model, seconds / 2)  # the rest is for the exhaustive search
     if status == cp_model.INFEASIBLE:
         return None
     if status not in (cp_model.OPTIMAL, cp_model.FEASIBLE):
         return {}
-    return {name: [solver.value(count) for count in counts] for name, counts in states.counts.items()}
+    return {claim.name: [solver.value(count) for count in states.counts[claim.name]] for claim in claims}
 
 
 def behind_reservations(
