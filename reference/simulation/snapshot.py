@@ -11,7 +11,7 @@ from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, Workload
 from reference.dynamics.pods import is_held
-from reference.dynamics.workloads import is_spare
+from reference.dynamics.workloads import SPARK, is_spare
 from reference.simulation.chance import exponential_ms, stream
 from reference.simulation.schedulers.dynamics import DynamicsScheduler, group_name
 from reference.simulation.workload import Job
@@ -90,7 +90,9 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
         first = Application("", loose[0].queue, (), priority=loose[0].priority, namespace=loose[0].namespace)
     total = sum(group.min_member for group in groups)
     minimum = min(max(total if runs else first.min_members or 0, total, 1), sum(group.max_pods for group in groups))
-    if workload.kind and not runs:  # the first pods and one essential pod
+    # After evictions, a Spark job goes on with any one of its executors.
+    has_executor = workload.kind == SPARK and any(workload.is_essential(g) and g.min_member for g in groups)
+    if workload.kind and (has_executor or not runs):  # the first pods and one essential pod
         groups = [
             _needed(workload, group, is_first=i == 0)
             for is_essential in (False, True)

@@ -246,7 +246,8 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
         return len(state.pods_of(name)), -uncreated
 
     names = holders(runs.model, state)
-    alone = ((name, runs.alone(state.without_workloads({*names} - {name}), name)) for name in names)
+    reserving = {name for name in names if any(pod.is_placeholder for pod in state.pods_of(name))}  # also services
+    alone = ((name, runs.alone(state.without_workloads(reserving - {name}), name)) for name in names)
     return sorted(names) if names[1:] and any(pods(each, name) > pods(state, name) for name, each in alone) else []
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property
@@ -17,16 +16,14 @@ from gangproof.analysis.verification.results import Event, Question, Result, Ver
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
 from gangproof.systems.yunikorn.placeholders import search
 from gangproof.systems.yunikorn.placeholders.allocations import Allocations
+from gangproof.systems.yunikorn.placeholders.reserved import ReservedNodes
 from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses
 from gangproof.systems.yunikorn.rules import YuniKornRules
-from reference.cluster import Caveat, GangStyle
+from reference.cluster import Caveat, GangStyle, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.dynamics import Gang, State
+from reference.dynamics import Gang
 from reference.schedulers.yunikorn.current.batch import NAME
 
-MAX_PERMUTED: Final = 4
-"""Up to this many gangs, every order of arrival is run with node reservations."""
-_MAX_RESERVATION_STATES: Final = 2_000
 _HOLDS: Final = {
     Question.DEADLOCK: "no interleaving of placeholders leaves gangs blocking each other",
     Question.BELOW_MINIMUM: "each Soft gang completes if the running work finishes before its timeout",
@@ -48,7 +45,6 @@ class Placeholders:
         self._rejected: set[str] = set()
         self._unreplayed = self._was_stuck = False
         self._answers: dict[Question, Result] = {}
-        self._reserved_out: dict[Question, list[str]] = {}
         self._hopeless: list[Violation] | None = None
         self._harmless: set[tuple[str, ...]] = set()
         """The competitors that no greedy order gets stuck."""
@@ -69,10 +65,7 @@ class Placeholders:
         found = self._search(question, budget)
         if not found and question is Question.NEVER_STARTS:
             found = [_until_timeout(each) for each in self._fatal_deadlocks(budget)]
-        if not found and question is not Question.NEVER_STARTS:
-            violations = (self._witnesses.violation(question, each, budget) for each in self._samples(question, budget))
-            found = list(itertools.islice(filter(None, violations), 1))
-        found = found or self._behind_reservations(question, budget)
+        found = found or self._reserved.violations(question, budget)
         if found:
             return replace(Result.violated(question, *found), caveats=tuple(self._timer_caveats(question)))
         self._require_exact_placeholders()
@@ -82,7 +75,7 @@ class Placeholders:
 
     def _fatal_deadlocks(self, budget: Budget) -> list[Violation]:
         """Return the deadlocks of gangs that are partly placed already, and those in which a Hard gang can fail."""
-        exposed = self._divisible if self._divisible and self._may_reserve else self._suspects
+        exposed = self._divisible if self._divisible and self._reserved.are_possible else self._suspects
         hard = {claim.name for claim in exposed if self._now.left[claim.name].style is GangStyle.HARD}
         is_begun = len(self._now.holders) > 1
         found = self.answer(Question.DEADLOCK, budget).violations if hard or is_begun else ()
@@ -106,10 +99,10 @@ class Placeholders:
         for name, app in self._now.waiting.items():
             if name not in self._now.pods and (name in self._tight or not self._rules.is_regular(app)):
                 state = self._witnesses.alone(name, budget)
-                if name in state.failed:
+                if name in state.failed and state.failed[name].code is not ReasonCode.PREEMPTED:
                     self._rejected.add(name)
                     yield self._now.violation(f"YuniKorn rejects {name}", {name: state.failed[name]}, in_snapshot=True)
-                elif not (state.has_started(name) or _is_enough(state.gangs[name])):
+                elif name in state.gangs and not (state.has_started(name) or _is_enough(state.gangs[name])):
                     text = f"{name} does not start even after all other work has finished"
                     yield self._witnesses.about(text, state, [name])
 
@@ -241,7 +234,7 @@ class Placeholders:
                 return [violation]
         if self._unreplayed:
             self._require_exact_placeholders()
-            raise Exhausted("gangs may get stuck, but no such run replays on the reference scheduler")
+            raise Exhausted("gangs may get stuck, but the model has no such run")
         if self.may_preempt(budget):
             raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")
         return []
@@ -286,89 +279,29 @@ class Placeholders:
     # Node reservations
 
     @cached_property
-    def _may_reserve(self) -> bool:
-        """Whether a pod that finds no node may reserve one that another pod could use."""
-        room = Room(self._now, busy=True)
-        claims = [room.claim(name) for name in self._now.left if name not in self._rejected]
-        # Under a common maxapplications of 1, an application has no rival while it asks for nodes.
-        gates = {q for c in claims[:1] for q in c.quotas if q.applications == 1 and not q.whose} - room.overrun
-        are_apart = len({self._now.left[claim.name].counts_as for claim in claims}) == len(claims)
-        take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
-        return room.may_idle(claims) and bool(room.short_of_nodes(claims, () if take_turns else claims))
-
-    def _samples(self, question: Question, budget: Budget) -> Iterator[State]:
-        """Yield states at rest of runs in which asks reserve nodes, which the shortcuts leave out."""
-        analysis, names = self._analysis, tuple(self._now.left)
-        if not (self._soft(self._divisible) if question is Question.BELOW_MINIMUM else self._divisible):
-            return
-        if len(names) <= MAX_EXPLORED_GANGS and self._may_reserve:
-            for order in itertools.permutations(names) if len(names) <= MAX_PERMUTED else [names]:
-                yield from self._witnesses.in_order(order, budget)
-        if self._may_reserve or analysis.exposed(budget)[1:]:
-            analysis.forecast.examine(analysis.waiting(budget), budget)
-            yield from {id(each): each for each in analysis.forecast.outcomes.bad.values()}.values()
-
-    def _behind_reservations(self, question: Question, budget: Budget) -> list[Violation]:
-        """Try every run of the model, unless CP-SAT shows that reservations leave no gang with a part."""
-        if not (names := self._victims(question, budget)):
-            return []
-        among = self._among(question)
-        analysis = self._analysis
-        try:
-            if question is Question.NEVER_STARTS:  # a Soft gang in another order of arrival is a matter of DEADLOCK
-                if not analysis.forecast.covers(among, budget):
-                    raise Exhausted(TOO_LARGE)
-                return []
-            states = self._witnesses.in_every_order(among, budget.share(_MAX_RESERVATION_STATES))
-            violations = (self._witnesses.violation(question, each, budget) for each in states)
-            return list(itertools.islice(filter(None, violations), 1))
-        except Exhausted as error:
-            text = f"{listed(names)} may wait for nodes that other waiting pods reserve"
-            raise Exhausted(f"{text}: {error}") from None
-
-    def _among(self, question: Question) -> list[str]:
-        if question is Question.NEVER_STARTS:
-            return [name for name in self._claims if name not in self._rejected]
-        return [c.name for c in self._divisible] if question is Question.DEADLOCK else self._soft(self._divisible)
-
-    @cached_property
-    def _reserving(self) -> list[Claim]:
-        """The gangs that counting does not keep out of a stuck state with reservations, and the coming services."""
+    def _reserved(self) -> ReservedNodes:
         now = self._now
-        names = (n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected)
+        names = [n for n in now.left if (n in now.waiting or n in now.coming) and n not in self._rejected]
+        among = {
+            Question.NEVER_STARTS: [name for name in names if name in now.waiting],
+            Question.DEADLOCK: [claim.name for claim in self._divisible],
+            Question.BELOW_MINIMUM: self._soft(self._divisible),
+        }
         claims = [self._claims.get(name) or self._room.claim(name) for name in names]
-        stuck = self._room.behind_reservations(claims) if self._may_reserve else []
-        return [each for each in claims if each in stuck or each.name in now.coming] if stuck else []
-
-    def _victims(self, question: Question, budget: Budget) -> list[str]:
-        """Return the gangs that reservations may keep from their nodes, by counting and then by CP-SAT."""
-        if question not in self._reserved_out:
-            among = self._among(question)
-            claims = self._reserving if among else []
-            found = []
-            if own := [each for each in claims if each.name in among]:
-                from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
-
-                is_clear = question is not Question.NEVER_STARTS and not self._victims(Question.NEVER_STARTS, budget)
-                found = [] if is_clear else behind_reservations(self._room, claims, own, question, budget.seconds_left)
-            self._reserved_out[question] = found
-        return self._reserved_out[question]
+        return ReservedNodes(self._analysis, self._witnesses, self._room, claims, among)
 
     def endangered(self, budget: Budget) -> list[str]:
         """Return the gangs that node reservations may keep from their nodes."""
         self._alone(budget)
-        return self._victims(Question.NEVER_STARTS, budget)
+        return self._reserved.victims(Question.NEVER_STARTS, budget)
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:
             timed = [c.name for c in self._divisible if self._now.left[c.name].style is GangStyle.HARD]
         else:
             timed = self._soft(self._divisible) if question is Question.BELOW_MINIMUM else []
-            if self._divisible and any(self._rules.threats()) and self._may_reserve:
-                yield Caveat(
-                    "node reservations",
-                    "the evictions that node reservations can lead to were tried in sample runs only",
-                )
+            if self._divisible and any(self._rules.threats()) and self._reserved.are_possible:
+                yield Caveat("node reservations", "evictions beside node reservations were tried in sample runs only")
         if waiting := [name for name in timed if name in self._rules.contended]:
             effect = "fail" if question is Question.NEVER_STARTS else "start below the minimum"
             text = f"{listed(waiting)} may {effect} if other gangs hold the room beyond the placeholder timeout"
