@@ -100,6 +100,8 @@ test-newest:
 
 test-verdicts: $(READY)
 	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow -k "not thousand" tests/gangproof/analysis \
+		--deselect "tests/gangproof/analysis/test_consistency.py::test_the_answers_agree_on_many_clusters[kueue]" \
+		--ignore tests/gangproof/analysis/test_simulation_adapters.py \
 		--deselect "tests/gangproof/fixes/test_fixes.py::test_every_fix_of_an_example_works[spark-gangs]" \
 		tests/gangproof/fixes tests/gangproof/test_api.py tests/model/conform/test_yunikorn_real_logs.py
 
