@@ -198,12 +198,13 @@ class Forecast:
         that, no gang is cleared that the stuck ones could block.
         """
         analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
+        has_time = 4 * spare >= _CYCLES_PER_RUN  # a larger cluster gets one sample run, and its answers say so
         if not names or names.isdisjoint(analysis.exposed(budget)):
-            self._doubt_reservations(names, budget)
+            self._doubt_reservations(names if has_time else set(), budget)
             return
         runs, quiet, watched = Runs(self._model, budget.share(4 * spare)), 0, sorted(names)
         with contextlib.suppress(Exhausted):
-            while 4 * spare >= _CYCLES_PER_RUN and quiet < _QUIET_RUNS:
+            while has_time and quiet < _QUIET_RUNS:
                 if (known := len(outcomes.bad.keys() & watched)) and spare >= _CYCLES_PER_RUN // 2:
                     runs.budget = budget
                 if unsettled := [name for name in watched if not outcomes.is_settled(name)]:
