@@ -130,13 +130,16 @@ class Forecast:
     def examine(self, names: Collection[str], budget: Budget) -> None:
         """Search for these gangs as far as the budget allows."""
         names = [name for name in names if name not in self.proved and name not in self.limits]
+        unproved: set[str] = set()
         try:
             todo = set(self.sample(names, budget))
             parts = [part for part in split(self._model, self._analysis.start) if part.gangs & todo] if todo else []
             for part in sorted(parts, key=lambda part: len(part.workloads)):
                 self._examine_part(part, sorted(part.gangs & todo), budget)
-            self._shuffle(todo - self.proved - self.hopeless, budget)
+            unproved = todo - self.proved - self.hopeless
+            self._shuffle(unproved, budget)
         except Exhausted as error:
+            self.endangered.update(dict.fromkeys(unproved, str(error)))
             self.limits.update((name, str(error)) for name in names if name not in self.proved | self.limits.keys())
 
     def _examine_part(self, part: Part, names: list[str], budget: Budget) -> None:
