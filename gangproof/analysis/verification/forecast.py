@@ -180,19 +180,21 @@ class Forecast:
     def covers(self, names: Collection[str], budget: Budget) -> bool:
         """Return whether every order has been tried for these gangs, with more effort than an outlook gets."""
         self.examine(self._analysis.waiting(budget), budget)
-        todo, start = set(names) - self.proved - self.outcomes.bad.keys(), self._analysis.start
-        with contextlib.suppress(Exhausted):
-            for part in (part for part in split(self._model, start) if part.gangs & todo):
-                runs, own = Runs(self._model, budget.share(_MAX_TIE_STATES)), sorted(part.gangs & todo)
-                self._explore(runs, isolated(self._model, start, part), part, own)
-            return True
-        return False
+        try:
+            self._explore_parts(set(names) - self.proved - self.outcomes.bad.keys(), budget)
+        except Exhausted:
+            return False
+        return True
 
     def seek_start(self, name: str, budget: Budget) -> None:
         """Try every order of ending pods for a gang that has started in no run. Raises Exhausted."""
-        start, runs = self._analysis.start, Runs(self._model, budget.share(_MAX_TIE_STATES))
-        for part in (part for part in split(self._model, start) if name in part.gangs):
-            self._explore(runs, isolated(self._model, start, part), part, [name], with_pod_orders=True)
+        self._explore_parts({name}, budget, with_pod_orders=True)
+
+    def _explore_parts(self, names: set[str], budget: Budget, **choices: bool) -> None:
+        start = self._analysis.start
+        for part in (part for part in split(self._model, start) if part.gangs & names):
+            runs = Runs(self._model, budget.share(_MAX_TIE_STATES))
+            self._explore(runs, isolated(self._model, start, part), part, sorted(part.gangs & names), **choices)
 
     def _shuffle(self, names: set[str], budget: Budget) -> None:
         """Placeholders block each other when room becomes free bit by bit, which the typical orders miss.

@@ -11,14 +11,14 @@ import bisect
 import heapq
 import itertools
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
 from reference.cluster import ALONE, MEMORY, VCORE, Constraints, InterPodConstraints, Node, Resources, RunningPod
 from reference.cluster.amounts import resource_name
 from reference.cluster.neighbours import Selector
-from reference.framework.neighbourhood import Filter, Neighbourhood, company, selects
+from reference.framework.neighbourhood import Neighbourhood, company, selects
 from reference.framework.node_state import NodeState, short_of
 from reference.schedulers.yunikorn.options import NodeOrder
 
@@ -72,7 +72,6 @@ class Nodes:
         self._large_enough: dict[Resources, dict[str, int]] = {}
         self._admitting: dict[Pod, list[str]] = {}
         self.around = Neighbourhood()
-        self._unlisted: list[RunningPod] = []
         self._awaited: set[Selector] = set()
         for node in nodes:
             self._enter(node)
@@ -128,7 +127,6 @@ class Nodes:
         self._sort()
         i = self.index.pop(node)
         self.around.remove_node(node)
-        self._unlisted = [pod for pod in self._unlisted if pod.node != node]
         self._forget_candidates()
         del self._sorted[bisect.bisect_left(self._sorted, self._scores[i])]
         self.cordoned.discard(node)
@@ -156,24 +154,8 @@ class Nodes:
 
     def suits(self, node: str, constraints: Constraints, neighbours: InterPodConstraints) -> bool:
         """Return whether the rules between pods allow the pod on ``node``."""
-        others = self._filter(neighbours, constraints)
+        others = self.around.filter(neighbours, constraints)
         return others is None or others.why_not(self.around.nodes[node]) is None
-
-    def add_neighbours(self, pods: Sequence[RunningPod]) -> None:
-        """Make pods that stay known to the rules between pods. Most matter only once a pod has such a rule."""
-        self._unlisted += [pod for pod in pods if not pod.neighbours.anti_affinity]
-        self._list([pod for pod in pods if pod.neighbours.anti_affinity])
-
-    def _list(self, pods: Iterable[RunningPod]) -> None:
-        for pod in pods:
-            if pod.node in self.index:
-                self.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
-
-    def _filter(self, neighbours: InterPodConstraints, constraints: Constraints) -> Filter | None:
-        if self._unlisted and neighbours.has_required_rules:
-            self._list(self._unlisted)
-            self._unlisted = []
-        return self.around.filter(neighbours, constraints)
 
     def choices(
         self, resources: Resources, constraints: Constraints, neighbours: InterPodConstraints = ALONE
@@ -185,7 +167,7 @@ class Nodes:
         if (first := next(roomy, None)) is None:
             self._no_room[resources, constraints] = len(self._given)
             return
-        others = self._filter(neighbours, constraints)
+        others = self.around.filter(neighbours, constraints)
         for node in itertools.chain((first,), roomy):
             if others is None or others.why_not(self.around.nodes[node]) is None:
                 yield node
@@ -346,7 +328,7 @@ class Nodes:
     ) -> Counter[str | None]:
         """Count the nodes by the reason that keeps a pod off them. None counts those that fit."""
         refused, _, roomy = self._survey(resources, constraints)
-        others = self._filter(neighbours, constraints)
+        others = self.around.filter(neighbours, constraints)
         return refused + Counter(others.why_not(node) if others else None for node in roomy)
 
     def scarcest(self, resources: Resources, constraints: Constraints) -> dict[str, int | str]:

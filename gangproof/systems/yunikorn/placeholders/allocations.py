@@ -11,9 +11,7 @@ from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.results import Event, Question
 from gangproof.systems.yunikorn.rules import Victim, YuniKornRules
 from reference.cluster import GangStyle, InterPodConstraints, Resources, total
-from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.schedulers.yunikorn.nodes import Nodes
-from reference.schedulers.yunikorn.options import NodeOrder
+from reference.schedulers.yunikorn.current.snapshot import empty_nodes
 
 
 class Move(NamedTuple):
@@ -41,8 +39,7 @@ class Allocations:
     def __init__(self, room: Room, rejected: Collection[str]) -> None:
         now, cluster = room.inventory, room.inventory.cluster
         self._now, self._overrun = now, room.overrun
-        weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
-        self._nodes = Nodes(cluster.nodes, NodeOrder(cluster.node_sort_policy), weights=weights)
+        self._nodes = empty_nodes(cluster)
         self.apps = {name: app for name, app in now.left.items() if name not in rejected}
         has_rules = any(group.neighbours.has_required_rules for app in self.apps.values() for group in app.task_groups)
         for foreign in cluster.foreign:

@@ -84,7 +84,9 @@ class ClusterPartition(Partition):
         self.on_node = {name: {} for name in nodes.index}
         for name in [name for name in self._away if name in nodes.index]:
             nodes.occupy(name, total(pod.resources for pod in self._away.pop(name)))
-        nodes.add_neighbours((*self._cluster.running, *self._cluster.foreign))
+        for pod in (*self._cluster.running, *self._cluster.foreign):
+            if pod.node in nodes.index:
+                nodes.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
         self._held_away = total(pod.resources for pods in self._away.values() for pod in pods)
         sizes = Counter(node.capacity for node in nodes.nodes)
         self._size = total(size * count for size, count in sizes.items())
