@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from reference.cluster.cluster import Cluster, RunningPod
@@ -17,6 +17,15 @@ def stays(pod: RunningPod) -> bool:
 def leaves(pod: RunningPod) -> bool:
     """Return whether there is a reason to expect the pod to finish."""
     return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
+
+
+def difference(old: Sequence[RunningPod], new: Sequence[RunningPod]) -> list[tuple[RunningPod, int]]:
+    """Return the pods that only ``old`` has with -1, and then those that only ``new`` has with 1.
+
+    Pods are told apart by identity, because the states of a run share the records that an event does not change.
+    """
+    before, after = set(map(id, old)), set(map(id, new))
+    return [(pod, -1) for pod in old if id(pod) not in after] + [(pod, 1) for pod in new if id(pod) not in before]
 
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:

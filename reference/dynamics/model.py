@@ -24,6 +24,7 @@ from reference.cluster import (
 from reference.cluster.controller import Controller, Needs
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
+from reference.dynamics.causes import causes_of, known_cause, with_causes
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, in_node_order, is_held, refreshed, with_bound
@@ -274,20 +275,24 @@ class Model:
             state = state if self.controllers.competing(state) else self.controllers.create(state)
             if not state.is_idle and (start := seen.get(self.key(state))) is not None:
                 state = replace(state, is_idle=True, looping=frozenset(n for names in history[start:] for n in names))
-            if state.is_idle:
-                state = replace(state, causes={**state.causes, **dict(self._other_causes(state))})
+            if state.is_idle and (others := dict(self._other_causes(state))):
+                state = replace(state, causes=with_causes(state.causes, others))
             yield state
             if state.is_idle:
                 return
 
     def _lacks_a_cause(self, state: State) -> bool:
         """A gang that has just grown, or just lost its new pods, has not been refused yet."""
-        causes = (state.causes.get(name) for name, gang in state.gangs.items() if gang.left and not gang.has_started)
-        return any(cause is None or cause.code is ReasonCode.PREEMPTED for cause in causes)
+        return any(
+            name not in state.causes
+            or ((cause := known_cause(state.causes, name)) and cause.code is ReasonCode.PREEMPTED)
+            for name, gang in state.gangs.items()
+            if gang.left and not gang.has_started
+        )
 
     def _other_causes(self, state: State) -> Iterator[tuple[str, Reason]]:
         for name, reason in self.controllers.refusals(state):
-            if name not in state.causes or "transient" in state.causes[name].details:
+            if name not in state.causes or ((old := known_cause(state.causes, name)) and "transient" in old.details):
                 yield name, reason
         for name in state.looping:
             text = f"eviction loop: {listed(sorted(state.looping))} would lose pods and get them back without end"
@@ -353,7 +358,7 @@ class Model:
         touched = [name for name, gang in state.gangs.items() if before.gangs.get(name) is not gang]
         state = self.controllers.noted_progress(state, {state.gangs[name].workload for name in touched})
         settings = self.scheduler.settings_after(before, state, cycle, touched)
-        causes = {name: Reason.of(why) for name, why in placement.pending.items()}
+        causes = causes_of(placement.pending)
         broken = {**state.broken, **dict(_below_minimum(before, state, touched, cycle))}
         base = state.base if settings is state.base.settings else replace(state.base, settings=settings)
         state = replace(state, base=base, causes=causes, broken=broken, evictions=state.evictions + placement.evictions)

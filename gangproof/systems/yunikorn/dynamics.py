@@ -4,52 +4,49 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age, seen_gangs
 from reference.cluster import Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
-from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
+from reference.dynamics.causes import DeferredCauses
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
 from reference.framework import PolicyRun
 from reference.framework.options import check_names
-from reference.framework.policy import with_gangs_on_hold
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
 from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
-from reference.schedulers.yunikorn.current.snapshot import empty_nodes, start
-from reference.schedulers.yunikorn.nodes import Nodes
+from reference.schedulers.yunikorn.current.snapshot import SnapshotGangs
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
+_EXPLAINED_CYCLES: Final = 4
+"""The first cycles lead to the present state, whose reasons every answer reads."""
 
 
 class YuniKornScheduler(Scheduler):
     """The core runs until its reservations and preemptions are done, with its placeholder timers stopped."""
 
     requests_race, no_memory = True, Reservations(frozenset())
-    _nodes: tuple[object, Nodes] | None = None
-    """The table of the last cycle's nodes, which few events change."""
+    _last: SnapshotGangs | None = None
+    """The core of the last cycle. The next one takes over its tables."""
+    _count = 0
+    """How many cores have been started."""
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
-        run, dropped = self._core(cluster)
-        if isinstance(memory, Reservations):
-            memory.restore(run, cluster)
-        else:
-            reserve_by_age(run, cluster)
-        run.finish(timeouts=False)
+        run, dropped = self._run(cluster, memory)
         waiting = {name: gang for name, gang in run.gangs.items() if not gang.is_running}
         reserving = frozenset(name for name, gang in waiting.items() if gang.unreserved)
         had_placeholders = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
         past = (name for name, gang in waiting.items() if gang.application.is_gang and name not in reserving)
         return Cycle(
-            with_gangs_on_hold(cluster, placement_of(run)),
+            placement_of(run, self._causes(run, waiting, cluster, memory)),
             dropped,
             reserving=reserving,
             resumed=frozenset(name for name in past if waiting[name].preempted or name in had_placeholders),
@@ -57,23 +54,46 @@ class YuniKornScheduler(Scheduler):
             memory=Reservations.of(run, memory),
         )
 
+    def _run(self, cluster: Cluster, memory: Hashable) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
+        run, dropped = self._core(cluster)
+        if isinstance(memory, Reservations):
+            memory.restore(run, cluster)
+        else:
+            reserve_by_age(run, cluster)
+        run.finish(timeouts=False)
+        self._last = run
+        return run, dropped
+
+    def _causes(self, run: Gangs, waiting: Collection[str], cluster: Cluster, memory: Hashable) -> Mapping[str, str]:
+        """Reasons that are read after the next cycle has begun cost another run of this one."""
+        gangs, count = run.ended | run.gangs, self._count
+        names = [name for name, gang in gangs.items() if name in waiting or (name in run.ended and not gang.is_running)]
+
+        def explain() -> dict[str, Reason]:
+            core = self._last if self._last and count == self._count else self._run(cluster, memory)[0]
+            return {name: core.why(name) for name in names}
+
+        known = {**cluster.on_hold(), **{name: run.why(name) if gangs[name].preempted else None for name in names}}
+        causes = DeferredCauses(dict(sorted(known.items())), explain)
+        return causes if count > _EXPLAINED_CYCLES else dict(causes)
+
     def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:
         """The shim creates placeholders one by one, so the core may get those of several gangs in any order."""
         run, dropped = self._core(cluster)
         served = Counter((name, group, node) for name, group in pods if (node := _allocated(run, name, group)))
         partial = tuple(Assignment(*cell, count) for cell, count in served.items())
         reserving = frozenset(name for name, gang in run.gangs.items() if gang.unreserved)
+        self._last = run
         return Cycle(Placement((), (), partial=partial), dropped, reserving=reserving)
 
-    def _core(self, cluster: Cluster) -> tuple[Gangs, tuple[Caveat, ...]]:
+    def _core(self, cluster: Cluster) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
         reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
         refuse_too_many_pods(reduced)
         check_names(NAME, self.options, ["node_order"])
         order = Options.of(reduced, self.options).node_order
-        weights = (cluster.settings.yunikorn or YuniKornSettings()).resource_weights
-        if self._nodes is None or self._nodes[0] != (reduced.nodes, order, weights):
-            self._nodes = (reduced.nodes, order, weights), empty_nodes(reduced, order)
-        return start(reduced, order, nodes=self._nodes[1]), dropped
+        last, self._last = self._last, None  # a run that is interrupted leaves no tables
+        self._count += 1
+        return SnapshotGangs(reduced, order, last=last), dropped
 
     def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
         found: dict[str, tuple[str, ...]] = {}

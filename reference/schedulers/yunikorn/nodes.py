@@ -60,19 +60,10 @@ class Nodes:
         self._allowed: dict[Constraints, list[bool]] = {}
         self._refusals: dict[Constraints, list[str | None]] = {}
         self._siftings: dict[Constraints, tuple[list[int], Counter[str | None]]] = {}
-        # The nodes that freed resources, in order, and for each pod that fitted nowhere the length of that list then.
-        # Only later entries need to be checked again.
-        self._given: list[int] = []
-        self._no_room: dict[Pod, int] = {}
-        self._surveys: dict[Pod, _Survey] = {}
-        self._reserved: set[int] = set()
-        self._changed: list[int] = []
-        self._version: dict[int, int] = {}
-        self._to_reserve: dict[Resources, tuple[int, list[tuple[float, Score, int]]]] = {}
+        self.restart()
         self._large_enough: dict[Resources, dict[str, int]] = {}
         self._admitting: dict[Pod, list[str]] = {}
         self.around = Neighbourhood()
-        self._awaited: set[Selector] = set()
         for node in nodes:
             self._enter(node)
         self._closed_at_start = frozenset(self.cordoned)
@@ -82,23 +73,24 @@ class Nodes:
         self._scores = [self._score(i) for i in range(len(self.nodes))]
         self._sorted = sorted(self._scores)
 
-    def without_pods(self) -> Nodes:
-        """Return a copy of a table that has had no pods. Both share what they learn about labels, taints and sizes."""
-        other = Nodes((), NodeOrder.FAIR, weights=self._weights)
-        other.nodes, other.index, other.cordoned = self.nodes[:], dict(self.index), set(self.cordoned)
-        other._sign, other._exact, other._closed_at_start = self._sign, self._exact, self._closed_at_start
-        other._states = [each.copy() for each in self._states]
-        other._free = [each.free for each in other._states]
-        other._scores, other._sorted, other.around.nodes = self._scores[:], self._sorted[:], dict(self.around.nodes)
-        other._allowed, other._refusals, other._siftings = self._allowed, self._refusals, self._siftings
-        other._large_enough, other._admitting = self._large_enough, self._admitting
-        return other
+    def restart(self) -> None:
+        """Drop the reservations, and all that is known about earlier searches. The pods stay."""
+        # The nodes that freed resources, in order, and for each pod that fitted nowhere the length of that list then.
+        # Only later entries need to be checked again.
+        self._given: list[int] = []
+        self._no_room: dict[Pod, int] = {}
+        self._surveys: dict[Pod, _Survey] = {}
+        self._reserved: set[int] = set()
+        self._changed: list[int] = []
+        self._version: dict[int, int] = {}
+        self._to_reserve: dict[Resources, tuple[int, list[tuple[float, Score, int]]]] = {}
+        self._awaited: set[Selector] = set()
 
-    def occupy(self, node: str, resources: Resources) -> None:
-        """Count pods that stay on ``node``."""
-        self._states[i := self.index[node]].change(resources)
-        self._touch(i)
+    def occupy(self, pod: RunningPod, count: int) -> None:
+        """Add (1) or remove (-1) a pod that stays for a whole run. Call it before any search."""
+        self._states[i := self.index[pod.node]].change(pod.resources, count)
         self._unsorted.add(i)
+        self.around.change(pod.node, pod.neighbours, count, pod.is_terminating)
 
     def _enter(self, node: Node) -> int:
         """Append a node to the tables, without sorting it in."""
@@ -274,7 +266,7 @@ class Nodes:
     def _forget_candidates(self) -> None:
         self._surveys.clear()
         self._to_reserve.clear()
-        self._allowed, self._siftings = {}, {}  # a copy may share the old ones
+        self._allowed, self._siftings = {}, {}
         self._large_enough, self._admitting = {}, {}
 
     def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:

@@ -52,7 +52,7 @@ def with_spare_node(cluster: Cluster) -> Cluster:
     )
 
 
-def snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cluster:
+def snapshot(system: str, pick: Pick, *, operators: bool = False, gang_count: int = 0) -> Cluster:
     """With ``operators``, most gangs are Spark, Ray or training jobs."""
     nodes = tuple(
         Node(
@@ -70,7 +70,7 @@ def snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cluster:
         for i in range(pick([1, 2, 2, 3, 3]))
     )
     queues = _queues(system, pick)
-    gangs = [_gang(system, i, pick(queues.leaves()).name, pick) for i in range(pick([2, 2, 3, 3]))]
+    gangs = [_gang(system, i, pick(queues.leaves()).name, pick) for i in range(gang_count or pick([2, 2, 3, 3]))]
     gangs = [_operated(system, gang, pick) for gang in gangs] if operators else gangs
     cluster = Cluster(nodes, queues, (), system=system, node_sort_policy=pick(["fair", "fair", "binpacking"]))
     progress = pick(["", "", "", "r", "r", "p", "pp", "rp"])

@@ -81,6 +81,11 @@ class Request:
         """Equal for asks of an application that a cycle cannot tell apart."""
         return (self.shape, self.task_group, self.placeholder, self.created)
 
+    def start_again(self, now: int) -> None:
+        """Make a pending ask as it is when it has just arrived."""
+        self.created, self.reserved_since, self.triggered_preemption = now, 0, False
+        self.preemption_checked = self.obstacle = None
+
     def mark_released(self) -> bool:
         """SetReleased: return False if it is already preempted."""
         if self.preempted:
@@ -168,6 +173,8 @@ class Application:
     state_timer: StateTimer | None = None
     given_up: bool = False
     real_asks: int = 0
+    has_changed: bool = field(default=False, kw_only=True)
+    """Set by every change of its asks or allocations."""
 
     @property
     def order(self) -> tuple[int, int, int]:

@@ -6,7 +6,7 @@ No pod finishes, and an evicted pod is not created again.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
@@ -47,17 +47,17 @@ def _run(cluster: Cluster, order: NodeOrder) -> tuple[ScheduleResult, dict[str, 
     return ScheduleResult(NAME, placement_of(run), tuple(run.steps)), {**lost}
 
 
-def placement_of(run: Gangs) -> Placement:
-    """Return what has changed in a run since its snapshot."""
+def placement_of(run: Gangs, pending: Mapping[str, str] | None = None) -> Placement:
+    """Return what has changed in a run since its snapshot. ``pending`` replaces the reasons."""
     gangs = dict(sorted((run.ended | run.gangs).items()))
-    admitted = tuple(name for name, gang in gangs.items() if gang.is_running)
-    pending = {name: run.why(name) for name, gang in gangs.items() if not gang.is_running}
+    running = {name: gang for name, gang in gangs.items() if gang.is_running}
+    waiting = {name: gang for name, gang in gangs.items() if name not in running}
     return Placement(
-        _assignments(gangs[name] for name in admitted),
-        admitted,
-        pending,
+        _assignments(running.values()),
+        tuple(running),
+        {name: run.why(name) for name in waiting} if pending is None else pending,
         evictions=tuple(sorted(run.evictions)),
-        partial=_assignments(gangs[name] for name in pending),
+        partial=_assignments(waiting.values()),
     )
 
 

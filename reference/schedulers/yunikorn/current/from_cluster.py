@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator
 from dataclasses import fields, replace
 from functools import cached_property
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
+from reference.cluster.edits import difference
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
 from reference.schedulers.yunikorn.current.application import Application
 from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
-from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
+from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig, QueueState
 from reference.schedulers.yunikorn.current.releases import Removed
+from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 
@@ -23,43 +25,54 @@ class ClusterPartition(Partition):
 
     Running pods never end, so they are only usage and not allocations. The root's maximum is the total of the nodes, or
     the cluster's own maximum if that is less.
+
+    ``last`` is a partition of the same nodes, queues and settings. It gives up its tables, so that only the pods in
+    which the two clusters differ are counted.
     """
 
-    def __init__(self, cluster: Cluster, node_order: NodeOrder, preemption: bool = False) -> None:
+    def __init__(
+        self, cluster: Cluster, node_order: NodeOrder, preemption: bool = False, last: ClusterPartition | None = None
+    ) -> None:
         settings = cluster.settings.yunikorn or YuniKornSettings()
-        properties = dict(settings.queues)
-        root = cluster.queues.root
-        named = list(_named(root, ROOT, cluster.settings.yunikorn is not None))
-        configs = [_config(queue, name, properties.get(queue.name, DEFAULT_PROPERTIES)) for queue, name in named]
-        self.queue_names = {queue.name: name for queue, name in named}
-        if root.is_leaf:  # YuniKorn's root runs no applications
-            configs.append(QueueConfig(f"{ROOT}.default", sort_policy=root.sort_policy))
-            self.queue_names[root.name] = configs[-1].name
+        self._tree: _Tree = last._tree if last else _Tree(cluster)
+        self.queue_names = self._tree.names
         options = PartitionOptions(node_order, preemption=preemption, resource_weights=settings.resource_weights)
-        super().__init__(configs, options)
-        by_queue: dict[str, list[RunningPod]] = {}
-        for pod in cluster.running:
-            by_queue.setdefault(pod.queue, []).append(pod)
-        applications: dict[str, set[str]] = {name: set() for _, name in named}
-        for own, pods in by_queue.items():
-            path = [name for queue, name in reversed(named) if f"{own}.".startswith(f"{queue.name}.")]
-            used = total(pod.resources for pod in pods)
-            for name in path:
-                self.queues[name].allocated += used
-                applications[name].update(pod.application for pod in pods if pod.application)
-            for pod in pods if self.users.has_limits else ():
-                self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
-        for queue, name in named:
-            self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
-        self._own_maximum, self._size = root.maximum, NOTHING
+        super().__init__(self._tree.configs, options)
+        self._cluster = cluster
+        self._changes = difference(last._cluster.running if last else (), cluster.running)
+        self._used: dict[str, Counter[str]] = last._used if last else defaultdict(Counter)
+        for pod, count in self._changes:
+            used = self._used[pod.queue]
+            for name, amount in pod.resources.items():
+                used[name] += count * amount
+        self._charge_queues()
+        self._own_maximum, self._size = cluster.queues.root.maximum, NOTHING
         self._without_pod_limit = 0
-        self._first = {node.name: node for node in cluster.nodes}
         self._running: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
             self._running.setdefault(pod.node, []).append(pod)
-        self._cluster = cluster
         self._away = dict(self._running)
-        self._held_away = total(pod.resources for pod in cluster.running)
+        self._held_away = total(map(Resources, self._used.values()))
+
+    def _charge_queues(self) -> None:
+        by_queue: dict[str, list[RunningPod]] = {}
+        for pod in self._cluster.running:
+            by_queue.setdefault(pod.queue, []).append(pod)
+        applications: dict[str, set[str]] = defaultdict(set)
+        for own, pods in by_queue.items():
+            path, used = self._tree.path(own), Resources(self._used[own])
+            names = {pod.application for pod in pods if pod.application}
+            for name in path:
+                self.queues[name].allocated += used
+                applications[name] |= names
+            for pod in pods if self.users.has_limits else ():
+                self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
+        for queue, name in self._tree.named:
+            self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
+
+    @cached_property
+    def _first(self) -> dict[str, Node]:
+        return {node.name: node for node in self._cluster.nodes}
 
     @cached_property
     def _foreign(self) -> dict[str, list[RunningPod]]:
@@ -78,21 +91,59 @@ class ClusterPartition(Partition):
             self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
         return added
 
-    def add_first_nodes(self, empty: Nodes) -> None:
-        """Add all nodes of the initial cluster, with their running pods. ``empty`` is their table without pods."""
-        self.nodes = nodes = empty.without_pods()
-        self.on_node = {name: {} for name in nodes.index}
-        for name in [name for name in self._away if name in nodes.index]:
-            nodes.occupy(name, total(pod.resources for pod in self._away.pop(name)))
-        for pod in (*self._cluster.running, *self._cluster.foreign):
+    def add_first_nodes(self, last: ClusterPartition | None = None) -> None:
+        """Add all nodes of the initial cluster, with their running pods, and the allocations that ``last`` has left."""
+        if last:
+            self.nodes, self.on_node, self._shapes = last.nodes, last.on_node, last._shapes
+            self._size, self._without_pod_limit = last._size, last._without_pod_limit
+            self.nodes.restart()
+        else:
+            self.nodes = Nodes(self._cluster.nodes, self.options.node_order, weights=self.options.resource_weights)
+            self.on_node = {name: {} for name in self.nodes.index}
+            for pod in (pod for pod in self._cluster.foreign if pod.node in self.on_node):
+                self.nodes.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
+            sizes = Counter(node.capacity for node in self.nodes.nodes)
+            self._size = total(size * count for size, count in sizes.items())
+            self._without_pod_limit = sum(count for size, count in sizes.items() if PODS not in size)
+        nodes = self.nodes
+        for pod, count in self._changes:
             if pod.node in nodes.index:
-                nodes.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
+                nodes.occupy(pod, count)
+        self._away = {name: pods for name, pods in self._away.items() if name not in nodes.index}
         self._held_away = total(pod.resources for pods in self._away.values() for pod in pods)
-        sizes = Counter(node.capacity for node in nodes.nodes)
-        self._size = total(size * count for size, count in sizes.items())
-        self._without_pod_limit = sum(count for size, count in sizes.items() if PODS not in size)
         if nodes.index:
             self._update_maximum()
+
+    def adopt(self, app: Application) -> None:
+        """Add an application of ``last`` that has not changed since it was added there. Its pods are on their nodes.
+
+        Call ``count_adopted`` afterwards.
+        """
+        queue = app.queue = self.queues[app.queue.config.name]
+        self.applications[app.id] = queue.applications[app.id] = app
+        app.arrival = next(self._arrivals)
+        for request, arrival in zip(app.requests.values(), self._arrivals, strict=False):
+            request.arrival = arrival
+        if app.allocations:
+            for request in app.allocations.values():
+                queue.hosts.setdefault(request.priority, set()).add(request.node)
+            (queue.start_running if app.state is ApplicationState.RUNNING else queue.set_allocating)(app.id)
+            if self.users.has_limits:
+                self.add_usage(app, app.allocated + app.allocated_placeholder)
+        if app.waiting:
+            app.reservations.clear()
+            for ask in app.waiting:
+                ask.start_again(self.now)
+            queue.index(app)
+
+    def count_adopted(self, apps: Iterable[Application]) -> None:
+        """Add the totals of adopted applications to their queues."""
+        by_leaf: dict[QueueState, list[Application]] = defaultdict(list)
+        for app in apps:
+            by_leaf[app.queue].append(app)
+        for leaf, own in by_leaf.items():
+            leaf.increase(total(each for app in own for each in (app.allocated, app.allocated_placeholder)))
+            leaf.change_pending(total(app.pending for app in own))
 
     def add_usage(self, app: Application, resources: Resources) -> None:
         """Only limits read the usage of users, and a cluster's limits do not change."""
@@ -121,6 +172,27 @@ class ClusterPartition(Partition):
         if self._without_pod_limit:
             size.pop(PODS, None)
         self.set_config(ROOT, maximum=Resources(size).min_limit(self._own_maximum))
+
+
+class _Tree:
+    """The queues of a cluster as a partition has them."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        root, settings = cluster.queues.root, cluster.settings.yunikorn
+        properties = dict(settings.queues if settings else ())
+        self.named = list(_named(root, ROOT, settings is not None))
+        self.configs = [_config(each, name, properties.get(each.name, DEFAULT_PROPERTIES)) for each, name in self.named]
+        self.names = {queue.name: name for queue, name in self.named}
+        if root.is_leaf:  # YuniKorn's root runs no applications
+            self.configs.append(QueueConfig(f"{ROOT}.default", sort_policy=root.sort_policy))
+            self.names[root.name] = self.configs[-1].name
+        self._paths: dict[str, list[str]] = {}
+
+    def path(self, own: str) -> list[str]:
+        """Return the partition's queues that count a pod of the cluster's queue ``own``, lowest first."""
+        if own not in self._paths:
+            self._paths[own] = [name for queue, name in reversed(self.named) if f"{own}.".startswith(f"{queue.name}.")]
+        return self._paths[own]
 
 
 def _named(queue: Queue, name: str, keep_order: bool) -> Iterator[tuple[Queue, str]]:

@@ -137,7 +137,7 @@ class Gang:
     @property
     def is_running(self) -> bool:
         """Whether enough real pods are bound."""
-        return not self.missing() and bool(self.new_pods())
+        return not self.bound.keys() <= self.recovered and not self.missing()
 
     def new_pods(self) -> list[Allocation]:
         """Return the bound pods that the snapshot does not have."""
@@ -154,8 +154,9 @@ class Gangs:
         release_ms: int = 0,
         interval_ms: int = 0,
         preemption: bool = False,
+        last: ClusterPartition | None = None,
     ) -> None:
-        self.partition = ClusterPartition(cluster, node_order, preemption)
+        self.partition = ClusterPartition(cluster, node_order, preemption, last)
         self.gangs: dict[str, Gang] = {}
         self.ended: dict[str, Gang] = {}
         self.steps: list[Step] = []
@@ -168,7 +169,7 @@ class Gangs:
         self._release_ms, self._interval_ms = release_ms, interval_ms
         self._going: deque[tuple[int, AllocationRelease]] = deque()
         self._starting: deque[tuple[int, Gang]] = deque()
-        self._keys = map(str, itertools.count(1))
+        self._keys: Iterator[str] = map(str, itertools.count(1))
         self._gang_of: dict[str, Gang] = {}
         self._pod_names: dict[str, str] = {}
         self._has_originator: set[str] = set()

@@ -222,6 +222,7 @@ class QueueState:
 
     def index(self, app: Application) -> None:
         """Update the scheduling lists after the asks or allocations of ``app`` have changed."""
+        app.has_changed = True
         if app.reservations:
             self.untried_reserved.add(app)
         if app.waiting:

@@ -5,16 +5,22 @@ Time 0 is the latest timestamp in the snapshot. Bound pods are recovered, and ev
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Mapping
 from dataclasses import replace
+from typing import NamedTuple
 
-from reference.cluster import Application, Cluster, RunningPod
+from reference.cluster import Application, Cluster, GangStatus, RunningPod
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.schedulers.yunikorn.current.gangs import Gangs
+from reference.schedulers.yunikorn.current.application import Application as CoreApplication
+from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
 
 SHIM_INTERVAL_MS = 1000
 """The shim submits pods once a second (``service.schedulingInterval``)."""
+_Source = tuple[Application | None, Application | None, list[RunningPod]]
+"""What is left of a gang, the whole gang, and the bound pods of the application."""
 
 
 def empty_nodes(cluster: Cluster, node_order: NodeOrder | None = None) -> Nodes:
@@ -23,33 +29,104 @@ def empty_nodes(cluster: Cluster, node_order: NodeOrder | None = None) -> Nodes:
     return Nodes(cluster.nodes, node_order or NodeOrder(cluster.node_sort_policy), weights=weights)
 
 
-def start(
-    cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool = True, nodes: Nodes | None = None
-) -> Gangs:
+def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool = True) -> Gangs:
     """Return a core with the nodes, bound pods and gangs of ``cluster``. No cycle has run yet.
 
     With ``submit=False`` the caller submits the gangs that have no bound pod, and the shim answers without delay.
-    ``nodes`` is the result of ``empty_nodes``, if the caller has it.
     """
-    settings = cluster.settings.yunikorn or YuniKornSettings()
-    recovered, fixed = _split(cluster, settings)
-    run = Gangs(
-        replace(cluster, running=fixed),
-        node_order or NodeOrder(cluster.node_sort_policy),
-        interval_ms=SHIM_INTERVAL_MS if submit else 0,
-        preemption=settings.preemption,
-    )
-    run.partition.add_first_nodes(nodes or empty_nodes(cluster, node_order))
-    run.partition.nodes.system = cluster.system
-    times = [max(pod.created, pod.started) for pod in (*cluster.running, *cluster.foreign)]
-    run.snapshot_time = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
-    definitions = {name: status.definition for name, status in cluster.gangs().items()}
-    for app in _by_age(cluster, recovered):
-        if submit or app.counts_as in recovered:
-            run.submit(app, definitions[app.name], recovered.pop(app.counts_as, ()))
-    for name, pods in recovered.items():
-        run.recover(name, pods)
-    return run
+    return SnapshotGangs(cluster, node_order or NodeOrder(cluster.node_sort_policy), submit=submit)
+
+
+class _Entry(NamedTuple):
+    """An application as it was added, and the records of the snapshot that it was made from."""
+
+    source: _Source
+    app: CoreApplication
+    gang: Gang | None
+    has_originator: bool
+
+
+class SnapshotGangs(Gangs):
+    """The core of a snapshot.
+
+    ``last`` is that of any other snapshot, and must not be used again. Its timers must not have fired. The new core
+    takes over its nodes and the applications that neither its run nor the new snapshot has changed. It decides exactly
+    what a core without ``last`` does.
+    """
+
+    def __init__(
+        self, cluster: Cluster, node_order: NodeOrder, *, submit: bool = True, last: SnapshotGangs | None = None
+    ) -> None:
+        settings = cluster.settings.yunikorn or YuniKornSettings()
+        self._frame: object = (cluster.nodes, cluster.foreign, cluster.queues, cluster.settings.yunikorn, node_order)
+        last = last if last and last._frame == self._frame else None
+        tables = last.partition if last else None
+        recovered, fixed = _split(cluster, settings)
+        interval = SHIM_INTERVAL_MS if submit else 0
+        super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
+        self.partition.add_first_nodes(tables)
+        self.partition.nodes.system = cluster.system
+        pods = (*cluster.running, *cluster.foreign)
+        times = [pod.created for pod in pods] + [pod.started for pod in pods]
+        self.snapshot_time = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
+        self._entries: dict[str, _Entry] = {}
+        apps = [app for app in _by_age(cluster, recovered) if submit or app.counts_as in recovered]
+        self._add_all(apps, cluster.gangs(), recovered, last)
+
+    def _add_all(
+        self,
+        apps: list[Application],
+        statuses: Mapping[str, GangStatus],
+        recovered: dict[str, list[RunningPod]],
+        last: SnapshotGangs | None,
+    ) -> None:
+        sources: list[tuple[str, _Source]] = [
+            (app.counts_as, (app, statuses[app.name].definition, recovered.pop(app.counts_as, []))) for app in apps
+        ]
+        sources += [(name, (None, None, pods)) for name, pods in recovered.items()]
+        uses = Counter(name for name, _ in sources)
+        # Gangs that share an application arrive between others, so it is always made anew.
+        single = {name: source for name, source in sources if uses[name] == 1}
+        kept = last._give_up(single if last.snapshot_time == self.snapshot_time else {}) if last else {}
+        if last:
+            self._keys, self._gang_of, self._pod_names = last._keys, last._gang_of, last._pod_names
+        for name, source in sources:
+            app, whole, pods = source
+            if name in kept:
+                self._adopt(kept[name])
+                continue
+            if app:
+                self.submit(app, whole, pods)
+            else:
+                self.recover(name, pods)
+            if name in single and (added := self.partition.applications.get(name)):
+                gang = self.gangs[app.name] if app else None
+                self._entries[name] = _Entry(source, added, gang, name in self._has_originator)
+        self.partition.count_adopted(each.app for each in kept.values())
+        for each in self._entries.values():
+            each.app.has_changed = False
+
+    def _give_up(self, wanted: Mapping[str, _Source]) -> dict[str, _Entry]:
+        """Return the entries that are as ``wanted``, and remove the pods and keys of all others."""
+        entries = self._entries.items()
+        kept = {name: each for name, each in entries if not each.app.has_changed and each.source == wanted.get(name)}
+        for app in (app for name, app in self.partition.applications.items() if name not in kept):
+            for request in (*app.allocations.values(), *app.parked()):
+                self.partition.take_off(request)
+                self._pod_names.pop(request.key, None)
+        for gang in {*self.gangs.values(), *self.ended.values()}.difference(each.gang for each in kept.values()):
+            for key in (*gang.asks, *gang.recovered):
+                self._gang_of.pop(key, None)
+        return kept
+
+    def _adopt(self, entry: _Entry) -> None:
+        if gang := entry.gang:
+            self.withdraw(gang.application.name)
+            self.gangs[gang.application.name] = gang
+        self.partition.adopt(entry.app)
+        self._entries[entry.app.id] = entry
+        if entry.has_originator:
+            self._has_originator.add(entry.app.id)
 
 
 def _split(cluster: Cluster, settings: YuniKornSettings) -> tuple[dict[str, list[RunningPod]], tuple[RunningPod, ...]]:

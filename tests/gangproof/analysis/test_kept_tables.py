@@ -1,0 +1,83 @@
+"""A scheduler that keeps its tables between cycles decides what a new one does, in whatever order it sees states."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from random import Random
+
+import pytest
+from small_clusters import snapshot, with_spare_node
+
+from gangproof.systems import default_policy, scheduler_of
+from reference.cluster import Reason
+from reference.dynamics import Action, Event, Model
+
+
+def crowded(system, seed):
+    """Return a snapshot with many gangs. Some have timestamps, and some are single pods of one application."""
+    random = Random(seed)
+    cluster = snapshot(system, random.choice, operators=seed % 3 == 0, gang_count=7)
+    if seed % 2:
+        second = 1_000_000
+        pods = (replace(pod, created=random.randint(1, 4) * second) for pod in cluster.running)
+        apps = (replace(app, created=(app.submitted + 1) * second) for app in cluster.applications)
+        cluster = replace(cluster, running=tuple(pods), applications=tuple(apps))
+    if system == "yunikorn" and seed % 4 == 1 and cluster.applications:
+        app = cluster.applications[-1]
+        pod = replace(app, task_groups=(replace(app.task_groups[0], min_member=1, size=None),), is_gang=False)
+        singles = (replace(pod, name=f"p{i}", submitted=3 * i, application_id="shared") for i in range(3))
+        cluster = replace(cluster, applications=(*cluster.applications, *singles))
+    return with_spare_node(cluster) if seed % 5 else cluster
+
+
+def walk(cluster, random, steps):
+    """Take random actions, now and then from an earlier state. Return the input and the result of each cycle."""
+    scheduler, cycles = scheduler_of(default_policy(cluster)), []
+    run = scheduler.cycle
+
+    def recorded(cluster, known=None, memory=None):
+        cycles.append((cluster, memory, run(cluster, known, memory)))
+        return cycles[-1][-1]
+
+    scheduler.cycle = recorded
+    model = Model(cluster, scheduler)
+    states = [model.unsubmitted(), model.initial]
+    for _ in range(steps):
+        state = states[-1] if random.randrange(4) else random.choice(states)
+        if state.pods and not state.ending and not random.randrange(12):
+            state = model.lose(state, [random.choice(sorted(state.pods))], Reason("it is deleted"))
+        elif state.base.nodes[1:] and not state.ending and not random.randrange(40):
+            state = model.leave(state, random.choice(state.base.nodes).name)
+        elif asks := [(g.name, group) for g in state.gangs.values() for group in g.waiting if not random.randrange(30)]:
+            state = model.next_state(state, Action(Event.BIND, pods=tuple(asks)))
+        elif actions := model.actions(state):
+            state = model.next_state(state, random.choice(actions))
+        states.append(state if model.controllers.competing(state) else model.next_state(state, Action(Event.CYCLE)))
+    return cycles
+
+
+def decisions(cycle):
+    reasons = [(name, why, why.code, why.details) for name, why in cycle.placement.pending.items()]
+    return replace(cycle, placement=replace(cycle.placement, pending={})), reasons
+
+
+def check(system, seeds):
+    evictions = 0
+    for seed in seeds:
+        cluster = crowded(system, seed)
+        for seen, memory, cycle in walk(cluster, Random(seed), 25):
+            fresh = scheduler_of(default_policy(cluster)).cycle(seen, None, memory)
+            assert decisions(cycle) == decisions(fresh), seed
+            evictions += any(each.preemptor for each in cycle.placement.evictions)
+    assert evictions
+
+
+@pytest.mark.parametrize("system", ["yunikorn"])
+def test_kept_tables_change_no_decision(system):
+    check(system, range(6))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("system", ["yunikorn"])
+def test_kept_tables_change_no_decision_in_many_walks(system):
+    check(system, range(8, 60))
