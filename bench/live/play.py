@@ -192,7 +192,9 @@ class Run:
         """Return whether the Job controller is waiting to replace failed pods."""
         short, jobs = self._short_of_pods(), self.cluster.client.list(collection("batch/v1", "Job"))
         return not self.situation.has_resource_quota and any(
-            job["metadata"]["name"] in short and job["status"].get("failed") and not job["status"].get("conditions")
+            job["metadata"]["name"] in short
+            and job["status"].get("failed")
+            and all(each["status"] != "True" for each in job["status"].get("conditions", ()))
             for job in jobs
         )
 
@@ -262,7 +264,7 @@ class Run:
         self._has_expired = True
         if self._stage in ("now", "work"):
             self._note(f"the timeout of {name} is due")
-            self._is_early = bool(self._can_finish()) or not is_at_rest
+            self._is_early = bool(self._can_finish()) or not is_at_rest or self._is_backing_off()
             self._note_stuck()
             self._stage = "timeout"
 

@@ -65,6 +65,7 @@ class Outlooks:
         self._analysis, self._model, self._forecast = analysis, analysis.model, analysis.forecast
         self._present = analysis.present(Budget(time_limit, _MAX_STATES))
         self._budget = Budget(time_limit, _MAX_STATES)
+        analysis.contradictions(self._budget)
         self._runs, self._support = Runs(analysis.model, self._budget), analysis.support
         self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
         self._holders, self._impasse = Holders(self._present), Impasse(self._runs, self._present)
@@ -97,7 +98,10 @@ class Outlooks:
             Caveat("pod loss", f"{name} starts, but is evicted soon after, and its controller then gives it up", name)
             for name in sorted(admitted - present.gangs.keys())
         )
-        return Prospects(self._placement(admitted), tuple(pending), (*analysis.caveats, *doomed), analysis.first_cycle)
+        text = "starts, but fails at its deadline unless its other pods start too"
+        due = (each for each in self._timers if each.name == DEADLINE and each.gang in admitted)
+        caveats = (*doomed, *(Caveat("pod loss", f"{t.gang} {text} ({_duration(t)})", t.gang) for t in due))
+        return Prospects(self._placement(admitted), tuple(pending), (*analysis.caveats, *caveats), analysis.first_cycle)
 
     def _starts_now(self, name: str) -> bool:
         present, model = self._present, self._model
@@ -188,6 +192,8 @@ class Outlooks:
                 answer = self._loop(name)
             elif self._present.has_started(name) and not is_contested:
                 answer = self._growth(name)
+                if answer.outlook is Outlook.WAIT:
+                    answer = replace(answer, advice=answer.advice + self._own_timeout(name))
             else:
                 answer = self._start(name, cause)
         except Exhausted as error:
@@ -266,12 +272,14 @@ class Outlooks:
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
         elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):
             advice = "Yes. Its pods start one by one as running pods finish."
-        for each in self._timers:
-            if each.gang == name and not each.is_harmless:
-                advice += f" That must happen before its own {each.name} ({_duration(each)})."
+        advice += self._own_timeout(name)
         if gap := self._analysis.gap if limit else None:
             advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
         return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
+
+    def _own_timeout(self, name: str) -> str:
+        own = (each for each in self._timers if each.gang == name and (each.name == DEADLINE or not each.is_harmless))
+        return "".join(f" That must happen before its own {each.name} ({_duration(each)})." for each in own)
 
     @cached_property
     def _timers(self) -> list[Timer]:
@@ -337,6 +345,8 @@ class Outlooks:
             return _Answer(Outlook.NEVER, f"{text}." if cause.endswith(lasting) else f"{text}: {lasting}.")
         if advice := self._awaited_gates(name):
             return _Answer(Outlook.EXTERNAL, advice)
+        if advice := self._awaited_loop(name, bad):
+            return _Answer(Outlook.UNKNOWN, advice)
         if name not in forecast.proved and not self._is_blocked_for_good(name):
             raise Exhausted(f"{_ONLY_TRIED}, but {forecast.limits.get(name, TOO_LARGE)}")
         gap = None if name in forecast.proved else self._analysis.gap
@@ -426,6 +436,16 @@ class Outlooks:
         nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in NODE_CONDITIONS)) for n in cluster.nodes)
         model = Model(replace(cluster, nodes=tuple(nodes)), self._model.scheduler)
         return sick if Runs(model, self._budget).alone(model.initial, gang.workload).has_started(gang.name) else []
+
+    def _awaited_loop(self, name: str, bad: State) -> str:
+        """Work in an eviction loop runs between its evictions. Short work finishes there, and may end the loop."""
+        looping = {bad.gangs[each].workload for each in bad.looping & bad.gangs.keys()}
+        batch = sorted(each for each in looping if self._model.workloads[each].lifetime is not Lifetime.SERVICE)
+        if not batch or name in bad.looping:
+            return ""
+        states = self._runs.play(bad.without_workloads(batch).changed())
+        text = f"Only if {listed(batch)} can finish between two evictions. Until then, the eviction loop blocks it."
+        return text if any(state.has_started(name) for state in states) else ""
 
     def _awaited_gates(self, name: str) -> str:
         """Return advice that names the gated gangs whose quota the gang needs, or "" if they do not block it."""

@@ -6,7 +6,7 @@ names none, and then no reassuring answer is supported. The tables below list th
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from typing import Final
 
@@ -128,8 +128,18 @@ class Support:
 
     def against_starting_now(self, name: str) -> str:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
-        if doubt := self.against_start(name):
-            return doubt
+        return self.against_start(name) or self._contradiction(name)
+
+    def contradictions(self, starting: Callable[[], Collection[str]]) -> tuple[Caveat, ...]:
+        """Name the gangs that start at once in the model, although the cluster has left them pending.
+
+        Something that we do not know blocks them. ``starting`` is called only if some gang has waited.
+        """
+        doubts = {name: text for name in self._waiting & self._gangs.keys() if (text := self._contradiction(name))}
+        names = sorted(doubts.keys() & starting()) if doubts else ()
+        return tuple(Caveat("contradiction", doubts[name], name) for name in names)
+
+    def _contradiction(self, name: str) -> str:
         gang, now = self._gangs[name], self._cluster.taken_at
         report = f", and reports: {gang.message}" if gang.message else ""
         created = gang.definition.created
@@ -149,7 +159,11 @@ class Support:
 
     def _has_waited(self, name: str) -> bool:
         """The remainder of an old gang may be new, unless the scheduler has refused it."""
-        return bool(self._gangs[name].message) or all(pod.application != name for pod in self._cluster.running)
+        return bool(self._gangs[name].message) or name not in self._bound
+
+    @cached_property
+    def _bound(self) -> set[str]:
+        return {pod.application for pod in self._cluster.running}
 
     def against_refusal(self, name: str, reason: Reason, *, is_hopeless: bool = False) -> str:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 import time
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
@@ -10,6 +11,8 @@ from typing import TYPE_CHECKING
 from gangproof._notebook import Viewed
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.support import Support
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
@@ -131,7 +134,7 @@ def why_pending(
         return PendingReport(chosen, pending, (), _undecided(name), caveats)
     if not pending and policy is None and not cluster.system:
         # The input names no scheduler, so the default policy may have dropped the very rule that blocks the gang.
-        alone = fit_alone(cluster, name, time_limit)
+        alone = _fit(cluster, name, time_limit)
         if alone.explanation and alone.explanation.status is not Status.FITS:
             return alone
     if not pending:
@@ -142,9 +145,7 @@ def why_pending(
         return PendingReport(chosen, (), (name,), fits, caveats, message=message, last_reported=reported)
     explanation = _refused(pending[0], chosen)
     if any(app.name == name for app in cluster.applications):
-        alone = fit_alone(
-            settled(cluster, one.first_cycle, name), name, max(deadline - time.monotonic(), time_limit / 2)
-        )
+        alone = _fit(settled(cluster, one.first_cycle, name), name, max(deadline - time.monotonic(), time_limit / 2))
         found = alone.explanation
         assert found is not None
         if found.status is Status.BLOCKED:
@@ -156,14 +157,30 @@ def why_pending(
 
 def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingReport:
     """Decide whether the gang fits beside the running pods, without any scheduler. Raises InputError."""
+    report = _fit(cluster, gang, time_limit)
+    found = report.explanation
+    if found and found.status is Status.FITS and Support(cluster, report.caveats).against_starting_now(found.gang):
+        # A long wait contradicts the fit, unless the rules of the cluster's scheduler explain it.
+        analysis = Analysis(cluster, default_policy(cluster))
+        for each in analysis.contradictions(Budget(time_limit, sys.maxsize)):
+            if each.gang == found.gang:
+                return _unsupported(found.gang, each.text, report.caveats)
+    return report
+
+
+def _fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
     reduced, dropped = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "explain-pending")
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
     if found.status is Status.FITS and (doubt := Support(cluster, caveats).against_start(found.gang)):
-        advice = "Unknown. In the model it fits, but that answer is not supported."
-        unsure = Diagnosis(found.gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice)
-        return PendingReport(None, (unsure,), explanation=_undecided(found.gang), caveats=caveats)
+        return _unsupported(found.gang, doubt, caveats)
     return PendingReport(None, (), explanation=found, caveats=caveats)
+
+
+def _unsupported(gang: str, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
+    advice = "Unknown. In the model it fits, but that answer is not supported."
+    unsure = Diagnosis(gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice)
+    return PendingReport(None, (unsure,), explanation=_undecided(gang), caveats=caveats)
 
 
 def why_infeasible(request: SchedulingRequest, gang: str | None = None, time_limit: float = 10.0) -> PendingReport:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import sys
 import time
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -10,6 +11,7 @@ from pathlib import Path
 
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import Input, paths_of, policy_name, reading
@@ -30,6 +32,8 @@ from reference.simulation.schedulers import simulated_features
 from reference.simulation.settings_file import read_settings
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
 from reference.simulation.traces import generate, read_trace
+
+_PRESENT_SECONDS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -99,6 +103,8 @@ def simulate_cluster(
     scheduler: OnlineScheduler
     if is_live or (not has_flags and _adapter_differs(reduced, chosen, options, workload)):
         analysis = Analysis(reduced if is_live else _without_waiting(reduced), policy, options)
+        if policy == default_policy(reduced) and not options:
+            caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
         may_evict = analysis.rules is None or analysis.rules.evicts()
         start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
         if not start.jobs and not workload.jobs and trace is None:

@@ -53,7 +53,7 @@ def prospect_of(diagnosis: Diagnosis | None) -> Prospect:
 
 
 def as_changed(cluster: Cluster) -> Cluster:
-    """Forget how long the gangs have waited. That is evidence about the cluster as it was."""
+    """Forget how long the gangs have waited. That is evidence about the cluster as it was: see ``with_doubts``."""
     statuses = tuple(replace(each, message="") if each.message else each for each in cluster.statuses)
     return replace(cluster, taken_at=None, statuses=statuses)
 
@@ -253,6 +253,14 @@ class Forecast:
         faults = (Effect.BLOCKS.value, DELETED_PLACEHOLDERS)
         names = (each.gang for each in self._analysis.caveats if each.subject in faults)
         return {name: found.reason for name in names if (found := self.diagnosis(name))}
+
+    def with_doubts(self, changed: Source) -> Source:
+        """Return a changed input with the contradictions of this one. No change is known to remove their cause."""
+        if not (doubts := self._analysis.contradictions(Budget(self._seconds, sys.maxsize))):
+            return changed
+        names = self.names_in(Forecast(changed, 0), [each.gang for each in doubts])
+        kept = (replace(each, gang=names[each.gang]) for each in doubts if each.gang in names)
+        return replace(changed, cluster=replace(changed.cluster, caveats=(*changed.cluster.caveats, *kept)))
 
     def is_likely(self, gang: str) -> bool:
         """Return whether a gang that waits has started in all sample runs."""

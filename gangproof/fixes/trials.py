@@ -173,7 +173,8 @@ class Trials:
             return "the cluster would refuse it"
         except NotEditable:
             return "the input cannot be changed in this way"
-        after = Forecast(replace(source, cluster=self._as_changed(source.cluster, plan)), self._seconds)
+        source = replace(source, cluster=self._as_changed(source.cluster, plan))
+        after = Forecast(before.with_doubts(source), self._seconds)
         if harm := self.remedies.side_effect(before.cluster, after.cluster, plan.changes):
             return harm
         # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.

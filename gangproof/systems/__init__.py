@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, cast
 
+from gangproof.analysis.support import Support
 from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano, yunikorn
 from gangproof.systems.autoscaling import autoscaler_caveats
 from gangproof.systems.profile import Profile
@@ -90,7 +91,14 @@ def run_scheduler(
     """Run ``policy``, by default the cluster's own scheduler. Raises InputError for an unknown policy or option."""
     run = get_policy(policy or default_policy(cluster)).run(cluster, options)
     own = (*_whole_losses(cluster, run), *installation_caveats(cluster, run.policy, lambda: run.placement))
-    return replace(run, caveats=(*stand_in_caveats(cluster, run.policy), *run.caveats, *own))
+    caveats = (*stand_in_caveats(cluster, run.policy), *run.caveats, *own)
+
+    def starting() -> set[str]:
+        return set(run.placement.admitted) - scheduler_of(run.policy, options).timeouts_before(cluster, run).keys()
+
+    if run.policy == default_policy(cluster) and not options:
+        caveats += Support(cluster, caveats).contradictions(starting)
+    return replace(run, caveats=caveats)
 
 
 def _whole_losses(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:

@@ -170,7 +170,9 @@ def what_if(
         if each.diagnosis and (each.gang in named or durations):
             answers[position] = each = _timed(each, each.diagnosis, analysis, known, time_limit)
         if each.diagnosis and moves:
-            answers[position] = replace(each, moves=_moves(cluster, each.gang, time_limit))
+            plan = _moves(cluster, each.gang, time_limit)
+            is_doubted = plan.fits and not plan.moves and analysis.support.against_start(each.gang)
+            answers[position] = replace(each, moves=None if is_doubted else plan)
     comparison = _compared(found, time_limit) if output or files or add_nodes or drained else None
     if comparison is not None and output is not None:
         from gangproof.review import render

@@ -14,7 +14,7 @@ import jsonpatch
 from gangproof.editing.edits import Addition, Edit, assign, edited
 from gangproof.editing.source import Documents, Source
 from gangproof.errors import UsageError
-from gangproof.fixes.forecast import as_changed, remedies_of
+from gangproof.fixes.forecast import Forecast, as_changed, remedies_of
 from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
 from gangproof.systems import default_policy, scheduler_of
@@ -30,6 +30,7 @@ from reference.parsing.files import find_files, read_bytes
 from reference.parsing.reading import read_documents
 
 MAX_NEW_NODES = 10_000
+_PRESENT_SECONDS = 10
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +101,7 @@ def changed(
     if is_reconfigured:
         assert isinstance(source, Source)
         after = replace(after, cluster=remedies_of(source.cluster).remembering(source, as_changed(after.cluster), ()))
+        after = Forecast(source, _PRESENT_SECONDS).with_doubts(after)
     result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted), left_out)
     names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
     return _drained(result, names) if names else result

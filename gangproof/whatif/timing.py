@@ -11,6 +11,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.runs import Runs
 from gangproof.whatif.durations import Duration, Durations
 from reference.dynamics import Action, Event, State
+from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 
 _MICROSECONDS = 10**6
@@ -123,7 +124,8 @@ class Timing:
         state, now, finished, due = self._present, 0, list[str](), dict[tuple[Event, str], int]()
         while not state.has_started(gang):
             ends = {(Event.FINISH, name): seconds[name] for name in self._finishable(state) if name in seconds}
-            ends |= {(Event.TIMEOUT, each.gang): int(each.remaining) for each in self._model.scheduler.timers(state)}
+            timers = (each for each in self._model.timers(state) if each.name != DEADLINE or each.gang != gang)
+            ends |= {(Event.TIMEOUT, each.gang): int(each.remaining) for each in timers}
             due = {key: due.get(key, now + left) for key, left in ends.items()}
             if gang not in state.gangs or not any(event is Event.FINISH for event, _ in due):
                 return None

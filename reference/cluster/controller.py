@@ -95,14 +95,20 @@ class Controller:
     """Whether it creates more pods as the present ones succeed."""
     active_seconds: int = 0
     """If not 0, it gives up the workload this long after its start, even if it runs."""
-    pending_seconds: int = 0
-    """If not 0, it gives up a waiting workload one of whose pods has existed without a node for this long."""
+    pending_timeouts: tuple[tuple[str, int], ...] = ()
+    """By role, how long a pod may exist without a node before it gives up the workload. 0 is for ever."""
 
     @property
     def may_abort(self) -> bool:
         """Whether lost pods can fail the workload."""
         reactions = {self.on_pod_loss, *(reaction for _, reaction, _ in self.by_task_group)}
         return not reactions <= {PodLoss.REPLACE, *RESTARTS} or self.restarts_left is not None
+
+    def pending_seconds(self, roles: Iterable[str]) -> int:
+        """Return the shortest of ``pending_timeouts`` for these roles, or 0. An unknown role may have any of them."""
+        own = dict(self.pending_timeouts)
+        shortest = min(filter(None, own.values()), default=0)
+        return min(filter(None, (own.get(role, shortest) for role in roles)), default=0)
 
     def reaction(self, task_groups: Collection[str], losses: int, restarts: int = 0) -> Reaction:
         """Return the most severe reaction to lost pods of these task groups, and its rule."""

@@ -174,18 +174,19 @@ class Model:
                 return self.expire(state, next(each for each in self.timers(state) if (each.gang,) == action.subjects))
 
     def timers(self, state: State) -> list[Timer]:
-        """Return each gang's next timeout: one of its scheduler, or the deadline of a workload that waits."""
+        """Return each gang's next timeout: one of its scheduler, or the deadline of a workload that lacks pods."""
         found = {each.gang: each for each in self.scheduler.timers(state)}
         for name in self._deadlines.keys() & state.gangs.keys():
             gang, controller = state.gangs[name], self._deadlines[name]
-            is_waiting = (gang.waiting or gang.uncreated) and gang.workload not in state.running and not is_held(gang)
+            is_waiting, runs = (gang.waiting or gang.uncreated) and not is_held(gang), gang.workload in state.running
             if not is_waiting or self._is_suspended(state, gang) or (gang.pods and controller.keeps_failed_pods):
                 continue
-            has_pending_pods = bool(gang.waiting) and self.scheduler.may_create(state, gang)
-            limits = (controller.deadline_seconds, controller.pending_seconds * has_pending_pods)
+            exist = gang.waiting if self.scheduler.may_create(state, gang) else ()
+            roles = (group.role or group.name for group in gang.definition.task_groups if group.name in exist)
+            limits = (0 if runs else controller.deadline_seconds, controller.pending_seconds(roles))
             seconds = min(filter(None, limits), default=0)
             if seconds and (name not in found or seconds < found[name].remaining):
-                found[name] = Timer(name, seconds, seconds, name=DEADLINE)
+                found[name] = Timer(name, seconds, seconds, is_harmless=runs, name=DEADLINE)
         return list(found.values())
 
     def active_deadlines(self, state: State) -> dict[str, int]:
@@ -208,7 +209,7 @@ class Model:
     @cached_property
     def _deadlines(self) -> dict[str, Controller]:
         controllers = ((each.name, each.controller) for each in self.cluster.statuses)
-        return {name: each for name, each in controllers if each and (each.deadline_seconds or each.pending_seconds)}
+        return {name: each for name, each in controllers if each and (each.deadline_seconds or each.pending_timeouts)}
 
     @cached_property
     def _active_seconds(self) -> dict[str, int]:

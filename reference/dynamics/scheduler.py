@@ -38,7 +38,7 @@ class Timer:
     seconds: int
     remaining: int
     is_harmless: bool = False
-    """Whether it only frees room that the gang does not need."""
+    """Whether it keeps no gang from starting, and only frees room."""
     name: str = "placeholder timeout"
 
 

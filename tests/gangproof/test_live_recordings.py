@@ -14,10 +14,11 @@ SLOW = ("yunikorn-7018", "yunikorn-7019", "yunikorn-7023", "yunikorn-8100", "yun
 AFTER_A_TIMEOUT = "yunikorn-7088"
 """Another of its gangs lost the race for the freed room, which one run cannot grade."""
 BEHIND_RESERVATIONS = "yunikorn-9009"
+BEHIND_A_LOOP = "volcano-9093"
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS)
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP)
 ]
 
 
@@ -40,6 +41,14 @@ def test_a_resumed_gang_asks_for_nodes_only_from_its_timeout_on():
 def test_nothing_is_promised_to_gangs_that_reservations_can_keep_from_their_last_nodes():
     (recording,) = (each for each in RECORDINGS if each["id"] == BEHIND_RESERVATIONS)
     assert [text for _, grade, text in score.grades(recording) if grade in ("wrong", "contradicted")] == []
+
+
+@pytest.mark.slow
+def test_work_in_an_eviction_loop_may_finish():
+    (recording,) = (each for each in RECORDINGS if each["id"] == BEHIND_A_LOOP)
+    answer = score.ask("explain-pending", recording["snapshot"])
+    found = {each["gang"]: each["outlook"] for each in answer["pending"]}
+    assert [found[gang] for gang in (*recording["gangs"], "ml/etl")] == ["unknown", "unknown", "stuck"]
 
 
 def run(real, **seen):

@@ -51,6 +51,7 @@ class Analysis:
         self._suspects: Suspects | None = None
         self._alone: dict[str, State] = {}
         self._present: State | None = None
+        self._contradictions: tuple[Caveat, ...] | None = None
         self._budget = Budget(0, 0)
         self.first_cycle = Placement((), ())
         """The decisions that led towards ``present``, once that has been asked for."""
@@ -78,7 +79,18 @@ class Analysis:
     @property
     def support(self) -> Support:
         """Whether answers are supported, given the caveats so far."""
-        return Support(self.cluster, self.caveats)
+        return Support(self.cluster, (*self.caveats, *(self._contradictions or ())))
+
+    def contradictions(self, budget: Budget) -> tuple[Caveat, ...]:
+        """Return the starts that the snapshot contradicts. From now on, ``support`` allows for them."""
+
+        def starting() -> set[str]:
+            present = self.present(budget)
+            return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
+
+        if self._contradictions is None:
+            self._contradictions = self.support.contradictions(starting)
+        return self._contradictions
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -65,6 +64,8 @@ def _against_holding(
             g for g in several if not rules.is_atomic or (question is Question.DEADLOCK and not g.definition.is_gang)
         ]
     yield from filter(None, (support.against_start(gang.name) for gang in waiting))
+    if names := [gang.name for gang in waiting]:
+        yield from (each.text for each in analysis.contradictions(budget) if each.gang in names)
     if question is Question.BELOW_MINIMUM:
         return
     yield from _unserved_drivers(analysis, budget)
@@ -81,11 +82,6 @@ def _against_holding(
             yield f"{name} is on hold with a part of its minimum bound, and may never get the rest"
         if not is_deliberate(hold) and (name in short or hold.code is not ReasonCode.SHORT_OF_PODS):
             yield f"{name} has not reached the scheduler: {hold}"
-    if suspicious := [gang.name for gang in waiting if support.against_starting_now(gang.name)]:
-        with contextlib.suppress(Exhausted):
-            present = analysis.present(budget)
-            starting = (name for name in suspicious if name in present.gangs and present.gangs[name].was_admitted)
-            yield from map(support.against_starting_now, starting)
 
 
 def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:

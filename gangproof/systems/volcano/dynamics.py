@@ -15,6 +15,9 @@ class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
+        settings = run.cluster.settings.volcano
+        if settings and "enqueue" not in settings.actions:  # allocate then makes every PodGroup Inqueue
+            return tuple(app.name for app in run.cluster.applications if "allocate" in settings.actions)
         steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
         return tuple(dict.fromkeys(step.job for step in steps))
 

@@ -96,18 +96,25 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
 
 def _controller(obj: Object, pod_sets: Sequence[PodSet]) -> Controller:
     """Read the first policy for an event, of the task or else of the Job."""
-    spec, rules, deadlines = obj.spec, list[tuple[str, PodLoss, str]](), list[int]()
+    spec, rules, deadlines = obj.spec, list[tuple[str, PodLoss, str]](), dict[str, int]()
+    # The controller counts a restart before it compares the count with maxRetry.
+    retries = (whole_number(spec.get("maxRetry"), 0) or _MAX_RETRY) - whole_number(obj.status.get("retryCount"), 0)
     for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True):
         policies = [*task.list_of("policies"), *spec.list_of("policies")]
         reaction = either([_after_eviction(policies, pods, code) for code in EVICTION_CODES], "exitCode")
         rules += [(pods.name, *reaction)] * (reaction[0] is not PodLoss.REPLACE)
-        pending = next((each for each in policies if "PodPending" in _events(each)), None)
-        if pending and _timeout(pending) and _ON_EVICTION.get(text_at(pending, "action")) is PodLoss.ABORT:
-            deadlines.append(_timeout(pending))
-    # The controller counts a restart before it compares the count with maxRetry.
-    retries = (whole_number(spec.get("maxRetry"), 0) or _MAX_RETRY) - whole_number(obj.status.get("retryCount"), 0)
+        deadlines[pods.name] = _pending_seconds(policies, retries)
     left = max(retries - 1, 0) if any(reaction in RESTARTS for _, reaction, _ in rules) else None
-    return Controller(by_task_group=tuple(rules), pending_seconds=min(deadlines, default=0), restarts_left=left)
+    timeouts = tuple(deadlines.items()) if any(deadlines.values()) else ()
+    return Controller(by_task_group=tuple(rules), pending_timeouts=timeouts, restarts_left=left)
+
+
+def _pending_seconds(policies: Sequence[Field], retries: int) -> int:
+    """Only a policy with a timeout matches a pending pod. One that restarts fails the Job after its last retry."""
+    policy = next((each for each in policies if {"PodPending", "*"} & _events(each) and _timeout(each)), None)
+    if policy is None or (reaction := _ON_EVICTION.get(text_at(policy, "action"))) is None:
+        return 0
+    return _timeout(policy) * (max(retries, 1) if reaction in RESTARTS else 1)
 
 
 def _after_eviction(policies: Sequence[Field], pods: PodSet, exit_code: int) -> Reaction:

@@ -12,6 +12,7 @@ from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
 from reference.dynamics.controllers import PAST_DEADLINE
+from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import refreshed
 from reference.framework import Policy
 from reference.simulation.clock import MS_PER_SECOND
@@ -143,6 +144,8 @@ class DynamicsScheduler:
                 self._expired.add(overdue)
                 self._change(self._model.controllers.give_up(self._state, overdue, overdue))
             elif timer := self._due(now):
+                if timer.name == DEADLINE:
+                    self._expired.add(self._state.gangs[timer.gang].workload)
                 self._change(self._model.expire(self._state, timer))
             elif not self._state.is_idle or self._model.controllers.competing(self._state):
                 self._advance()
