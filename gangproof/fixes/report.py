@@ -118,8 +118,11 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
             continue
         lines += ["", f"== {one_line(problem.name)}"]
         if problem.only_waits and problem.fixes:
-            state = "may or may not start" if problem.is_outlook_unknown else "only waits, and needs no fix"
-            lines.append(f"This gang {state}. These changes would start it now.")
+            lines.append(
+                "This gang may or may not start. With these changes it is sure to."
+                if problem.is_outlook_unknown
+                else "This gang only waits, and needs no fix. These changes would start it now."
+            )
         if not problem.fixes:
             lines.append(paragraph(without_fix(problem)))
         elif problem.fixes[0].risk.is_costly and problem.rejected:

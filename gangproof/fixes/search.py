@@ -149,7 +149,9 @@ def _waiting(before: Forecast, others: set[str]) -> Iterator[Goal]:
     gangs = before.cluster.gangs()
     for name in sorted(before.diagnoses, key=lambda name: -gangs[name].definition.priority):
         if name not in others:
-            yield Goal(gang=name, prospect=Prospect.RUNS, to_start=(name,), only_waits=True)
+            is_unknown = before.diagnoses[name].outlook is Outlook.UNKNOWN
+            prospect = Prospect.WAITS if is_unknown else Prospect.RUNS
+            yield Goal(gang=name, prospect=prospect, to_start=(name,), only_waits=True)
 
 
 def _changes(values: _Values) -> list[Change]:

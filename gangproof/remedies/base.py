@@ -64,6 +64,7 @@ class Remedies:
             short_of_pods = (scope.work(gang.name) for gang, _ in scope.with_cause(ReasonCode.SHORT_OF_PODS))
             yield [one_of(scope.resubmit(each, "", Risk.WORKLOAD)) for each in short_of_pods if each.dependents]
             yield list(workloads.fillers(scope, self.notices_freed_nodes))
+            yield list(workloads.cleanups(scope))
             yield list(workloads.blockers(scope))
         if scope.question is not Question.QUOTA:
             yield self.with_restarts(list(workloads.whole_gangs(scope)))

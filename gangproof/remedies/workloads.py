@@ -237,6 +237,27 @@ def fillers(scope: Scope, is_retried: bool) -> Iterator[Setting]:
         yield Setting(len(pods), deletion, len(pods))
 
 
+def cleanups(scope: Scope) -> Iterator[Setting]:
+    """Yield the setting that removes the pods of each job that would keep them. It can be changed in a live job."""
+    keeping = {
+        pod.workload.source.number: pod.workload.source
+        for pods in scope.source.collection.members.values()
+        for pod in pods[:1]
+        if pod.workload and pod.workload.keeps_pods
+    }
+    for job in keeping.values():
+        stated = job.spec.mapping()
+        if job.kind == "RayJob" and not (stated.get("deletionStrategy") or stated.get("deletionPolicy")):
+            what, edit = "shutdownAfterJobFinishes", assign(job.spec, "shutdownAfterJobFinishes", True)
+        elif job.group == "kubeflow.org":
+            keys = ("cleanPodPolicy",) if "cleanPodPolicy" in stated else ("runPolicy", "cleanPodPolicy")
+            what, edit = "cleanPodPolicy", assign(job.spec, keys, "Running")
+        else:
+            continue
+        value = "true" if job.kind == "RayJob" else "Running"
+        yield switch(f"set {what} of {job.kind} {job.full_name} to {value}", Risk.WORKLOAD, edit)
+
+
 def blockers(scope: Scope) -> Iterator[Setting]:
     """Yield the deletion of other gangs that hold resources and do not finish."""
     bound = scope.cluster.pods_by_gang()
