@@ -13,9 +13,12 @@ def main() -> None:
     atexit.register(_exit_without_teardown, status)  # registered first, so it runs last
     # Nothing here uses BLAS threads, and they would spin on the other cores after numpy is imported.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
+    if sys.platform == "linux":
+        sys.setdlopenflags(os.RTLD_LAZY)  # OR-Tools has far more symbols than a run calls
     gc.disable()
-    from gangproof import _deferred_pandas, cli
+    from gangproof import _deferred_dataclasses, _deferred_pandas, cli
 
+    _deferred_dataclasses.install()
     _deferred_pandas.install()
     gc.enable()
     try:

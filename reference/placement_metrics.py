@@ -10,7 +10,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from fractions import Fraction
@@ -107,25 +106,24 @@ def _fragmentation(
     gpu = gpu_resource(cluster.nodes)
     if gpu is None:
         return None, None
-    asked: dict[str, Counter[int]] = {}
+    asked: dict[str, list[int]] = {}
     for pod in cluster.running:
-        asked.setdefault(pod.node, Counter())[pod.resources.amount(gpu)] += 1
+        asked.setdefault(pod.node, []).append(pod.resources.amount(gpu))
     groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
     for a in placement.assignments:
-        one = groups[a.application, a.task_group].pod_resource.amount(gpu)
-        asked.setdefault(a.node, Counter())[one] += a.count
+        asked.setdefault(a.node, []).extend([groups[a.application, a.task_group].pod_resource.amount(gpu)] * a.count)
     fragmentation = Fragmentation(pod_classes(groups.values()), gpu)
     idle = 0
     for node in cluster.nodes:
-        devices = _devices(node, gpu, asked.get(node.name, Counter()))
+        devices = _devices(node, gpu, asked.get(node.name, []))
         idle += sum(devices)
         fragmentation.update(node, node.available - node.counted(total(held.get(node.name, ()))), devices)
     return (Fraction(fragmentation.sum, fragmentation.pods) if fragmentation.pods else None), idle
 
 
-def _devices(node: Node, gpu: str, asked: Counter[int]) -> list[int]:
+def _devices(node: Node, gpu: str, asked: list[int]) -> list[int]:
     """Return the free part of each device, assigning the largest requests first."""
     devices = Devices(node.available.amount(gpu))
-    for amount in sorted(asked.elements(), reverse=True):
+    for amount in sorted(filter(None, asked), reverse=True):
         devices.take(min(amount, sum(devices.free)))
     return devices.free

@@ -15,7 +15,6 @@ from gangproof.analysis.verification import Question, Result, Verdict, Verificat
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
 from gangproof.fixes import Fixes
-from gangproof.fixes.search import fixes_of
 from gangproof.remedies.scope import is_small
 from gangproof.review.advisories import Advisory, advisories
 from gangproof.review.checks import Check
@@ -176,6 +175,8 @@ def with_fixes(
         if not is_small(subject.question) or not any(each.result.violations for each in review.checks):
             return review
         time_limit = min(time_limit, QUICK_FIX_SECONDS)
+    from gangproof.fixes.search import fixes_of
+
     try:
         source = Source.read(subject.inputs, subject.system)
         known = [each.result for each in review.checks if each.cluster == source.cluster]

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof.api.inputs import is_ray_input
-from gangproof.editing.source import Source
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from gangproof.systems import release_of
 from gangproof.systems.releases import Release
@@ -20,6 +19,7 @@ from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 
 if TYPE_CHECKING:
+    from gangproof.editing.source import Source
     from reference.schedulers.ray import SchedulingRequest
 
 

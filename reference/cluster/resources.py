@@ -78,7 +78,7 @@ class Resources(Mapping[str, int]):
         return self._plus(other, 1) if self._amounts else other
 
     def __sub__(self, other: Resources) -> Resources:
-        return self._plus(other, -1)
+        return self._plus(other, -1) if other._amounts else self
 
     def _plus(self, other: Resources, sign: int) -> Resources:
         """This is a hot path, so it skips validation, and sorts only if a name is added."""
@@ -139,7 +139,7 @@ def total(amounts: Iterable[Resources]) -> Resources:
     for each in amounts:
         for name, amount in each.items():
             result[name] = result.get(name, 0) + amount
-    return Resources(result)
+    return _unchecked(dict(sorted(result.items()))) if result else NOTHING
 
 
 def dominant_share(used: Mapping[str, int], capacity: Mapping[str, int]) -> Fraction:

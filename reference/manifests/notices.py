@@ -46,7 +46,7 @@ class _Places(Mapping[tuple[PlaceOf, str], Place]):
     """Looks up a line only on request, because that is slow in a large file."""
 
     def __init__(self, fields: Mapping[tuple[PlaceOf, str], Field]) -> None:
-        self._fields = {key: replace(field, value=None) for key, field in fields.items()}
+        self._fields = {key: Field(field.document, field.path, None) for key, field in fields.items()}
 
     def __getitem__(self, key: tuple[PlaceOf, str]) -> Place:
         at = self._fields[key].warning("")

@@ -24,9 +24,11 @@ _PATTERNS: Final = {
 
 def recognised(container: Any) -> list[Command]:
     """Return the kinds that the container's command and arguments contain."""
-    parts = (container.get(key) for key in ("command", "args")) if type(container) is dict else ()
+    if type(container) is not dict or not ("command" in container or "args" in container):
+        return []
+    parts = container.get("command"), container.get("args")
     text = " ".join(str(word) for part in parts if type(part) is list for word in part)
-    return [kind for kind, pattern in _PATTERNS.items() if pattern.search(text)] if text else []
+    return [kind for kind, pattern in _PATTERNS.items() if pattern.search(text)]
 
 
 def stand_in(container: Any) -> dict[str, list[str]]:

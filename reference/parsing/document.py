@@ -23,6 +23,7 @@ T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
 
 _ONLY_DICT: Final[frozenset[type]] = frozenset({dict})
+_ONLY_TEXT: Final[frozenset[type]] = frozenset({str})
 _SECRET_KEYS: Final = frozenset({"env", "envVars", "args", "arguments", "command", "stringData"})
 _VARIABLE: Final = re.compile(
     r"\$[{(]?[A-Za-z_]|<[A-Za-z_%#][^<>]*>|\{[{%A-Za-z_]|[%@]\(?[A-Za-z_]|__[A-Z]"
@@ -190,12 +191,12 @@ class Field:
 
     def need(self, key: str, expected: str) -> Field:
         """Return the required member ``key``."""
-        found = self.get(key)
-        if found is None:
+        value = (self.value if type(self.value) is dict else self.mapping()).get(key)
+        if value is None:
             error = self.child(key, None).error(expected, "nothing")
             error.message = f"required field is missing (expected {expected})"
             raise error
-        return found
+        return Field(self.document, self.path + (key,), value)  # noqa: RUF005 - faster
 
     def optional(self, key: str, read: Callable[[Field], T], default: T) -> T:
         """Apply ``read`` to the member ``key``, or return ``default`` if it is absent or null."""
@@ -254,10 +255,10 @@ class Field:
 
     def string_map(self) -> dict[str, str]:
         """Return the value as a mapping of strings. Null becomes the empty string."""
-        return {
-            key: value if type(value) is str else "" if value is None else self.child(key, value).string()
-            for key, value in self.mapping().items()
-        }
+        stated = self.mapping()
+        if _ONLY_TEXT.issuperset(map(type, stated.values())):
+            return stated.copy()  # type: ignore[return-value]
+        return {key: "" if value is None else self.child(key, value).string() for key, value in stated.items()}
 
     def boolean(self) -> bool:
         """Return the value as a boolean."""

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from reference.cluster import Application, Cluster, Eviction, EvictionRule, Placement, Resources, RunningPod
+from reference.cluster import NOTHING, Application, Cluster, Eviction, EvictionRule, Placement, Resources, RunningPod
 from reference.cluster.status import remainder
 from reference.validate.gangs import Fault
 
@@ -49,10 +49,10 @@ def after_evictions(cluster: Cluster, placement: Placement) -> Cluster:
     victims = {each.victim for each in placement.evictions}
     if not victims:
         return cluster
-    occupied = {node.name: Counter(node.occupied) for node in cluster.nodes}
+    freed: dict[str, Resources] = {}
     for pod in cluster.foreign:
         if pod.name in victims:
-            occupied[pod.node].subtract(pod.resources)
+            freed[pod.node] = freed.get(pod.node, NOTHING) + pod.resources
     lost: dict[str, Counter[str]] = {}
     for pod in cluster.running:
         if pod.name in victims:
@@ -64,7 +64,7 @@ def after_evictions(cluster: Cluster, placement: Placement) -> Cluster:
     ]
     return replace(
         cluster,
-        nodes=tuple(replace(node, occupied=Resources(occupied[node.name])) for node in cluster.nodes),
+        nodes=tuple(replace(n, occupied=n.occupied - freed[n.name]) if n.name in freed else n for n in cluster.nodes),
         applications=tuple(
             _regrown(_repinned(a, whole[a.name], staying), whole[a.name], lost[a.name]) if a.name in whole else a
             for a in cluster.applications

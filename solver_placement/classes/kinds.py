@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Callable, Hashable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from reference.cluster import PODS, Application, Cluster, Node, TaskGroup, Topology
+from reference.cluster import PODS, Application, Cluster, Node, Resources, TaskGroup, Topology, total
 from reference.cluster.node import DEVICE
 from solver_placement.classes.arrange import loads
 from solver_placement.classes.options import ladder
@@ -63,18 +62,18 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
     asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
     if cluster.settings.kueue:
         asked |= {key for flavor in cluster.settings.kueue.flavors for key, _ in flavor.node_labels}
-    used_on: dict[str, Counter[str]] = {node.name: Counter() for node in cluster.nodes}
+    used_on: dict[str, list[Resources]] = {node.name: [] for node in cluster.nodes}
     shares: dict[str, dict[str, list[int]]] = {node.name: {name: [] for name in node.devices} for node in cluster.nodes}
     for pod in cluster.running:
         if pod.name in detail.lifted:
             continue
-        used_on[pod.node].update(pod.resources)
+        used_on[pod.node].append(pod.resources)
         for name, held in shares[pod.node].items():
             if 0 < (amount := pod.resources.amount(name)) < DEVICE:
                 held.append(amount)
     alike: dict[object, tuple[NodeKind, list[str]]] = {}
     for node in sorted(cluster.nodes, key=lambda n: n.name):
-        free = _free(node, used_on[node.name])
+        free = _free(node, total(used_on[node.name]))
         labels = frozenset((k, v) for k, v in node.labels.items() if k in asked)
         held_here = {name: tuple(sorted(held)) for name, held in shares[node.name].items()}
         crowded = [name for name, held in held_here.items() if held and _crowded(held, free.get(name) or 0)]
@@ -98,9 +97,9 @@ def _crowded(held: tuple[int, ...], free: int) -> bool:
     return loads(held, (free + sum(held)) // DEVICE, DEVICE) is None
 
 
-def _free(node: Node, used: Mapping[str, int]) -> Free:
+def _free(node: Node, used: Resources) -> Free:
     """Return the free amounts of ``node``. An overcommitted resource counts as 0."""
     available = node.available
-    free: dict[str, int | None] = {r: max(available.amount(r) - used.get(r, 0), 0) for r in node.capacity}
+    free: dict[str, int | None] = {r: max(available.amount(r) - used.amount(r), 0) for r in node.capacity}
     free.setdefault(PODS, None)
     return free

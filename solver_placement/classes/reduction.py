@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import functools
 import math
+import operator
 from collections import Counter
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -141,7 +142,9 @@ class _Space:
             if room > (most_room := LARGEST * 256):
                 message = f"the nodes have {room} units of {name} in all; at most {most_room} can be counted"
                 raise ProblemTooLarge(message)
-        self._rooms: dict[tuple[Constraints, Amounts], Amounts] = {}
+        self._sizes = [len(kind.names) for kind in kinds]
+        self._allowed = functools.cache(lambda constraints: [kind.node.admits(constraints) for kind in kinds])
+        self._rooms: dict[tuple[Constraints, Resources], tuple[Amounts, Amounts]] = {}
         self._inside: dict[frozenset[Domain], tuple[bool, ...]] = {}
 
     @staticmethod
@@ -161,13 +164,13 @@ class _Space:
 
     def rooms(self, part: Part) -> tuple[Amounts, Amounts]:
         """Return the request of a part's pods, and how many fit on one node of each kind."""
-        request, constraints = self.request(part.group.pod_resource), part.group.constraints
-        key = (constraints, request)
-        if (rooms := self._rooms.get(key)) is None:
-            rooms = self._rooms[key] = tuple(
-                min(_fit(request, c), room_alone(request, d)) if kind.node.admits(constraints) else 0
-                for kind, c, d in zip(self.kinds, self.capacity, self.devices, strict=True)
-            )
+        asked, constraints = part.group.pod_resource, part.group.constraints
+        if (constraints, asked) not in self._rooms:
+            request = self.request(asked)
+            kinds = zip(self._allowed(constraints), self.capacity, self.devices, strict=True)
+            fits = tuple(min(_fit(request, c), room_alone(request, d)) if allowed else 0 for allowed, c, d in kinds)
+            self._rooms[constraints, asked] = request, fits
+        request, rooms = self._rooms[constraints, asked]
         if part.within:
             if (inside := self._inside.get(part.within)) is None:
                 inside = self._inside[part.within] = tuple(
@@ -180,7 +183,8 @@ class _Space:
     def has_room(self, part: Part) -> bool:
         """Return whether the nodes can hold the part on its own."""
         _, rooms = self.rooms(part)
-        return sum(room * len(kind.names) for room, kind in zip(rooms, self.kinds, strict=True)) >= part.count
+        room: int = sum(map(operator.mul, rooms, self._sizes))
+        return room >= part.count
 
 
 Pieces = dict[Form, list[tuple[Piece, ...]]]

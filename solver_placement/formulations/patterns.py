@@ -5,12 +5,13 @@ This model has no symmetry. Surplus pods are allowed, so maximal patterns suffic
 
 from __future__ import annotations
 
-import operator
 from collections.abc import Sequence
 
+import numpy as np
 from ortools.sat.python import cp_model
 
 from solver_placement.classes.arrange import GaveUp
+from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import NodeClass, Packing, Pattern, Problem, packing_of
 from solver_placement.engine import set_hint
 from solver_placement.formulations.cpsat import LinearExpr, add_gangs, demand_of, weight_of
@@ -27,37 +28,38 @@ def maximal_patterns(problem: Problem, node: NodeClass, most: int) -> list[Patte
     # Large pods first narrow the tree early.
     classes.sort(key=lambda t: (node.fits[t], problem.pods[t].request))
     by_device = any(node.devices)
-    smallest_first = [(i, node.fits[t], problem.pods[t].request) for i, t in enumerate(classes)][::-1]
-    level: list[tuple[tuple[int, ...], tuple[int, ...]]] = [((), node.free)]
+    counts, free = np.zeros((1, len(classes)), np.int64), np.array([node.free], np.int64)
 
-    def fit(counts: Sequence[int]) -> bool:
-        return bool(problem.arranged(node, list(zip(classes, counts, strict=False))))
+    def room(i: int, limit: int) -> Numbers:
+        """Return how many more pods of the i-th class each partial pattern takes, up to ``limit``."""
+        request = np.array(problem.pods[classes[i]].request, np.int64)
+        found: Numbers = (free[:, request > 0] // request[request > 0]).min(axis=1, initial=limit)
+        found = np.minimum(found, node.fits[classes[i]] - counts[:, i])
+        for row in np.flatnonzero(found) if by_device else ():
+            held = dict(zip(classes, counts[row].tolist(), strict=True))
+            while found[row] and not fit(held | {classes[i]: int(counts[row, i] + found[row])}):
+                found[row] -= 1
+        return found
 
-    def is_maximal(counts: tuple[int, ...], free: tuple[int, ...]) -> bool:
-        for i, limit, request in smallest_first:
-            if counts[i] < limit and all(map(operator.le, request, free)):
-                if not by_device or fit((*counts[:i], counts[i] + 1, *counts[i + 1 :])):
-                    return False
-        return True
+    def fit(held: dict[int, int]) -> bool:
+        return bool(problem.arranged(node, list(held.items())))
 
     try:
         for i, t in enumerate(classes):
-            most -= len(level)
-            request, parents, level = problem.pods[t].request, level, []
-            asked = [(r, amount) for r, amount in enumerate(request) if amount]
-            for counts, free in parents:
-                room = min([free[r] // amount for r, amount in asked])
-                for k in range(min(room, node.fits[t]), -1, -1):
-                    more = (*counts, k)
-                    if not by_device or fit(more):
-                        left = tuple([f - a * k for a, f in zip(request, free, strict=True)]) if k else free
-                        level.append((more, left))
-                    if len(level) * (len(classes) - i) > most:  # no later level is smaller
-                        return None
-        maximal = [counts for counts, free in level if is_maximal(counts, free)]
+            most -= len(counts)
+            children = room(i, node.fits[t]) + 1
+            if sum(children.tolist()) * (len(classes) - i) > most:  # no later level is smaller
+                return None
+            parents = np.repeat(np.arange(len(counts)), children)
+            added = (np.cumsum(children) - 1)[parents] - np.arange(len(parents))  # from the most down to 0
+            counts, free = counts[parents], free[parents] - np.outer(added, problem.pods[t].request)
+            counts[:, i] = added
+        for i in reversed(range(len(classes))):
+            is_full = room(i, 1) == 0
+            counts, free = counts[is_full], free[is_full]
     except GaveUp:
         return None
-    return [tuple(sorted((t, k) for t, k in zip(classes, counts, strict=True) if k)) for counts in maximal]
+    return [tuple(sorted((t, k) for t, k in zip(classes, row, strict=True) if k)) for row in counts.tolist()]
 
 
 def all_patterns(problem: Problem, most: int = 20_000) -> list[list[Pattern]] | None:

@@ -10,7 +10,7 @@ from gangproof.analysis.verification.results import Violation
 from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
 from reference.cluster.amounts import resource_name, show
 from reference.errors import sample
-from reference.schedulers.yunikorn.current.users import UserGroupManager
+from reference.schedulers.yunikorn.users import UserGroupManager
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,7 +15,7 @@ from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
 from reference.manifests.core.pods import Pod, PodState, template_pod
-from reference.manifests.core.templates import at, merged, patched, text_at
+from reference.manifests.core.templates import at, merged, patched, section, text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS, with_schedule
 from reference.parsing.document import Field, ManifestError
@@ -205,7 +205,7 @@ def _role(pod: Pod, workload: Workload) -> str:
     def rank(each: PodSet) -> tuple[bool, int]:
         return text_at(each.template, "metadata", "name") == pod.name, len(each.selector)
 
-    return max(matching, key=rank).name if matching else ""
+    return (max(matching, key=rank) if matching[1:] else matching[0]).name if matching else ""
 
 
 def _matches(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
@@ -271,12 +271,12 @@ class _Owners:
 
 
 def _controller(obj: Field) -> _Owner | None:
-    match obj.value:
-        case {"metadata": {"ownerReferences": [{"kind": str(kind), "name": str(name)}]}} if kind and name:
+    match obj.peek("metadata", "ownerReferences"):
+        case [{"kind": str(kind), "name": str(name)}] if kind and name:
             return kind, name
-    references = obj.need("metadata", "metadata").list_of("ownerReferences")
-    if not references:
-        return None
+        case None | []:
+            return None
+    references = section(obj, "metadata").list_of("ownerReferences")
     owner = next((each for each in references if each.mapping().get("controller")), references[0])
     return owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()
 

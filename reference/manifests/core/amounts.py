@@ -27,8 +27,7 @@ def kubernetes_resources(field: Field | None, *, is_limit: bool = False) -> Reso
     if field is None:
         return NOTHING
     stated = field.mapping("a mapping of resources to quantities")
-    texts = tuple((name, text) for name, text in stated.items() if type(text) is str)
-    if len(texts) == len(stated) and (known := _plain(texts)) is not None:
+    if set(map(type, stated.values())) <= {str} and (known := _plain(tuple(stated.items()))) is not None:
         return known
     amounts: dict[str, int] = {}
     for name, quantity in field.members():
@@ -51,4 +50,6 @@ def _plain(stated: tuple[tuple[str, str], ...]) -> Resources | None:
 
 def largest(first: Resources, second: Resources) -> Resources:
     """Return the larger amount of each resource."""
+    if not first and min(second.values(), default=0) >= 0:
+        return second
     return Resources({name: max(first.amount(name), second.amount(name)) for name in {*first, *second}})

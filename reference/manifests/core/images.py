@@ -15,10 +15,6 @@ _IMAGES: Final = {
     "kubernetes": r"(?P<repository>kube-scheduler(?:-amd64|-arm64)?):",
 }
 """By system. A mirror changes the registry and the path, but keeps the end of the name."""
-_PATTERNS: Final = {
-    system: re.compile(rf"(?:^|/){pattern}(?P<tag>\w[\w.-]{{0,127}})(?:@\w+:\w+)?$")
-    for system, pattern in _IMAGES.items()
-}
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,7 +30,7 @@ class SchedulerImage:
 def scheduler_image(image: object) -> SchedulerImage | None:
     """Return the scheduler that an image contains, or None for any other image."""
     if isinstance(image, str) and ("scheduler" in image or "kueue" in image):
-        for system, pattern in _PATTERNS.items():
-            if found := pattern.search(image):
+        for system, pattern in _IMAGES.items():
+            if found := re.search(rf"(?:^|/){pattern}(?P<tag>\w[\w.-]{{0,127}})(?:@\w+:\w+)?$", image):
                 return SchedulerImage(system, found["repository"], found.groupdict().get("prefix", ""), found["tag"])
     return None

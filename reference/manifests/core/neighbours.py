@@ -28,6 +28,8 @@ def read_neighbours(
 ) -> InterPodConstraints:
     """Read the ``members`` of a pod spec or a task group. Host ports are read by ``read_host_ports``."""
     own = {**labels, NAMESPACE: namespace}
+    if not members:
+        return InterPodConstraints(tuple(sorted(own.items())))
     known = namespaces or {namespace: {NAMESPACE_NAME: namespace}}
     affinity, spread = members.get("affinity"), members.get("topologySpreadConstraints")
     required: dict[int, list[PodAffinityTerm]] = {1: [], -1: []}

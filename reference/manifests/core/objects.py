@@ -116,15 +116,22 @@ class Object:
     @property
     def name(self) -> str:
         """``metadata.name``, or ``generateName`` and the object's number."""
-        name = self.field.peek("metadata", "name")
-        return name if type(name) is str and name else object_name(self.metadata, self.number)
+        return self._stated("name") or object_name(self.metadata, self.number)
 
     @property
     def namespace(self) -> str:
         """Its namespace. The API server drops that of a cluster-scoped object, which Helm and kustomize often set."""
         if self.kind in _CLUSTER_SCOPED:
             return "default"
-        return text_at(self.field, "metadata", "namespace") or namespace_of(self.metadata)
+        return self._stated("namespace") or namespace_of(self.metadata)
+
+    def _stated(self, key: str) -> str:
+        """Return a text of the metadata quickly. Anything unusual is left to a reader that can report it."""
+        try:
+            text = self.field.value["metadata"][key]  # type: ignore[index]
+        except (KeyError, TypeError):
+            return ""
+        return text if type(text) is str else ""
 
     @property
     def full_name(self) -> str:

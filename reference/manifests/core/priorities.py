@@ -46,6 +46,8 @@ class Priorities:
 
     def of(self, spec: Field) -> int | None:
         """Return the priority that a spec states by number or by class, if any."""
+        if type(value := spec.mapping().get("priority")) is int and abs(value) <= _LARGEST:
+            return value
         stated = spec.get("priority")
         if stated is not None:
             return number(stated)

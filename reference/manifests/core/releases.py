@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import re
 
 from reference.manifests.core.images import scheduler_image
@@ -22,13 +21,15 @@ def running_tag(index: Index, system: str) -> str:
     """
     found: list[tuple[int, int, str]] = []
     for obj in (*index.of(CORE, "Pod"), *index.of("apps", "Deployment", "StatefulSet")):
-        with contextlib.suppress(ManifestError):  # the object's own reader reports it
-            path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
+        path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
+        try:
             containers = obj.field.peek(*path, "containers")
             for each in containers if isinstance(containers, list) else ():
                 image = scheduler_image(each.get("image")) if isinstance(each, dict) else None
                 if image and image.system == system and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
                     found.append((1 if obj.field.peek(*path, "nodeName") is None else 0, obj.created or 0, image.tag))
+        except ManifestError:
+            continue  # the object's own reader reports it
     for labels in (each.labels().raw for each in index.of(CORE, "ConfigMap") if system and system in each.name):
         if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
             found.append((2, 0, version))

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Hashable, Sequence
+from dataclasses import dataclass, fields, replace
 from functools import cached_property
+from operator import attrgetter
 from typing import Final
 
 import msgspec
@@ -30,7 +31,8 @@ from reference.manifests.core.requests import CONTAINER_STATUSES, effective_requ
 from reference.parsing.document import Field, ManifestError
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
-_RULES: Final = ("affinity", "topologySpreadConstraints")
+_rules_of: Final = attrgetter(*(each.name for each in fields(InterPodConstraints) if each.name != "labels"))
+_RULES: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,7 +65,6 @@ class Shapes:
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
         self._constraints: dict[bytes, Constraints] = {}
         self._neighbours: dict[bytes, InterPodConstraints] = {}
-        self._reduced: dict[InterPodConstraints, InterPodConstraints] = {}
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
@@ -85,17 +86,17 @@ class Shapes:
         labels = texts(template.get("metadata"), "labels").raw
         return self._read(template.need("spec", "the spec of the pods"), None, labels, namespace)
 
-    def key(self, pod: Pod) -> Shape:
+    def key(self, pod: Pod) -> Hashable:
         """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
         shape = self.of(pod)
-        if (own := shape.neighbours) not in self._reduced:
-            self._reduced[own] = replace(own, labels=tuple(pair for pair in own.labels if pair[0] in self._selected))
-        return Shape(shape.request, shape.constraints, self._reduced[own], shape.priority)
+        labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected) if self._selected else ()
+        return shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
 
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
         shape = self.of(pods[0])
-        labels = set(shape.neighbours.labels).intersection(*(self.of(pod).neighbours.labels for pod in pods))
+        others = (each for pod in pods if (each := self.of(pod).neighbours.labels) is not shape.neighbours.labels)
+        labels = set(shape.neighbours.labels).intersection(*others)
         if len(labels) == len(shape.neighbours.labels):
             return shape
         return replace(shape, neighbours=replace(shape.neighbours, labels=tuple(sorted(labels))))
@@ -123,7 +124,7 @@ class Shapes:
         between_pods = affinity.get("podAffinity"), affinity.get("podAntiAffinity"), raw.get(_RULES[1])
         key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:
-            members = {name: member for name in _RULES if (member := spec.get(name)) is not None}
+            members = {name: member for name in _RULES if name in raw and (member := spec.get(name)) is not None}
             rules = read_neighbours(members, labels, namespace, self.namespaces)
             self._neighbours[key] = replace(rules, host_ports=ports) if ports else rules
         return Shape(request, constraints, self._neighbours[key], self._priorities.of(spec))

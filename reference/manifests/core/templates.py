@@ -37,7 +37,7 @@ def merged(field: Field, patch: Mapping[str, object]) -> Field:
     """Apply a strategic merge patch: mappings merge, lists of named items merge by name, other values replace."""
     result = dict(field.mapping())
     for key, value in patch.items():
-        old = field.get(key)
+        old = field.get(key) if key in result and isinstance(value, (dict, list)) else None
         if old is not None and isinstance(value, dict):
             result[key] = merged(old, value).value
         elif old is not None and isinstance(value, list) and all(isinstance(v, dict) and "name" in v for v in value):
@@ -61,7 +61,9 @@ def with_labels(template: Field, labels: Mapping[str, str], **defaults: str) -> 
     """Return a template with more labels. ``defaults`` fill the fields of its spec that are empty."""
     spec = template.need("spec", "the spec of the pods")
     unset = {key: value for key, value in defaults.items() if value and not text_at(spec, key)}
-    return merged(template, {"metadata": {"labels": dict(labels)}, "spec": unset})
+    metadata = section(template, "metadata")
+    labelled = {**metadata.mapping(), "labels": {**section(metadata, "labels").mapping(), **labels}}
+    return patched(template, metadata=labelled, spec={**spec.mapping(), **unset})
 
 
 def pod_template(owner: Field, labels: Mapping[str, str] | None = None, **defaults: str) -> Field:

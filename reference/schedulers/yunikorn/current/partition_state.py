@@ -29,9 +29,9 @@ from reference.schedulers.yunikorn.current.messages import (
 )
 from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig, QueueState, build
 from reference.schedulers.yunikorn.current.states import TRANSITIONS, ApplicationEvent, ApplicationState
-from reference.schedulers.yunikorn.current.users import UserGroupManager
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import NodeOrder
+from reference.schedulers.yunikorn.users import UserGroupManager
 
 RequestId = tuple[str, str]
 """Application and key."""

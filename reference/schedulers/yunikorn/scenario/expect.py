@@ -18,7 +18,7 @@ from reference.cluster import NOTHING, Resources
 from reference.parsing.document import Field, only_keys
 from reference.schedulers.yunikorn.current import Application, Partition, PlaceholderData
 from reference.schedulers.yunikorn.current.queue import QueueState
-from reference.schedulers.yunikorn.current.users import Tracker
+from reference.schedulers.yunikorn.users import Tracker
 
 Found = list[tuple[str, object, object]]
 """Comparisons as (label, expected, actual)."""
