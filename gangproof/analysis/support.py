@@ -179,7 +179,8 @@ class Support:
         for each in self._about(name):
             is_unfiltered = each.subject == "plugin predicates" and reason.code is ReasonCode.NO_NODE_FITS
             may_pass = each.subject == "plugin sla" and reason.code in _NOT_ENQUEUED
-            if is_unfiltered or may_pass or each.subject == "release admits":
+            is_misplaced = each.subject == "volume reservation" and not is_hopeless
+            if is_unfiltered or may_pass or is_misplaced or each.subject == "release admits":
                 return each.text
         selectors = [
             t.selector for group in self._gangs[name].definition.task_groups for t in group.neighbours.affinity

@@ -78,11 +78,12 @@ def release_of(system: str, tag: str) -> Release | None:
 
 
 def installation_caveats(cluster: Cluster, policy: str, schedule: Callable[[], Placement]) -> tuple[Caveat, ...]:
-    """Return what the running release and the node autoscaler mean for the gangs, under the cluster's own policy."""
+    """Return what the real scheduler and the node autoscaler mean for the gangs, under the cluster's own policy."""
     releases, prediction = releases_of(cluster.system), Prediction(cluster, schedule)
     if releases is None or policy != default_policy(cluster):
         return ()
-    return (*releases.caveats(prediction), *autoscaler_caveats(prediction))
+    own = pkgutil.resolve_name(name)(cluster) if (name := PROFILES[cluster.system].caveats) else ()
+    return (*releases.caveats(prediction), *autoscaler_caveats(prediction), *own)
 
 
 def run_scheduler(

@@ -31,3 +31,5 @@ class Profile:
     """Its ``Policy``, unless ``policy`` is registered already."""
     releases: str = ""
     """Its ``Releases``: the modelled one, and how others differ from it."""
+    caveats: str = ""
+    """A function of a cluster that yields what the real scheduler may do to a gang there, and the model does not."""

@@ -141,8 +141,9 @@ def _apply_volumes(collection: Collection, pods: Sequence[Pod], *, restricts_nod
     for pod in pods if index.of(*CLAIM) else ():
         if pod.is_waiting:
             pod.hold = pod.hold or unusable_claim(pod.source, pod.namespace, index)
-            pod.source = with_volumes(pod.source, pod.namespace, index, restricts_nodes=restricts_nodes)
-            pod.spec = pod.source.need("spec", "the pod's spec")
+            source = with_volumes(pod.source, pod.namespace, index, restricts_nodes=restricts_nodes)
+            if source is not pod.source:
+                pod.source, pod.spec, pod.stated_spec = source, source.need("spec", "the pod's spec"), pod.spec
 
 
 def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:

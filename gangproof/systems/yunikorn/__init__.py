@@ -11,4 +11,5 @@ PROFILE = Profile(
     scheduler="gangproof.systems.yunikorn.dynamics:YuniKornScheduler",
     races="gangproof.systems.yunikorn.placeholders.analysis:Placeholders",
     releases="gangproof.systems.yunikorn.releases:RELEASES",
+    caveats="gangproof.systems.yunikorn.volumes:reservation_caveats",
 )

@@ -6,6 +6,7 @@ import enum
 from dataclasses import dataclass
 from typing import Final
 
+from reference.cluster.node import Constraints
 from reference.cluster.resources import MEMORY, VCORE, Resources
 
 
@@ -46,6 +47,16 @@ class UndersizedGroup:
 
 
 @dataclass(frozen=True, slots=True)
+class ZonalPods:
+    """Waiting pods whose volumes limit their nodes. Those limits apply when one ``binds``, not when it ``reserves``."""
+
+    gang: str
+    count: int
+    binds: Constraints
+    reserves: Constraints
+
+
+@dataclass(frozen=True, slots=True)
 class YuniKornSettings:
     """The defaults are those of a stock installation."""
 
@@ -61,3 +72,4 @@ class YuniKornSettings:
     """The latest timestamp of the input in microseconds since 1970. Placeholder timers have run until then."""
     without_placeholders: tuple[str, ...] = ()
     """The gangs that are scheduled pod by pod, after a Soft timeout or because a quota refuses a placeholder."""
+    zonal_pods: tuple[ZonalPods, ...] = ()

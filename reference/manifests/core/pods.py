@@ -90,6 +90,8 @@ class Pod:
     """Whether its Deployment has pods of several revisions, or more pods than replicas."""
     has_failing_peer: bool = False
     """Whether a pod of its gang has a ``failure``, or is lost and may be needed."""
+    stated_spec: Field | None = field(default=None, kw_only=True)
+    """Its spec before its volumes were applied, if they changed it."""
     has_missing_peer: bool = False
     """Whether its workload has fewer pods than it needs, and the others are not known to come."""
 

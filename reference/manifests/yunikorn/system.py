@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Caveat
-from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, ZonalPods
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
+from reference.manifests.core.constraints import read_constraints
 from reference.manifests.core.pods import Pod
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.yunikorn.admission import AdmissionController
@@ -68,9 +69,19 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         undersized=(*from_pods.undersized, *from_dump.undersized),
         required_nodes=tuple((from_pods.required_nodes | from_dump.required_nodes).items()),
         without_placeholders=tuple(from_pods.without_placeholders),
+        zonal_pods=tuple(_zonal_pods(builder)),
     )
     if builder.system or pods:
         builder.settings = replace(builder.settings, yunikorn=settings)
+
+
+def _zonal_pods(builder: ClusterBuilder) -> Iterator[ZonalPods]:
+    for gang, pods in builder.collection.members.items():
+        for pod in pods:
+            if pod.stated_spec is not None and pod.is_waiting:
+                binds, reserves = builder.shapes.of(pod).constraints, read_constraints(pod.stated_spec, builder.notices)
+                if binds != reserves:
+                    yield ZonalPods(gang, pod.count, binds, reserves)
 
 
 YUNIKORN: Final = QueueSystem(

@@ -24,7 +24,6 @@ DELAY_MS = 45_000
 
 OTHER_TIMES = {
     ("kubernetes", 196): "the model tries a waiting gang after every change, and kube-scheduler after some",
-    ("volcano", 27): "without the action enqueue, the model forgets that a PodGroup is Inqueue",
 }
 
 
