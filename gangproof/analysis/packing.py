@@ -11,12 +11,12 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.analysis.verification.runs import Runs, cause_of
-from reference.cluster import Application, ReasonCode, Settings, TaskGroup
+from reference.cluster import Application, ReasonCode, Settings
 from reference.cluster.controller import Needs
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import remainder
 from reference.dynamics import Model, State
-from reference.dynamics.workloads import SPARK
+from reference.dynamics.workloads import group_name, with_minimum
 
 _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
 _SOLVER_SECONDS: Final = 2.0  # float: seconds
@@ -64,15 +64,12 @@ def _missing_pods(model: Model, before: State, after: State, name: str, needs: N
         return None
     has_one = any(not pod.is_placeholder and workload.is_essential(pod) for pod in before.pods_of(name))
 
-    def needed(app: Application, group: TaskGroup) -> TaskGroup:
-        nonlocal has_one
-        least = group.max_pods if needs is Needs.ALL_PODS and workload.kind != SPARK else group.min_member
-        if workload.is_essential(group):
-            least, has_one = max(least * app.is_gang, not has_one), True
-        label = f"{app.name}/{group.name}" if apps[1:] else group.name
-        return replace(group, name=label, min_member=least, size=group.max_pods if least < group.max_pods else None)
-
-    groups = tuple(needed(app, group) for app in apps for group in app.task_groups)
+    stated = [(app, group) for app in apps for group in app.task_groups]
+    needed = workload.needed((group for _, group in stated), needs, has_essential=has_one)
+    groups = []
+    for (app, group), own in zip(stated, needed, strict=True):
+        own = with_minimum(own, max(own.min_member, group.min_member * app.is_gang), own.max_pods)
+        groups.append(replace(own, name=group_name(len(apps), app.name, group.name)))
     first = replace(apps[0], composites=(), topology=(), min_members=None) if apps[1:] else apps[0]
     minimum = first.min_members or (None if any(group.min_member for group in groups) else 1)
-    return replace(first, task_groups=groups, min_members=minimum, weight=1)
+    return replace(first, task_groups=tuple(groups), min_members=minimum, weight=1)

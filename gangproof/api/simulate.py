@@ -22,7 +22,8 @@ from reference.cluster.edits import leaves
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.cluster.status import Lifetime
 from reference.errors import InputError, sample
-from reference.framework import Policy, PolicyLike, get_policy
+from reference.framework import Policy, PolicyLike, get_policy, policy_names
+from reference.framework.registry import is_external
 from reference.manifests import LoadResult
 from reference.parsing.files import find_files
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
@@ -81,8 +82,8 @@ def simulate_cluster(
         stand_in = stand_in_caveats(loaded.cluster, default_policy(loaded.cluster)) if policy is None else ()
         policy = default_policy(loaded.cluster) if policy is None else policy
         chosen = get_policy(policy)
-        has_flags = order != "fifo" or strict
-        is_live = not has_flags and _needs_model(
+        in_model = _with_flags(chosen, options, order, strict=strict)
+        is_live = in_model is not None and _needs_model(
             loaded.cluster, chosen, options, replays=trace is None and not given.generator.jobs
         )
         known = chosen.supported(options) - {Feature.COMPOSITE} if is_live else simulated_features(chosen, options)
@@ -101,8 +102,8 @@ def simulate_cluster(
     else:
         workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
     scheduler: OnlineScheduler
-    if is_live or (not has_flags and _adapter_differs(reduced, chosen, options, workload)):
-        analysis = Analysis(reduced if is_live else _without_waiting(reduced), policy, options)
+    if in_model and (is_live or _adapter_differs(reduced, chosen, options, workload)):
+        analysis = Analysis(reduced if is_live else _without_waiting(reduced), *in_model)
         if policy == default_policy(reduced) and not options:
             caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
         may_evict = analysis.rules is None or analysis.rules.evicts()
@@ -137,6 +138,19 @@ def simulate_cluster(
         head = {"policy": policy, "order": order, "strict": strict, "seed": seed}
         write_text(Path(log), (line + "\n" for line in lines(head, run.log)))
     return Simulated(run, reduced, policy, order, strict, seed, seconds, tuple(caveats), tuple(warnings))
+
+
+def _with_flags(
+    policy: Policy, options: Mapping[str, object] | None, order: str, *, strict: bool
+) -> tuple[str, Mapping[str, object] | None] | None:
+    """Return the policy and options that do in the model what the flags do in an adapter, or None if there are none."""
+    flags = {name for name, is_given in (("order", order != "fifo"), ("strict", strict)) if is_given}
+    if not flags:
+        return policy.name, options
+    name = policy.name + f"-by-{order}" * ("order" in flags)
+    if is_external(policy.name) or not flags <= policy.simulator_flags or name not in policy_names():
+        return None
+    return name, {"strict": strict, **(options or {})}
 
 
 def _needs_model(cluster: Cluster, policy: Policy, options: Mapping[str, object] | None, *, replays: bool) -> bool:

@@ -10,6 +10,7 @@ from dataclasses import replace
 from reference.cluster import Application, GangState, Reason, ReasonCode, RunningPod
 from reference.cluster.status import is_whole, remainder, required_pods, without_groups
 from reference.dynamics.state import Gang
+from reference.dynamics.workloads import with_minimum
 
 Labels = Mapping[str, Mapping[str, str]]
 """The labels of each node."""
@@ -99,12 +100,7 @@ def is_transient(hold: Reason) -> bool:
 
 def _resized(app: Application, sizes: Mapping[str, int]) -> Application:
     app = without_groups(app, [name for name, size in sizes.items() if not size])
-    groups = []
-    for group in app.task_groups:
-        size = sizes[group.name]
-        groups.append(
-            replace(group, min_member=min(group.min_member, size), size=size if size > group.min_member else None)
-        )
+    groups = [with_minimum(group, group.min_member, sizes[group.name]) for group in app.task_groups]
     minimum = min(app.min_members or 0, sum(sizes.values())) or (None if any(g.min_member for g in groups) else 1)
     return replace(app, task_groups=tuple(groups), min_members=minimum)
 

@@ -61,6 +61,19 @@ class Workload:
             return spark_role(pods) != "driver" and pods.name not in self.drivers
         return bool(self.kind) and (pods.name if isinstance(pods, TaskGroup) else pods.task_group) in _LAUNCHERS
 
+    def needed(self, groups: Iterable[TaskGroup], needs: Needs, *, has_essential: bool = False) -> list[TaskGroup]:
+        """Return its task groups, each with the minimum that the work ``needs``. One essential pod is enough."""
+        found = []
+        for group in groups:
+            if self.is_essential(group):
+                least, has_essential = int(not has_essential), True
+            elif needs is Needs.ALL_PODS or self.kind == SPARK:
+                least = group.max_pods
+            else:
+                least = group.min_member if self.kind or needs is Needs.MINIMUM else 0
+            found.append(with_minimum(group, least, group.max_pods))
+        return found
+
 
 @dataclass(slots=True)
 class _Members:
@@ -73,6 +86,16 @@ class _Members:
 def spark_role(pods: TaskGroup | RunningPod) -> str:
     """Return ``driver``, ``executor`` or the empty string."""
     return pods.neighbours.label_map.get("spark-role", "")
+
+
+def group_name(workload_gangs: int, gang: str, group: str) -> str:
+    """Return the name of a gang's task group among those of its whole workload."""
+    return group if workload_gangs == 1 else f"{gang}/{group}"
+
+
+def with_minimum(group: TaskGroup, minimum: int, size: int) -> TaskGroup:
+    """Return the task group with ``size`` pods, of which it needs at most ``minimum``."""
+    return replace(group, min_member=min(minimum, size), size=size if size > minimum else None)
 
 
 def is_spare(pod: RunningPod) -> bool:

@@ -9,16 +9,16 @@ from typing import Final
 
 from reference.cluster import Assignment, Cluster, Placement
 from reference.framework.online import Bound, Closed
-from reference.framework.options import check_names
+from reference.framework.options import check_names, parse_fields
 from reference.framework.policy import Policy
 from reference.schedulers.packing.heuristic import HeuristicScheduler, Order
 from reference.schedulers.packing.room import NodeRule
 from reference.schedulers.result import ScheduleResult
 
 
-def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO) -> Placement:
+def place(cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> Placement:
     """Place the gangs of ``cluster`` in the given ``order``. Ties go to the earlier submission."""
-    scheduler = HeuristicScheduler(cluster, rule, order)
+    scheduler = HeuristicScheduler(cluster, rule, order, strict=strict)
     for node in cluster.nodes:
         scheduler.add_node(node, 0)
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
@@ -49,14 +49,20 @@ HEURISTICS: Final[Mapping[str, Callable[[Cluster], Placement]]] = MappingProxyTy
 """The heuristics by name. A name without ``-by-size`` or ``-by-density`` takes gangs in submission order."""
 
 
+class _Options:
+    strict: bool
+
+
 def policy(name: str) -> Policy:
     """Return the registry entry of the heuristic called ``name``."""
 
-    def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
-        check_names(name, options)
-        return ScheduleResult(name, HEURISTICS[name](cluster))
-
     rule, _, order = name.partition("-by-")
+
+    def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
+        check_names(name, options, ["strict"])
+        chosen = parse_fields(_Options, options)
+        return ScheduleResult(name, place(cluster, NodeRule(rule), Order(order or "fifo"), **chosen))
+
     return Policy(
         name,
         schedule,

@@ -11,9 +11,9 @@ from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, Workload
 from reference.dynamics.pods import is_held
-from reference.dynamics.workloads import SPARK, is_spare
+from reference.dynamics.workloads import SPARK, group_name, is_spare, with_minimum
 from reference.simulation.chance import exponential_ms, stream
-from reference.simulation.schedulers.dynamics import DynamicsScheduler, group_name
+from reference.simulation.schedulers.dynamics import DynamicsScheduler
 from reference.simulation.workload import Job
 
 _TERMINATION_MS = 30_000
@@ -72,10 +72,9 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
         bound = Counter(pod.task_group for pod in gang.pods)
         for name, group in defined.items():
             if size := bound[name] + gang.waiting.get(name, 0) + gang.uncreated.get(name, 0):
-                least = size if workload.may_need is Needs.ALL_PODS else min(group.min_member, size)
-                least = min(least, bound[name]) if runs else least
-                label = group_name(len(gangs), gang.name, name)
-                groups.append(replace(group, name=label, min_member=least, size=None if least == size else size))
+                least = size if workload.may_need is Needs.ALL_PODS else group.min_member
+                own = with_minimum(group, min(least, bound[name]) if runs else least, size)
+                groups.append(replace(own, name=group_name(len(gangs), gang.name, name)))
     alike: dict[Resources, list[RunningPod]] = {}
     for pod in loose:
         alike.setdefault(Resources({n: a for n, a in pod.resources.items() if n != PODS}), []).append(pod)
@@ -92,19 +91,11 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
     minimum = min(max(total if runs else first.min_members or 0, total, 1), sum(group.max_pods for group in groups))
     # After evictions, a Spark job goes on with any one of its executors.
     has_executor = workload.kind == SPARK and any(workload.is_essential(g) and g.min_member for g in groups)
-    if workload.kind and (has_executor or not runs):  # the first pods and one essential pod
-        groups = [
-            _needed(workload, group, is_first=i == 0)
-            for is_essential in (False, True)
-            for i, group in enumerate(g for g in groups if workload.is_essential(g) is is_essential)
-        ]
-        minimum = sum(group.min_member for group in groups)
-    elif workload.may_need is Needs.ANY_POD and not runs:
-        groups, minimum = [replace(group, min_member=0, size=group.max_pods) for group in groups], 1
+    if has_executor or not runs:
+        groups = workload.needed(sorted(groups, key=workload.is_essential), workload.may_need)
+        if workload.kind == SPARK or workload.may_need is Needs.ANY_POD:
+            minimum = 1
+        elif workload.kind and first.min_members:  # the essential pod is outside the gang's minimum
+            minimum = min(first.min_members + 1, sum(group.max_pods for group in groups))
     extra = minimum if minimum > sum(group.min_member for group in groups) else None
     return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names
-
-
-def _needed(workload: Workload, group: TaskGroup, *, is_first: bool) -> TaskGroup:
-    least = int(is_first) if workload.is_essential(group) else group.max_pods
-    return replace(group, min_member=least, size=None if least == group.max_pods else group.max_pods)

@@ -14,17 +14,13 @@ from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
 from reference.dynamics.controllers import PAST_DEADLINE
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import refreshed
+from reference.dynamics.workloads import group_name
 from reference.framework import Policy
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
 
 Members = Mapping[str, tuple[str, Mapping[str, str]]]
 """For each job that the snapshot has already: its workload, and the task group of each bound pod."""
-
-
-def group_name(workload_gangs: int, gang: str, group: str) -> str:
-    """Return the name of a gang's task group in the job of its workload."""
-    return group if workload_gangs == 1 else f"{gang}/{group}"
 
 
 def without_work(cluster: Cluster, policy: Policy, options: Mapping[str, object]) -> Model:

@@ -92,3 +92,23 @@ def test_running_work_ends_in_a_cluster_that_names_no_system():
     cluster = Cluster((Node("n", Resources(vcore=1000, pods=9)),), QUEUES, (new,), (old,))
     assert [each.outlook.value for each in gangproof.explain_pending(cluster).pending] == ["wait"]
     assert {job.state.value for job in gangproof.simulate_cluster(cluster, "first-fit").run.jobs} == {"finished"}
+
+
+@pytest.mark.parametrize(
+    ("policy", "flags", "expected"),
+    [
+        ("first-fit", {}, ["small", "medium", "large"]),
+        ("first-fit", {"strict": True}, ["medium", "large", "small"]),
+        ("first-fit", {"order": "size", "strict": True}, ["large", "medium", "small"]),
+        ("yunikorn", {"strict": True}, ["medium", "large", "small"]),
+    ],
+)
+def test_running_work_ends_under_every_flag(policy, flags, expected):
+    old = RunningPod("old", "n", "root.default", CPU * 3 + Resources(pods=1), "old")
+    sizes = {"medium": 3, "large": 4, "small": 1}
+    groups = ((name, (TaskGroup("main", 1, CPU * cpus),)) for name, cpus in sizes.items())
+    apps = tuple(Application(name, "root.default", own, i) for i, (name, own) in enumerate(groups))
+    cluster = Cluster((Node("n", Resources(vcore=4000, pods=9)),), QUEUES, apps, (old,))
+    jobs = gangproof.simulate_cluster(cluster, policy, **flags).run.jobs
+    assert {job.state.value for job in jobs} == {"finished"}
+    assert [job.name for job in sorted(jobs, key=lambda job: job.started) if job.name in sizes] == expected
