@@ -26,6 +26,8 @@ from reference.errors import InputError
 class Feature(enum.Enum):
     """A constraint or a preference that a placement engine may support."""
 
+    __hash__ = object.__hash__  # Enum's hash is slow Python code
+
     TOPOLOGY = "required topology"
     ELASTIC = "task groups larger than their minimum"
     MIN_MEMBERS = "a minimum of the whole gang above those of its groups"
@@ -88,14 +90,17 @@ def features(cluster: Cluster) -> frozenset[Feature]:
 
 def gang_features(app: Application) -> Iterator[Feature]:
     """Yield the features that a gang uses, possibly with repeats."""
-    for near in app.all_topology:
+    for near in app.all_topology if app.topology or app.composites else ():
         yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
-    if any(g.neighbours.affinity or g.neighbours.anti_affinity or g.neighbours.host_ports for g in app.task_groups):
-        yield Feature.POD_AFFINITY
-    if any(group.neighbours.spread for group in app.task_groups):
-        yield Feature.SPREAD
-    if any(group.max_pods != group.min_member for group in app.task_groups):
-        yield Feature.ELASTIC
+    for group in app.task_groups:
+        for near in group.topology:
+            yield Feature.TOPOLOGY if near.required else Feature.PREFERRED_TOPOLOGY
+        if (rules := group.neighbours).affinity or rules.anti_affinity or rules.host_ports:
+            yield Feature.POD_AFFINITY
+        if rules.spread:
+            yield Feature.SPREAD
+        if group.size not in (None, group.min_member):
+            yield Feature.ELASTIC
     if app.min_members is not None and app.min_members > app.members:
         yield Feature.MIN_MEMBERS
     if app.composites:
@@ -182,7 +187,7 @@ def _note(feature: Feature, who: str) -> str:
 def repelling_terms(cluster: Cluster) -> set[PodAffinityTerm]:
     """Return the anti-affinity terms of bound pods that select a waiting pod."""
     terms = {term for pod in (*cluster.running, *cluster.foreign) for term in pod.neighbours.anti_affinity}
-    waiting = {group.neighbours.labels for app in cluster.applications for group in app.task_groups}
+    waiting = {group.neighbours.labels for app in (cluster.applications if terms else ()) for group in app.task_groups}
     pairs = {pair for labels in waiting for pair in labels}
     return {
         term

@@ -115,8 +115,16 @@ class Resources(Mapping[str, int]):
 
     def min_limit(self, other: Resources) -> Resources:
         """Return the lower limit of each resource that either side lists."""
-        mine = self._amounts
-        return Resources(mine | {name: min(amount, mine.get(name, amount)) for name, amount in other.items()})
+        least = self._amounts.copy()
+        for name, amount in other.items():
+            if name not in least or amount < least[name]:
+                least[name] = amount
+        return _unchecked(least if len(least) == len(self._amounts) else dict(sorted(least.items())))
+
+    def left_of_limit(self, used: Resources) -> Resources:
+        """Return what ``used`` leaves of a limit. A resource that the limit does not list stays unlimited."""
+        taken = used._amounts
+        return _unchecked({name: most - taken.get(name, 0) for name, most in self._amounts.items()})
 
     def is_zero(self) -> bool:
         """Return whether every amount is 0."""

@@ -8,16 +8,18 @@ from reference.cluster import Reason
 
 
 class DeferredCauses(Mapping[str, Reason]):
-    """``known`` has None for the reasons that ``explain`` returns. None of those is a preemption or a hold."""
+    """``known`` has None for the reasons that are still to be worked out. None of those is a preemption or a hold.
 
-    def __init__(self, known: dict[str, Reason | None], explain: Callable[[], Mapping[str, Reason]]) -> None:
+    ``explain`` returns the reason of one gang, and any others that come cheaply with it.
+    """
+
+    def __init__(self, known: dict[str, Reason | None], explain: Callable[[str], Mapping[str, Reason]]) -> None:
         self.known, self._explain = known, explain
 
     def __getitem__(self, name: str) -> Reason:
         if (reason := self.known[name]) is None:
-            found = self._explain()
-            self.known = {each: found[each] if own is None else own for each, own in self.known.items()}
-            self._explain, reason = dict, found[name]
+            self.known.update(found := self._explain(name))
+            return found[name]
         return reason
 
     def __contains__(self, name: object) -> bool:
@@ -46,5 +48,5 @@ def known_cause(causes: Mapping[str, Reason], name: str) -> Reason | None:
 def with_causes(causes: Mapping[str, Reason], others: Mapping[str, Reason]) -> Mapping[str, Reason]:
     """Add or replace reasons, without working out the deferred ones."""
     if isinstance(causes, DeferredCauses):
-        return DeferredCauses({**causes.known, **others}, lambda: causes)
+        return DeferredCauses({**causes.known, **others}, lambda name: {name: causes[name]})
     return {**causes, **others}

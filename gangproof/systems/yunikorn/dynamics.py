@@ -69,9 +69,11 @@ class YuniKornScheduler(Scheduler):
         gangs, count = run.ended | run.gangs, self._count
         names = [name for name, gang in gangs.items() if name in waiting or (name in run.ended and not gang.is_running)]
 
-        def explain() -> dict[str, Reason]:
-            core = self._last if self._last and count == self._count else self._run(cluster, memory)[0]
-            return {name: core.why(name) for name in names}
+        def explain(name: str) -> dict[str, Reason]:
+            if self._last and count == self._count:
+                return {name: self._last.why(name)}
+            again, _ = self._run(cluster, memory)
+            return {each: again.why(each) for each in names}
 
         known = {**cluster.on_hold(), **{name: run.why(name) if gangs[name].preempted else None for name in names}}
         causes = DeferredCauses(dict(sorted(known.items())), explain)

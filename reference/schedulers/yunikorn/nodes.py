@@ -8,6 +8,7 @@ otherwise an exact fraction.
 from __future__ import annotations
 
 import bisect
+import functools
 import heapq
 import itertools
 from collections import Counter
@@ -28,6 +29,21 @@ Score = tuple[float, Fraction | int, str, int]
 """The score as a double, the exact score, and the tie-breakers. The double only speeds up comparisons."""
 _Survey = tuple[Counter[str | None], dict[str, list[int]], list[Node]]
 """For one pod: the refusals, the free amounts of the nodes that are short of each resource, and the nodes with room."""
+
+
+@functools.lru_cache(maxsize=4096)
+def _fit_scores(free: tuple[tuple[str, int], ...]) -> dict[str, float]:
+    """Return the FitInScores that are known for nodes with these free resources, by ``_Ranking.key``."""
+    return {}
+
+
+class _Ranking:
+    """A heap of the nodes that a pod may reserve, as of the first ``seen`` changes of the table."""
+
+    def __init__(self, resources: Resources, usable: set[int]) -> None:
+        self.asked, self.usable, self.seen = dict(resources.items()), usable, -1
+        self.key = repr(self.asked)  # the hash of a string is cached
+        self.heap: list[tuple[float, Score, int]] = []
 
 
 class Nodes:
@@ -63,6 +79,9 @@ class Nodes:
         self.restart()
         self._large_enough: dict[Resources, dict[str, int]] = {}
         self._admitting: dict[Pod, list[str]] = {}
+        self._usable: dict[Resources, set[int]] = {}
+        self._spares: dict[int, dict[str, float]] = {}
+        """By node, ``_fit_scores`` of its free resources."""
         self.around = Neighbourhood()
         for node in nodes:
             self._enter(node)
@@ -82,8 +101,8 @@ class Nodes:
         self._surveys: dict[Pod, _Survey] = {}
         self._reserved: set[int] = set()
         self._changed: list[int] = []
-        self._version: dict[int, int] = {}
-        self._to_reserve: dict[Resources, tuple[int, list[tuple[float, Score, int]]]] = {}
+        self._version = [0] * len(self.nodes)
+        self._to_reserve: dict[Resources, _Ranking] = {}
         self._awaited: set[Selector] = set()
 
     def occupy(self, pod: RunningPod, count: int) -> None:
@@ -99,6 +118,7 @@ class Nodes:
         self.around.nodes[node.name] = self.nodes[i]
         self._states.append(NodeState(node))
         self._free.append(self._states[i].free)
+        self._version.append(0)
         if not node.schedulable:
             self.cordoned.add(node.name)
         return i
@@ -240,23 +260,34 @@ class Nodes:
         That sums the shares of its free resources that the pod would leave unused, so upstream prefers a full node to
         one that lacks little.
         """
-        seen, heap = self._to_reserve.get(resources, (0, []))
-        if seen and seen == len(self._changed):
-            return heap[0][1][-2] if heap else None
-        usable, asked = self.large_enough(resources), dict(resources.items())
-        self._sort()
-        if not seen or len(heap) + self.changes - seen > 3 * len(self.index):
-            changed, heap = set(usable.values()), []
+        if (ranking := self._to_reserve.get(resources)) is None:
+            if resources not in self._usable:
+                self._usable[resources] = set(self.large_enough(resources).values())
+            ranking = self._to_reserve[resources] = _Ranking(resources, self._usable[resources])
+        if ranking.seen != len(self._changed):
+            self._update(ranking)
+        return ranking.heap[0][1][-2] if ranking.heap else None
+
+    def _update(self, ranking: _Ranking) -> None:
+        """Enter the nodes that have changed. Their old entries are dropped when they come to the top."""
+        if self._unsorted:
+            self._sort()
+        heap, versions, scores, key = ranking.heap, self._version, self._scores, ranking.key
+        if ranking.seen < 0 or len(heap) + len(self._changed) - ranking.seen > 3 * len(self.index):
+            changed = ranking.usable
+            heap.clear()
         else:
-            changed = set(self._changed[seen:])
+            changed = ranking.usable.intersection(self._changed[ranking.seen :])
         for i in changed - self._reserved:
-            if self.nodes[i].name in usable:
-                spare = sum([max(n - asked.get(name, 0), 0) / n for name, n in self._free[i].items() if n > 0])
-                heapq.heappush(heap, (spare, self._scores[i], self._version.get(i, 0)))
-        self._to_reserve[resources] = self.changes, heap
-        while heap and heap[0][2] != self._version.get(heap[0][1][-1], 0):
+            if (known := self._spares.get(i)) is None:
+                known = self._spares[i] = _fit_scores(tuple(self._free[i].items()))
+            if (spare := known.get(key)) is None:
+                free, asked = self._free[i].items(), ranking.asked
+                spare = known[key] = sum([(n - k) / n for name, n in free if n > 0 and n > (k := asked.get(name, 0))])
+            heapq.heappush(heap, (spare, scores[i], versions[i]))
+        ranking.seen = len(self._changed)
+        while heap and heap[0][2] != versions[heap[0][1][-1]]:
             heapq.heappop(heap)
-        return heap[0][1][-2] if heap else None
 
     def _touch(self, i: int) -> None:
         self._surveys.clear()
@@ -267,7 +298,7 @@ class Nodes:
         self._surveys.clear()
         self._to_reserve.clear()
         self._allowed, self._siftings = {}, {}
-        self._large_enough, self._admitting = {}, {}
+        self._large_enough, self._admitting, self._usable = {}, {}, {}
 
     def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
         """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
@@ -390,6 +421,7 @@ class Nodes:
     def _sort(self) -> None:
         while self._unsorted:
             i = self._unsorted.pop()
+            self._spares.pop(i, None)
             del self._sorted[bisect.bisect_left(self._sorted, self._scores[i])]
             self._scores[i] = self._score(i)
             bisect.insort(self._sorted, self._scores[i])

@@ -34,16 +34,15 @@ OfLeaf = Callable[[PartitionState, QueueState], Result | None]
 
 def try_reserved(partition: PartitionState) -> Result | None:
     """Allocate an ask that has reserved a node."""
-    return (
-        _announced(partition, _first(partition, partition.root, reserved_allocation))
-        if partition.node_reservations
-        else None
-    )
+    epoch, queues = partition.epoch, partition.queues.values() if partition.node_reservations else ()
+    if not any(queue.untried_reserved or queue.reserved_epoch != epoch for queue in queues if queue.reserved):
+        return None
+    return _announced(partition, _first(partition, partition.root, reserved_allocation))
 
 
 def try_placeholder(partition: PartitionState) -> Result | None:
     """Start replacing a placeholder, and ask the shim to release it."""
-    if not (leaves := [queue for queue in partition.queues.values() if queue.replacing.first()]):
+    if not (leaves := [queue for queue in partition.queues.values() if queue.replacing.apps]):
         return None
     result = _first(partition, partition.root if leaves[1:] else leaves[0], _replacement)
     if result is not None and result.request.link is not None:
@@ -92,7 +91,7 @@ def _first(partition: PartitionState, queue: QueueState, of_leaf: OfLeaf) -> Res
     if queue.is_leaf:
         return of_leaf(partition, queue)
     for child in queue.sorted_children():
-        result = _first(partition, child, of_leaf)
+        result = _first(partition, child, of_leaf) if child.children else of_leaf(partition, child)
         if result is not None:
             return result
     return None
@@ -106,18 +105,20 @@ def _allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     if leaf.epoch != partition.epoch:
         leaf.untried.become(leaf.waiting)
         leaf.epoch = partition.epoch
-    if leaf.untried.first() is None:
+    if not leaf.untried.apps:
         return None
     room, fair = leaf.head_room(), leaf.config.sort_policy is SortPolicy.FAIR
     preempts, has_limits = can_preempt(partition, leaf), partition.users.has_limits
-    has_gate = has_limits or any(queue.config.max_applications for queue in leaf.path())
-    for app in leaf.by_fairness(leaf.untried) if fair else iter(leaf.untried.first, None):
-        result = None
+    has_gate = has_limits or leaf.limits.has_max_applications
+    apps = leaf.by_fairness(leaf.untried) if fair else leaf.untried.apps[:]
+    for at, app in enumerate(apps):
         if not has_gate or app.state is not ApplicationState.ACCEPTED or may_start(partition, app):
             result = _of_application(partition, app, room, user_room(partition, app) if has_limits else None, preempts)
-        if result is not None:
-            return result
-        leaf.untried.discard(app)
+            if result is not None:
+                for tried in apps[:at]:
+                    leaf.untried.discard(tried)
+                return result
+    leaf.untried.clear()
     return None
 
 
@@ -131,8 +132,11 @@ def _of_application(
         kind = (request.shape, request.task_group, request.placeholder, request.created, request.key in reservations)
         if kind != tried or partition.predicates is not None:  # otherwise it fails like the previous ask
             tried = kind
-            allowed = not app.can_replace(request) and (limit is None or request.resources.fits_in_limit(limit))
-            has_quota = room is None or request.resources.fits_in_limit(room)
+            size = request.resources
+            allowed = (request.placeholder or not app.can_replace(request)) and (
+                limit is None or size.fits_in_limit(limit)
+            )
+            has_quota = room is None or size.fits_in_limit(room)
             may_preempt = allowed and preempts and now - request.created >= app.queue.config.preemption_delay_ms
             if allowed and has_quota:
                 if result := (required_node if request.required_node else _on_some_node)(partition, app, request):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import fields, replace
 from functools import cached_property
 
@@ -13,7 +13,7 @@ from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueuePropert
 from reference.schedulers.yunikorn.current.application import Application
 from reference.schedulers.yunikorn.current.partition import Partition
 from reference.schedulers.yunikorn.current.partition_state import PartitionOptions
-from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig, QueueState
+from reference.schedulers.yunikorn.current.queue import ROOT, QueueConfig
 from reference.schedulers.yunikorn.current.releases import Removed
 from reference.schedulers.yunikorn.current.states import ApplicationState
 from reference.schedulers.yunikorn.nodes import Nodes
@@ -40,33 +40,32 @@ class ClusterPartition(Partition):
         super().__init__(self._tree.configs, options)
         self._cluster = cluster
         self._changes = difference(last._cluster.running if last else (), cluster.running)
-        self._used: dict[str, Counter[str]] = last._used if last else defaultdict(Counter)
-        for pod, count in self._changes:
-            used = self._used[pod.queue]
-            for name, amount in pod.resources.items():
-                used[name] += count * amount
-        self._charge_queues()
+        self._charge_queues(last)
         self._own_maximum, self._size = cluster.queues.root.maximum, NOTHING
         self._without_pod_limit = 0
         self._running: dict[str, list[RunningPod]] = {}
         for pod in cluster.running:
             self._running.setdefault(pod.node, []).append(pod)
         self._away = dict(self._running)
-        self._held_away = total(map(Resources, self._used.values()))
+        self._held_away = NOTHING if last else total(pod.resources for pod in cluster.running)
 
-    def _charge_queues(self) -> None:
-        by_queue: dict[str, list[RunningPod]] = {}
-        for pod in self._cluster.running:
-            by_queue.setdefault(pod.queue, []).append(pod)
-        applications: dict[str, set[str]] = defaultdict(set)
-        for own, pods in by_queue.items():
-            path, used = self._tree.path(own), Resources(self._used[own])
-            names = {pod.application for pod in pods if pod.application}
-            for name in path:
+    def _charge_queues(self, last: ClusterPartition | None) -> None:
+        for name, old in last.queues.items() if last else ():
+            self.queues[name].allocated, self.queues[name].pending = old.allocated, old.pending
+        changed: dict[tuple[str, int], list[Resources]] = defaultdict(list)
+        for pod, count in self._changes:
+            changed[pod.queue, count].append(pod.resources)
+        for (own, count), sizes in changed.items():
+            used = total(sizes) * count
+            for name in self._tree.path(own):
                 self.queues[name].allocated += used
-                applications[name] |= names
-            for pod in pods if self.users.has_limits else ():
-                self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
+        applications: dict[str, set[str]] = defaultdict(set)
+        for own, application in {(pod.queue, pod.application) for pod in self._cluster.running if pod.application}:
+            for name in self._tree.path(own):
+                applications[name].add(application)
+        for pod in self._cluster.running if self.users.has_limits else ():
+            path = self._tree.path(pod.queue)
+            self.users.add_lasting(path, pod.application, pod.user.name, pod.user.groups, pod.resources)
         for queue, name in self._tree.named:
             self.queues[name].running = len(applications[name]) + (queue.max_applications == 0)
 
@@ -115,10 +114,7 @@ class ClusterPartition(Partition):
             self._update_maximum()
 
     def adopt(self, app: Application) -> None:
-        """Add an application of ``last`` that has not changed since it was added there. Its pods are on their nodes.
-
-        Call ``count_adopted`` afterwards.
-        """
+        """Add an application of ``last`` that has not changed since it was added there. The tables count its pods."""
         queue = app.queue = self.queues[app.queue.config.name]
         self.applications[app.id] = queue.applications[app.id] = app
         app.arrival = next(self._arrivals)
@@ -136,14 +132,14 @@ class ClusterPartition(Partition):
                 ask.start_again(self.now)
             queue.index(app)
 
-    def count_adopted(self, apps: Iterable[Application]) -> None:
-        """Add the totals of adopted applications to their queues."""
-        by_leaf: dict[QueueState, list[Application]] = defaultdict(list)
-        for app in apps:
-            by_leaf[app.queue].append(app)
-        for leaf, own in by_leaf.items():
-            leaf.increase(total(each for app in own for each in (app.allocated, app.allocated_placeholder)))
-            leaf.change_pending(total(app.pending for app in own))
+    def discard(self, app: Application) -> None:
+        """Take an application that no later partition adopts out of the tables that it gives up."""
+        for request in (*app.allocations.values(), *app.parked()):
+            self.take_off(request)
+        if app.allocations:
+            app.queue.decrease(app.allocated + app.allocated_placeholder)
+        if app.waiting:
+            app.queue.change_pending(app.pending, -1)
 
     def add_usage(self, app: Application, resources: Resources) -> None:
         """Only limits read the usage of users, and a cluster's limits do not change."""

@@ -145,7 +145,7 @@ class PartitionState:
         app.state_timer = None
         if old is ApplicationState.RUNNING:
             app.queue.stop_running()
-            if any(queue.config.max_applications for queue in app.queue.path()):
+            if app.queue.limits.has_max_applications:
                 self.epoch += 1
         app.state = new
         app.log.append(new)

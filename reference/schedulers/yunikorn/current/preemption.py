@@ -28,7 +28,7 @@ _ORIGINATOR, _OPTED_OUT, _NO_VICTIMS = 1, 2, 4
 
 def can_preempt(partition: PartitionState, leaf: QueueState) -> bool:
     """Return whether any ask of ``leaf`` can ever preempt."""
-    return partition.options.preemption and any(queue.config.guaranteed for queue in leaf.path())
+    return partition.options.preemption and leaf.limits.has_guarantee
 
 
 def next_attempt(leaf: QueueState, ask: Request, earliest: int) -> int | None:
@@ -46,9 +46,11 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
     if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
     ask.preemption_checked = partition.now
-    if (unused := leaf.unused_guarantee()) and any(n > unused.get(name, n) for name, n in ask.resources.items()):
-        ask.obstacle = Obstacle.GUARANTEE_USED  # no victim changes a leaf's own guarantee
-        return None
+    unused = leaf.unused_guarantee()
+    for name, amount in ask.resources.items():
+        if amount > unused.get(name, amount):
+            ask.obstacle = Obstacle.GUARANTEE_USED  # no victim changes a leaf's own guarantee
+            return None
     own_node = partition.applications[ask.application].reservations.get(ask.key)
     key, state = (leaf, ask.shape, ask.priority, own_node), (partition.epoch, partition.nodes.changes)
     known = partition.failed_preemptions.get(key)
@@ -73,15 +75,18 @@ class _Guarantees:
 
     def __init__(self, asking: QueueState) -> None:
         self._asking = asking
-        self._moved: dict[tuple[QueueState, str], int] = {}
+        self._moved: dict[QueueState, dict[str, int]] = {}
         self._known: dict[QueueState, dict[str, int]] = {}
         self.has_moves = False
 
     def move(self, leaf: QueueState, resources: Resources, sign: int) -> None:
         self._known, self.has_moves = {}, True
         for queue in leaf.path():
-            for name in queue.config.guaranteed:
-                self._moved[queue, name] = self._moved.get((queue, name), 0) + sign * resources.amount(name)
+            if own := self._moved.get(queue) or queue.unused_guarantee():
+                own = self._moved[queue] = own.copy()
+                for name, amount in resources.items():
+                    if name in own:
+                        own[name] -= sign * amount
 
     def remaining(self, queue: QueueState) -> dict[str, int]:
         """Return guaranteed minus used by resource. It is empty if no guarantee applies."""
@@ -90,27 +95,44 @@ class _Guarantees:
         return found
 
     def _remaining(self, queue: QueueState) -> dict[str, int]:
-        above, own = self.remaining(queue.parent) if queue.parent else {}, queue.unused_guarantee()
-        if not own:
-            return above
-        if self._moved:
-            own = {name: amount - self._moved.get((queue, name), 0) for name, amount in own.items()}
+        own, asking = self._moved.get(queue) or queue.unused_guarantee(), self._asking.config
+        # Upstream tests for an ancestor by string prefix, so root.a loses its guarantee against root.ab too.
+        if own and queue is not self._asking and asking.name.startswith(queue.config.name) and asking.guaranteed:
+            return {}
+        above = self.remaining(queue.parent) if queue.parent else {}
+        if not own or not above:
+            return own or above
         if queue is self._asking:
             return above | own
-        # Upstream tests for an ancestor by string prefix, so root.a loses its guarantee against root.ab too.
-        if own and self._asking.config.guaranteed and self._asking.name.startswith(queue.name):
-            return {}
         return above | {name: min(amount, above.get(name, amount)) for name, amount in own.items()}
+
+    def has_excess(self, leaf: QueueState) -> bool:
+        """Return whether ``remaining`` of another leaf is empty or has an amount below 0, before any move."""
+        is_protected, asking = False, self._asking.config
+        for queue in leaf.path():
+            if own := queue.unused_guarantee():
+                if asking.name.startswith(queue.config.name) and asking.guaranteed:
+                    break
+                if min(own.values()) < 0:
+                    return True
+                is_protected = True
+        return not is_protected
 
     def is_exceeded(self, queue: QueueState, ask: Resources) -> bool:
         """Return whether ``queue`` has no guarantee, or exceeds it in a resource of ``ask``."""
         left = self.remaining(queue)
-        return not left or any(left.get(name, 0) < 0 for name in ask)
+        for name, amount in left.items():
+            if amount < 0 and name in ask:
+                return True
+        return not left
 
     def covers(self, resources: Resources) -> bool:
         """Return whether the asking leaf stays within its guarantee with ``resources`` more."""
         left = self.remaining(self._asking)
-        return all(amount <= left.get(name, amount) for name, amount in resources.items())
+        for name, amount in resources.items():  # noqa: SIM110  # a hot path
+            if amount > left.get(name, amount):
+                return False
+        return True
 
 
 def _search(partition: PartitionState, leaf: QueueState, ask: Request) -> _Search:
@@ -186,11 +208,12 @@ class _Candidates:
 
     def _victim_leaves(self, queue: QueueState, priority: int, fenced: bool) -> Iterator[tuple[QueueState, float]]:
         """Yield each leaf that may lose pods, with the highest priority of a victim there."""
-        if queue.applications and queue.is_leaf and queue is not self._leaf:
-            left = self.unmoved.remaining(queue)
-            if queue.config.preemption_policy is not PreemptionPolicy.DISABLED and min(left.values(), default=-1) < 0:
+        if queue.hosts and queue is not self._leaf and (fenced or min(queue.hosts) <= priority):
+            if queue.config.preemption_policy is not PreemptionPolicy.DISABLED and self.unmoved.has_excess(queue):
                 yield queue, math.inf if fenced else priority
         for child in queue.children:
+            if child.allocated.is_zero():
+                continue
             if child in self._priorities:
                 yield from self._victim_leaves(child, self._priorities[child], fenced)
             elif not child.config.priority_fence:
@@ -266,12 +289,14 @@ class _Search:
         """Yield a plan for each node that can make room, by number of victims and then by name."""
         partition, plans, kept = self._partition, self._plans, self._partition.node_reservations
         own = partition.applications[ask.application].reservations.get(ask.key)
-        usable = [n for n in partition.nodes.admitting(ask.resources, ask.constraints) if n not in kept or n == own]
+        usable = partition.nodes.admitting(ask.resources, ask.constraints)
         for node in () if nodes_tried else usable:
-            if not partition.nodes.lacking(node, ask.resources):
+            if (node not in kept or node == own) and not partition.nodes.lacking(node, ask.resources):
                 yield _Plan(node, [], 0 if self._candidates.on(node) else _NO_VICTIMS)
         larger: list[_Plan] = []
         for node in filter(self._candidates.hosts.__contains__, usable):
+            if node in kept and node != own:
+                continue
             plan = plans[node] if node in plans else plans.setdefault(node, self._plan_on(node))
             if plan and len(plan.victims) == 1:
                 yield plan
@@ -282,9 +307,10 @@ class _Search:
     def _plan_on(self, node: str) -> _Plan | None:
         candidates = self._candidates.on(node)
         lacking = self._partition.nodes.lacking(node, self._wanted) if candidates else {}
-        if not lacking or any(
-            sum([pod.resources.amount(n) for pod in candidates]) < short for n, short in lacking.items()
-        ):
+        for name, short in lacking.items():
+            if sum([pod.resources.amount(name) for pod in candidates]) < short:
+                return None
+        if not lacking:
             return None
         guarantees, victims = _Guarantees(self._leaf), []
         for victim in self._affordable(candidates, guarantees):

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
 from fractions import Fraction
 from itertools import groupby, islice
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 from reference.cluster import NOTHING, Limit, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy
@@ -45,12 +45,20 @@ class QueueConfig:
     preemption_delay_ms: int = DEFAULT_PROPERTIES.preemption_delay_ms
 
 
+class PathLimits(NamedTuple):
+    """What the configurations of a queue and its ancestors say together."""
+
+    has_guarantee: bool
+    has_max_applications: bool
+    max_set: Resources | None
+
+
 class InOrder:
     """Applications sorted by ``Application.order``. Call ``add`` again after that changes."""
 
     def __init__(self) -> None:
         self._keys: list[tuple[int, int, int]] = []
-        self._apps: list[Application] = []
+        self.apps: list[Application] = []
         self._key_of: dict[str, tuple[int, int, int]] = {}
 
     def add(self, app: Application) -> None:
@@ -60,22 +68,25 @@ class InOrder:
         self._key_of[app.id] = key
         at = bisect.bisect_left(self._keys, key)
         self._keys.insert(at, key)
-        self._apps.insert(at, app)
+        self.apps.insert(at, app)
 
     def discard(self, app: Application) -> None:
         if (key := self._key_of.pop(app.id, None)) is not None:
             at = bisect.bisect_left(self._keys, key)
-            del self._keys[at], self._apps[at]
+            del self._keys[at], self.apps[at]
+
+    def clear(self) -> None:
+        self._keys, self.apps, self._key_of = [], [], {}
 
     def become(self, other: InOrder) -> None:
         """Copy the contents of ``other``."""
-        self._keys, self._apps, self._key_of = other._keys[:], other._apps[:], dict(other._key_of)
+        self._keys, self.apps, self._key_of = other._keys[:], other.apps[:], dict(other._key_of)
 
     def __iter__(self) -> Iterator[Application]:
-        return iter(self._apps)
+        return iter(self.apps)
 
     def first(self) -> Application | None:
-        return self._apps[0] if self._apps else None
+        return self.apps[0] if self.apps else None
 
 
 @dataclass(slots=True, eq=False)
@@ -109,8 +120,9 @@ class QueueState:
     _priority: int | None = None
     _unused: dict[str, int] | None = None
     _left: Resources | None = field(default=None, repr=False, kw_only=True)
-    _shares_of: dict[Resources, float] = field(default_factory=dict, repr=False, kw_only=True)
+    _shares_of: dict[int, float] = field(default_factory=dict, repr=False, kw_only=True)
     _fair_maximum: Resources | None = field(default=None, repr=False, kw_only=True)
+    _limits: PathLimits | None = field(default=None, repr=False, kw_only=True)
     hosts: dict[int, set[str]] = field(default_factory=dict, repr=False, kw_only=True)
     """By priority, the nodes that have had a pod of this leaf."""
 
@@ -143,25 +155,33 @@ class QueueState:
         room: Resources | None = None
         for queue in self.path():
             if queue._left is None and (maximum := queue.config.maximum) is not None:
-                queue._left = Resources({name: most - queue.allocated.amount(name) for name, most in maximum.items()})
+                queue._left = maximum.left_of_limit(queue.allocated)
             if queue._left is not None:
-                room = queue._left if room is None else _least(room, queue._left)
+                room = queue._left if room is None else queue._left.min_limit(room)
         return room
 
     def unused_guarantee(self) -> dict[str, int]:
         """Return guaranteed minus used for each guaranteed resource. Pods that are being preempted do not count."""
         if self._unused is None:
-            used = self.allocated - self.preempting
-            self._unused = {name: amount - used.amount(name) for name, amount in self.config.guaranteed.items()}
+            self._unused = dict(self.config.guaranteed.left_of_limit(self.allocated - self.preempting).items())
         return self._unused
 
     def max_set(self) -> Resources | None:
         """GetMaxQueueSet: return the least maximum on the path without the root, or None if unlimited."""
-        limits = [q.config.maximum for q in self.path() if q.parent is not None and q.config.maximum is not None]
-        least: Resources | None = None
-        for limit in limits:
-            least = limit if least is None else least.min_limit(limit)
-        return least
+        return self.limits.max_set
+
+    @property
+    def limits(self) -> PathLimits:
+        """The limits on its path."""
+        if self._limits is None:
+            config, above = self.config, self.parent.limits if self.parent else PathLimits(False, False, None)
+            own = config.maximum if self.parent else None
+            self._limits = PathLimits(
+                above.has_guarantee or bool(config.guaranteed),
+                above.has_max_applications or bool(config.max_applications),
+                above.max_set if own is None else own if above.max_set is None else own.min_limit(above.max_set),
+            )
+        return self._limits
 
     def supports_task_groups(self) -> bool:
         """Return whether gangs may run here. They need a fifo leaf, and stateaware is an alias of fifo."""
@@ -244,7 +264,7 @@ class QueueState:
 
     def reconfigure(self) -> None:
         """Drop all that follows from the configuration of any queue."""
-        self._fair_maximum = None
+        self._fair_maximum = self._limits = None
         self.reorder()
 
     def reorder(self) -> None:
@@ -286,9 +306,9 @@ class QueueState:
         return child._rank
 
     def _rank_of(self, child: QueueState, maximum: Resources) -> tuple[float, float]:
-        if (share := child._shares_of.get(maximum)) is None:
-            share = child._shares_of[maximum] = child.share(maximum)
-        priority = -child.priority()
+        if (share := child._shares_of.get(id(maximum))) is None:  # ``reconfigure`` drops the maxima with the shares
+            share = child._shares_of[id(maximum)] = child.share(maximum)
+        priority = -(child.priority() if child._priority is None else child._priority)
         return (priority, share) if self.config.priority_sort else (share, priority)
 
     def shifted(self, priority: int) -> int:
@@ -307,8 +327,12 @@ class QueueState:
         """Return the dominant share: usage over the guarantee, or else over ``maximum`` (default: the fair maximum)."""
         wholes = dict((self.fair_maximum() if maximum is None else maximum).items())
         wholes.update(self.config.guaranteed.items())
-        used = ((amount, wholes[name]) for name, amount in self.allocated.items() if amount > 0 and name in wholes)
-        return max((amount / whole if whole > 0 else 1.0 for amount, whole in used), default=0.0)
+        largest = 0.0
+        for name, amount in self.allocated.items():
+            if amount > 0 and (whole := wholes.get(name)) is not None:
+                if (share := amount / whole if whole > 0 else 1.0) > largest:
+                    largest = share
+        return largest
 
     def fair_maximum(self) -> Resources:
         """GetFairMaxResource: return the root's maximum, overridden by each lower queue on the path."""
@@ -330,9 +354,6 @@ class QueueState:
         shares = [Fraction(amount, total[name]) if total.amount(name) > 0 else Fraction(amount)
                   for name, amount in allocated.items() if amount]  # fmt: skip
         return sorted(shares, reverse=True)
-
-
-_least: Final = functools.lru_cache(maxsize=1024)(Resources.min_limit)
 
 
 @functools.lru_cache(maxsize=1024)

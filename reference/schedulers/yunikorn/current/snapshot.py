@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import NamedTuple
 
-from reference.cluster import Application, Cluster, GangStatus, RunningPod
+from reference.cluster import Application, Cluster, RunningPod
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn.current.application import Application as CoreApplication
 from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
@@ -60,73 +60,69 @@ class SnapshotGangs(Gangs):
         settings = cluster.settings.yunikorn or YuniKornSettings()
         self._frame: object = (cluster.nodes, cluster.foreign, cluster.queues, cluster.settings.yunikorn, node_order)
         last = last if last and last._frame == self._frame else None
-        tables = last.partition if last else None
         recovered, fixed = _split(cluster, settings)
-        interval = SHIM_INTERVAL_MS if submit else 0
-        super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
-        self.partition.add_first_nodes(tables)
-        self.partition.nodes.system = cluster.system
-        pods = (*cluster.running, *cluster.foreign)
-        times = [pod.created for pod in pods] + [pod.started for pod in pods]
-        self.snapshot_time = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
-        self._entries: dict[str, _Entry] = {}
-        apps = [app for app in _by_age(cluster, recovered) if submit or app.counts_as in recovered]
-        self._add_all(apps, cluster.gangs(), recovered, last)
-
-    def _add_all(
-        self,
-        apps: list[Application],
-        statuses: Mapping[str, GangStatus],
-        recovered: dict[str, list[RunningPod]],
-        last: SnapshotGangs | None,
-    ) -> None:
-        sources: list[tuple[str, _Source]] = [
-            (app.counts_as, (app, statuses[app.name].definition, recovered.pop(app.counts_as, []))) for app in apps
-        ]
-        sources += [(name, (None, None, pods)) for name, pods in recovered.items()]
+        bound = (*cluster.running, *cluster.foreign)
+        times = [pod.created for pod in bound] + [pod.started for pod in bound]
+        now = max([settings.snapshot_time, *times, *(app.created for app in cluster.applications)])
+        sources = _sources(cluster, recovered, submit)
         uses = Counter(name for name, _ in sources)
         # Gangs that share an application arrive between others, so it is always made anew.
         single = {name: source for name, source in sources if uses[name] == 1}
-        kept = last._give_up(single if last.snapshot_time == self.snapshot_time else {}) if last else {}
+        kept = last._give_up(single if last.snapshot_time == now else {}) if last else {}
+        tables, interval = last.partition if last else None, SHIM_INTERVAL_MS if submit else 0
+        super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
+        self.partition.add_first_nodes(tables)
+        self.partition.nodes.system, self.snapshot_time = cluster.system, now
         if last:
             self._keys, self._gang_of, self._pod_names = last._keys, last._gang_of, last._pod_names
+        self._entries: dict[str, _Entry] = {}
         for name, source in sources:
-            app, whole, pods = source
-            if name in kept:
-                self._adopt(kept[name])
-                continue
-            if app:
-                self.submit(app, whole, pods)
-            else:
-                self.recover(name, pods)
-            if name in single and (added := self.partition.applications.get(name)):
-                gang = self.gangs[app.name] if app else None
-                self._entries[name] = _Entry(source, added, gang, name in self._has_originator)
-        self.partition.count_adopted(each.app for each in kept.values())
-        for each in self._entries.values():
-            each.app.has_changed = False
+            if entry := self._adopt(kept[name]) if name in kept else self._add(name, source):
+                entry.app.has_changed = False
+                if name in single:
+                    self._entries[name] = entry
+
+    def _add(self, name: str, source: _Source) -> _Entry | None:
+        app, whole, pods = source
+        if app:
+            self.submit(app, whole, pods)
+        else:
+            self.recover(name, pods)
+        if (added := self.partition.applications.get(name)) is None:
+            return None
+        return _Entry(source, added, self.gangs.get(app.name) if app else None, name in self._has_originator)
 
     def _give_up(self, wanted: Mapping[str, _Source]) -> dict[str, _Entry]:
         """Return the entries that are as ``wanted``, and remove the pods and keys of all others."""
         entries = self._entries.items()
         kept = {name: each for name, each in entries if not each.app.has_changed and each.source == wanted.get(name)}
         for app in (app for name, app in self.partition.applications.items() if name not in kept):
-            for request in (*app.allocations.values(), *app.parked()):
-                self.partition.take_off(request)
-                self._pod_names.pop(request.key, None)
+            self.partition.discard(app)
+            for key in app.allocations:
+                self._pod_names.pop(key, None)
         for gang in {*self.gangs.values(), *self.ended.values()}.difference(each.gang for each in kept.values()):
             for key in (*gang.asks, *gang.recovered):
                 self._gang_of.pop(key, None)
         return kept
 
-    def _adopt(self, entry: _Entry) -> None:
+    def _adopt(self, entry: _Entry) -> _Entry:
         if gang := entry.gang:
             self.withdraw(gang.application.name)
             self.gangs[gang.application.name] = gang
         self.partition.adopt(entry.app)
-        self._entries[entry.app.id] = entry
         if entry.has_originator:
             self._has_originator.add(entry.app.id)
+        return entry
+
+
+def _sources(cluster: Cluster, recovered: dict[str, list[RunningPod]], submit: bool) -> list[tuple[str, _Source]]:
+    """Return the applications in their order of arrival. The first gang of each gets its pods."""
+    apps, statuses = (
+        [app for app in _by_age(cluster, recovered) if submit or app.counts_as in recovered],
+        cluster.gangs(),
+    )
+    gangs = [(app.counts_as, (app, statuses[app.name].definition, recovered.pop(app.counts_as, []))) for app in apps]
+    return [*gangs, *((name, (None, None, pods)) for name, pods in recovered.items())]
 
 
 def _split(cluster: Cluster, settings: YuniKornSettings) -> tuple[dict[str, list[RunningPod]], tuple[RunningPod, ...]]:
