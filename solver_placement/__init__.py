@@ -8,7 +8,7 @@ from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.comparison.compare import Comparison, PolicyResult, compare
 from solver_placement.comparison.witness import Witness
 from solver_placement.effort import Watch
-from solver_placement.objectives import OBJECTIVES
+from solver_placement.objectives.names import OBJECTIVES
 from solver_placement.solve import METHODS, solve
 
 __all__ = [

@@ -32,7 +32,7 @@ from solver_placement.methods.counting import is_optimal
 from solver_placement.methods.found import Found
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search, search_on
-from solver_placement.objectives import OBJECTIVES
+from solver_placement.objectives.names import OBJECTIVES
 
 if TYPE_CHECKING:
     from solver_placement.phases.lexicographic import Lexicographic

@@ -15,7 +15,7 @@ from solver_placement.classes.kinds import Detail
 from solver_placement.classes.launches import Offer
 from solver_placement.classes.neighbours import Apart, Even, Tags, rules_of
 from solver_placement.classes.one_per_node import as_resources
-from solver_placement.classes.problem import Packing
+from solver_placement.classes.problem import Packing, Pattern
 from solver_placement.classes.reduction import reduce_cluster
 
 GROWING = frozenset({"guaranteed", "fairness", "members", "fragmentation"})
@@ -90,6 +90,15 @@ class Question:
         gangs = (gang for gang in self.problem.gangs if gang.queue == movers.NO_QUEUE)
         class_of = {name: gang.pods[0][0] for gang in gangs for name in gang.members}
         return movers.with_moves(self.problem.invert(packing, left_out), self.movers, class_of)
+
+
+def census(question: Question, packing: Packing) -> Counter[tuple[int, Pattern]]:
+    """Count the nodes of each class by pattern, including the empty pattern."""
+    found = Counter((c, pattern) for c, patterns in enumerate(packing.nodes) for pattern in patterns)
+    for c, (node, patterns) in enumerate(zip(question.problem.nodes, packing.nodes, strict=True)):
+        if node.count > len(patterns):
+            found[c, ()] = node.count - len(patterns)
+    return found
 
 
 def running_gpus(cluster: Cluster) -> dict[str, list[int]]:

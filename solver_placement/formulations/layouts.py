@@ -14,7 +14,7 @@ from ortools.sat.python import cp_model
 
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.problem import Packing, Pattern, packing_of
-from solver_placement.classes.question import Question
+from solver_placement.classes.question import Question, census
 from solver_placement.formulations.cpsat import NodeModel
 from solver_placement.formulations.neighbour_rows import Expr, add_rules, total
 
@@ -62,6 +62,8 @@ class Layout:
     The window's nodes are in ``bins`` or in ``choices`` (node class, pattern, node count). ``kept`` counts the other
     nodes by class and pattern. ``shared`` caches variables that objectives add.
     """
+
+    total = staticmethod(total)
 
     def __init__(self, question: Question, window: Window, model: cp_model.CpModel) -> None:
         self.question, self.window, self.model = question, window, model
@@ -249,12 +251,3 @@ class ByPool(Layout):
 
     def used(self, c: int) -> Expr:
         return self.nodes[c]
-
-
-def census(question: Question, packing: Packing) -> Counter[tuple[int, Pattern]]:
-    """Count the nodes of each class by pattern, including the empty pattern."""
-    found = Counter((c, pattern) for c, patterns in enumerate(packing.nodes) for pattern in patterns)
-    for c, (node, patterns) in enumerate(zip(question.problem.nodes, packing.nodes, strict=True)):
-        if node.count > len(patterns):
-            found[c, ()] = node.count - len(patterns)
-    return found

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -17,9 +18,11 @@ from reference.framework.fragmentation import Devices, gpu_resource, pod_classes
 from solver_placement.classes.neighbours import Mask
 from solver_placement.classes.problem import LARGEST, Pattern, ProblemTooLarge
 from solver_placement.classes.question import Question, running_gpus
-from solver_placement.formulations.layouts import Layout
-from solver_placement.formulations.neighbour_rows import Expr, total
 from solver_placement.objectives.goals import OverNodes
+
+if TYPE_CHECKING:  # these load OR-Tools
+    from solver_placement.formulations.layouts import Layout
+    from solver_placement.formulations.neighbour_rows import Expr
 
 MAX_DEVICES = 4096
 """The most GPUs on one node."""
@@ -87,15 +90,19 @@ class Fragmentation(OverNodes):
         return self._known(c, pattern)
 
     def of_bins(self, layout: Layout) -> Expr:
-        question, terms = self.question, list[Expr]()
+        question = self.question
+        terms: list[Expr] = []
         # A pool does not show where pods move, so they may fill any idle GPU.
         for each in () if question.moving else layout.bins:
-            idle, never = list[Expr](), list[int]()
+            idle: list[Expr] = []
+            never: list[int] = []
             for c, count in each.nodes.items():
                 node = question.places[c]
                 free = max(self._free[node.name].amount(self._gpu), 0)
                 idle.append(free * count)
                 able = self._able(node, ()) & (np.array(self._wanted) <= free)
                 never.append(0 if node.name in question.offered.prices else int(self._counts[~able].sum()))
-            terms.append((total(idle) - total(n * self._gpus[t] for t, n in each.pods.items())) * min(never))
-        return total(terms)
+            terms.append(
+                (layout.total(idle) - layout.total(n * self._gpus[t] for t, n in each.pods.items())) * min(never)
+            )
+        return layout.total(terms)

@@ -8,12 +8,15 @@ from bisect import bisect_right
 from collections import Counter
 from collections.abc import Sequence
 from itertools import accumulate, pairwise
+from typing import TYPE_CHECKING
 
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import Packing, Pattern
-from solver_placement.classes.question import Question
-from solver_placement.formulations.layouts import Bin, Layout, census
-from solver_placement.formulations.neighbour_rows import Expr, total
+from solver_placement.classes.question import Question, census
+
+if TYPE_CHECKING:  # these load OR-Tools
+    from solver_placement.formulations.layouts import Bin, Layout
+    from solver_placement.formulations.neighbour_rows import Expr
 
 MAX_CUTS, MAX_ON_A_NODE = 12, 256
 """The most pod classes on a node, and pods of one class, for which cuts on moves are added."""
@@ -78,7 +81,11 @@ class OverNodes(Goal):
 
     def express(self, layout: Layout) -> Expr:
         fixed = self.limit + sum(n * self.of_node(*key) for key, n in layout.kept.items())
-        return total(n * self.of_node(c, pattern) for c, pattern, n in layout.choices) + self.of_bins(layout) + fixed
+        return (
+            layout.total(n * self.of_node(c, pattern) for c, pattern, n in layout.choices)
+            + self.of_bins(layout)
+            + fixed
+        )
 
 
 class Price(OverNodes):
@@ -93,7 +100,7 @@ class Price(OverNodes):
 
     def of_bins(self, layout: Layout) -> Expr:
         classes = sorted({c for each in layout.bins for c in each.nodes if self.prices[c]})
-        return total(layout.used(c) * self.prices[c] for c in classes)
+        return layout.total(layout.used(c) * self.prices[c] for c in classes)
 
 
 class Moves(OverNodes):
@@ -104,7 +111,7 @@ class Moves(OverNodes):
         return sum(max(k - held.get(t, 0), 0) for t, k in self.question.home[c].items())
 
     def of_bins(self, layout: Layout) -> Expr:
-        return total(self._gone(layout, each) for each in layout.bins)
+        return layout.total(self._gone(layout, each) for each in layout.bins)
 
     def _gone(self, layout: Layout, each: Bin) -> Expr:
         home: Counter[int] = Counter()
@@ -120,8 +127,8 @@ class Moves(OverNodes):
                 left.append(layout.model.new_int_var(0, k, ""))
                 layout.model.add(left[-1] + each.pods[t] >= k)
         if len(each.nodes) == 1 and home:
-            self._cuts(layout, each, total(left))
-        return total(left)
+            self._cuts(layout, each, layout.total(left))
+        return layout.total(left)
 
     def _cuts(self, layout: Layout, each: Bin, gone: Expr) -> None:
         """Without these cuts, the relaxation fills every gap with a fraction of a pod and no pod has to move."""
@@ -135,7 +142,7 @@ class Moves(OverNodes):
             tuple(t for t in hulls if 2 * question.requests[t, r] > free) for r, free in enumerate(question.free[c])
         }
         for rivals in sorted(filter(None, large)):
-            layout.model.add(gone >= total(each.pods[t] * hulls[t][-1][1] for t in rivals))
+            layout.model.add(gone >= layout.total(each.pods[t] * hulls[t][-1][1] for t in rivals))
         for t in sorted(set(hulls).difference(*large)):
             for (k, low), (more, high) in pairwise(hulls[t]):
                 layout.model.add((gone - low * nodes) * (more - k) >= (each.pods[t] - k * nodes) * (high - low))

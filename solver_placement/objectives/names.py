@@ -52,3 +52,5 @@ PHASES: Mapping[str, Callable[[Question], Iterable[Goal]]] = MappingProxyType(
         "nodes": lambda q: [Price("nodes", q, [1] * len(q.places))],
     }
 )
+
+OBJECTIVES = tuple(PHASES)

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
@@ -18,9 +19,11 @@ from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import Packing, ProblemTooLarge
 from solver_placement.classes.question import Question
-from solver_placement.formulations.layouts import Layout
-from solver_placement.formulations.neighbour_rows import Expr, total
 from solver_placement.objectives.goals import Goal
+
+if TYPE_CHECKING:  # these load OR-Tools
+    from solver_placement.formulations.layouts import Layout
+    from solver_placement.formulations.neighbour_rows import Expr
 
 SHARES = 10_000
 """The value of a 100 % share."""
@@ -116,14 +119,14 @@ class LeastShares(Goal):
     def express(self, layout: Layout) -> Expr:
         shares = [share.express(layout) for share in self.shares]
         if self.k == len(shares):
-            return total(shares)
+            return layout.total(shares)
         now = self._values(layout.window.packing)
         kth = sorted(now)[self.k - 1]
         level = layout.variable(SHARES, kth)
         lacking = [layout.variable(SHARES, max(kth - value, 0)) for value in now]
         for share, lack in zip(shares, lacking, strict=True):
             layout.model.add(share + lack >= level)
-        return self.k * level - total(lacking)
+        return self.k * level - layout.total(lacking)
 
     def urgency(self, g: int, size: float, gangs: Numbers) -> float:
         return min((share.value(gangs) for share in self._of_class.get(g, ())), default=SHARES)

@@ -13,7 +13,7 @@ from hypothesis import strategies as st
 from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.strategies import clusters, nodes
 from reference.validate import validate
-from solver_placement import METHODS, OBJECTIVES, Status, solve
+from solver_placement import METHODS, Status, solve
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.formulations.cpsat import NodeModel
@@ -22,7 +22,6 @@ from solver_placement.methods.counting import is_optimal
 from solver_placement.methods.exact import two_phases
 from solver_placement.methods.found import Found
 from solver_placement.methods.phase import Phase
-from solver_placement.objectives.names import PHASES
 
 # A tracer would take more time here than the tests do; what they run is run by others too.
 pytestmark = pytest.mark.no_cover
@@ -92,10 +91,6 @@ def test_priorities_solved_at_once_agree_with_one_phase_each(cluster: Cluster) -
     cluster = replace(cluster, applications=apps)
     at_once, in_turn = (solve(cluster, objectives=names) for names in (("priority",), ("priority", "nodes")))
     assert (at_once.phases, at_once.refusals) == (in_turn.phases[:-1], ())
-
-
-def test_every_objective_has_phases() -> None:
-    assert tuple(PHASES) == OBJECTIVES
 
 
 @settings(max_examples=40)
