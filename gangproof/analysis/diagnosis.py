@@ -66,6 +66,8 @@ class Prospects:
     caveats: tuple[Caveat, ...]
     first_cycle: Placement
     """The scheduler's next decisions, for all gangs."""
+    timed_out: bool = False
+    """Whether the time limit stopped a search."""
 
 
 def prospects(

@@ -63,8 +63,9 @@ class Outlooks:
 
     def __init__(self, analysis: Analysis, time_limit: float) -> None:
         self._analysis, self._model, self._forecast = analysis, analysis.model, analysis.forecast
-        self._present = analysis.present(Budget(time_limit, _MAX_STATES))
-        self._budget = Budget(time_limit, _MAX_STATES)
+        self._limits = Budget(time_limit, _MAX_STATES)
+        self._present = analysis.present(self._limits)
+        self._budget = self._limits.renewed()
         analysis.contradictions(self._budget)
         self._runs, self._support = Runs(analysis.model, self._budget), analysis.support
         self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
@@ -101,7 +102,8 @@ class Outlooks:
         text = "starts, but fails at its deadline unless its other pods start too"
         due = (each for each in self._timers if each.name == DEADLINE and each.gang in admitted)
         caveats = (*doomed, *(Caveat("pod loss", f"{t.gang} {text} ({_duration(t)})", t.gang) for t in due))
-        return Prospects(self._placement(admitted), tuple(pending), (*analysis.caveats, *caveats), analysis.first_cycle)
+        placement, caveats = self._placement(admitted), (*analysis.caveats, *caveats)
+        return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._limits.timed_out)
 
     def _starts_now(self, name: str) -> bool:
         present, model = self._present, self._model

@@ -7,7 +7,6 @@ import contextlib
 import enum
 import pkgutil
 import sys
-import time
 from collections import Counter
 from collections.abc import Collection, Iterable
 from dataclasses import replace
@@ -79,7 +78,7 @@ class Forecast:
         self._pending = None if pending is None else tuple(pending)
         self._single: dict[str, Diagnosis | None] = {}
         self.timed_out: set[Question | str] = set()
-        """The questions and the gangs whose search took all its time."""
+        """The questions and the gangs whose search the time limit stopped."""
 
     @cached_property
     def _analysis(self) -> Analysis:
@@ -91,17 +90,15 @@ class Forecast:
             analysis = self._analysis if self.cluster.system else None
             if (kueue := self.cluster.settings.kueue) and any(each.levels for each in kueue.flavors):
                 _ = self.present  # its caveats need the first cycle, which would otherwise run twice
-            deadline = time.monotonic() + self._seconds
             found = verify(self.cluster, questions=(question,), time_limit=self._seconds, analysis=analysis)
-            if time.monotonic() >= deadline:
-                self.timed_out.add(question)
+            self.timed_out.update(found.timed_out)
             self._results[question] = found[question]
         return self._results[question]
 
     def _prospects(self, gangs: Collection[str] | None) -> Prospects:
-        analysis, deadline = self._analysis, time.monotonic() + self._seconds
+        analysis = self._analysis
         found = prospects(self.cluster, analysis.policy, gangs=gangs, time_limit=self._seconds, analysis=analysis)
-        if time.monotonic() >= deadline:
+        if found.timed_out:
             self.timed_out.update(each.gang for each in found.pending)
         return found
 

@@ -16,6 +16,9 @@ class Budget:
     def __init__(self, seconds: float, states: int) -> None:
         self._seconds, self._states = seconds, states
         self._deadline, self._spent = time.monotonic() + seconds, 0
+        self._origin = self
+        self.timed_out = False
+        """Whether the time limit has stopped a search with this budget, or with one that was derived from it."""
 
     @property
     def seconds_left(self) -> float:
@@ -32,14 +35,17 @@ class Budget:
     def check(self) -> None:
         """Raise Exhausted if the time is up."""
         if not self.seconds_left:
+            self.timed_out = self._origin.timed_out = True
             raise Exhausted(f"the time limit of {self._seconds:g} s was reached")
 
     def renewed(self) -> Budget:
         """Return a budget with the same limits that counts from now."""
-        return Budget(self._seconds, self._states)
+        new = Budget(self._seconds, self._states)
+        new._origin = self._origin
+        return new
 
     def share(self, states: int) -> Budget:
         """Return a budget of at most ``states`` with the same deadline."""
-        part = Budget(self._seconds, min(states, self._states))
-        part._deadline = self._deadline
+        part = self.renewed()
+        part._states, part._deadline = min(states, self._states), self._deadline
         return part

@@ -110,6 +110,8 @@ class Verification:
     system: str
     policy: str
     results: tuple[Result, ...]
+    timed_out: tuple[Question, ...] = ()
+    """The questions for which the time limit stopped a search."""
 
     def __getitem__(self, question: Question) -> Result:
         return {each.question: each for each in self.results}[question]

@@ -44,7 +44,12 @@ def verify(
     refuse_too_many_pods(cluster)
     policy = PROFILES[system].policy
     verifier = _Verifier(analysis or Analysis(replace(cluster, system=system), policy))
-    return Verification(system, policy, tuple(verifier.answer(q, Budget(time_limit, max_states)) for q in questions))
+    results, timed_out = list[Result](), list[Question]()
+    for question in questions:
+        results.append(verifier.answer(question, budget := Budget(time_limit, max_states)))
+        if budget.timed_out:
+            timed_out.append(question)
+    return Verification(system, policy, tuple(results), tuple(timed_out))
 
 
 class _Verifier:

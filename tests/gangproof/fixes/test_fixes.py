@@ -9,9 +9,11 @@ import pytest
 import yaml
 from fix_objects import node, obj, pod
 
+from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import run
 from gangproof.editing.source import Source
 from gangproof.fixes import Risk, find_fixes
+from gangproof.fixes.forecast import Forecast
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 
@@ -182,6 +184,13 @@ def test_a_pod_group_without_pods_can_be_deleted(tmp_path):
     old = obj(group["apiVersion"], "PodGroup", "old", spec=group["spec"], status={"phase": "Inqueue"})
     problem, *_ = find_fixes(written(tmp_path, [first, queue, old, group, *pods])).problems
     assert ("delete PodGroup default/old, which has no pods",) in [fix.manual for fix in problem.fixes]
+
+
+@pytest.mark.parametrize(("seconds", "is_stopped"), [(0, True), (600, False)])
+def test_the_searches_report_that_the_time_limit_stopped_them(seconds, is_stopped):
+    forecast = Forecast(Source.read([str(EXAMPLES / "spark-gangs")], None), seconds)
+    assert (forecast.result(Question.DEADLOCK).verdict is Verdict.UNKNOWN) is is_stopped
+    assert (Question.DEADLOCK in forecast.timed_out) is is_stopped
 
 
 def test_no_fix_is_claimed_after_the_time_limit(tmp_path):
