@@ -260,6 +260,8 @@ class _Linter:
 
     def _domains(self, app: Application) -> list[str]:
         """Report the required groups that fit no domain, or else the whole gang if it fits none."""
+        if not app.all_topology:
+            return []
         near = {group.name: [*group.topology, *_above(app, group.name)] for group in app.task_groups}
         lacking = {
             g.name: self._too_small(g, near[g.name], f"{app.name!r} (group {g.name!r})") for g in app.task_groups

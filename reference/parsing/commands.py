@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import enum
+import functools
 import re
 from typing import Any, Final
 
@@ -27,8 +28,12 @@ def recognised(container: Any) -> list[Command]:
     if type(container) is not dict or not ("command" in container or "args" in container):
         return []
     parts = container.get("command"), container.get("args")
-    text = " ".join(str(word) for part in parts if type(part) is list for word in part)
-    return [kind for kind, pattern in _PATTERNS.items() if pattern.search(text)]
+    return list(_kinds(" ".join(str(word) for part in parts if type(part) is list for word in part)))
+
+
+@functools.lru_cache(maxsize=256)  # replicas follow each other
+def _kinds(text: str) -> tuple[Command, ...]:
+    return tuple(kind for kind, pattern in _PATTERNS.items() if pattern.search(text))
 
 
 def stand_in(container: Any) -> dict[str, list[str]]:

@@ -257,6 +257,13 @@ class _Validator:
         for a in self.known:
             _add(placed.setdefault(a.application, {}), self._charged(a), a.count)
         started = {name for name in self.placement.admitted if name in self.apps} | set(placed)
+        held: dict[str, dict[str, int]] = {}
+        applications: dict[str, set[str]] = {}
+        for pod in self.cluster.running:
+            # Volcano stops charging a pod to its queue as soon as it terminates.
+            count = 0 if pod.is_terminating and self.cluster.settings.volcano else 1
+            _add(held.setdefault(pod.queue, {}), pod.resources, count)
+            applications.setdefault(pod.queue, set()).add(pod.application)
         for queue in _walk(self.cluster.queues.root):
             here = sorted(name for name in started if _below(self.apps[name], queue))
             added: dict[str, int] = {}
@@ -264,11 +271,9 @@ class _Validator:
                 _add(added, placed.get(name, {}), 1)
             used: dict[str, int] = dict(added)
             running: set[str] = set()
-            for pod in self.cluster.running:
-                if pod.queue == queue.name or pod.queue.startswith(queue.name + "."):
-                    # Volcano stops charging a pod to its queue as soon as it terminates.
-                    _add(used, pod.resources, 0 if pod.is_terminating and self.cluster.settings.volcano else 1)
-                    running |= {pod.application} - {""}
+            for leaf in (leaf for leaf in held if leaf == queue.name or leaf.startswith(queue.name + ".")):
+                _add(used, held[leaf], 1)
+                running |= applications[leaf] - {""}
             for name, limit in queue.maximum.items():
                 if added.get(name, 0) > 0 and used[name] > max(limit, 0):
                     message = excess(name, used[name], added[name], "maximum", limit, self.cluster.system)

@@ -6,6 +6,7 @@ quota, or a gang without weight.
 
 from __future__ import annotations
 
+import functools
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
@@ -24,7 +25,9 @@ def find_hopeless(
     cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
 ) -> dict[str, str]:
     """Return the reason for each gang that cannot be admitted. ``weightless`` allows gangs of weight 0."""
-    verdicts: dict[tuple[Constraints, tuple[tuple[str, int], ...]], tuple[int, str]] = {}
+    rooms: dict[tuple[Constraints, Resources], int] = {}
+    whys: dict[tuple[Constraints, Resources], str] = {}
+    allowed = functools.cache(lambda constraints: [kind for kind in kinds if kind.node.admits(constraints)])
     usage = {
         q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
         for q in cluster.queues
@@ -45,12 +48,13 @@ def find_hopeless(
         for group in sorted(needed, key=lambda g: g.name):
             if reason is not None:
                 break
-            key = (group.constraints, tuple(group.pod_resource.items()))
-            if key not in verdicts:
-                verdicts[key] = _room(group, kinds)
-            room, why = verdicts[key]
+            key = group.constraints, group.pod_resource
+            if key not in rooms:
+                rooms[key] = sum(_fit(group, kind) * len(kind.names) for kind in allowed(group.constraints))
+            room = rooms[key]
             if room == 0:
-                reason = f"no node admits task group {group.name}: {why}"
+                whys[key] = whys.get(key) or _why_no_node(group, kinds)
+                reason = f"no node admits task group {group.name}: {whys[key]}"
             elif room < group.min_member:
                 reason = f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
         if reason is None and len(needed) > 1:
@@ -110,22 +114,21 @@ def _over_account(app: Application, accounts: Accounts) -> Reason | None:
     return None
 
 
-def _room(group: TaskGroup, kinds: Sequence[NodeKind]) -> tuple[int, str]:
-    """Return how many of the group's pods all nodes hold, and why nodes reject them."""
-    request = {r: a for r, a in group.pod_resource.items() if a > 0}
+def _fit(group: TaskGroup, kind: NodeKind) -> int:
+    """Return how many of the group's pods the free resources of one node hold."""
+    amounts = ((kind.free.get(r, 0), asked) for r, asked in group.pod_resource.items() if asked > 0)
+    return min((free // asked for free, asked in amounts if free is not None), default=UNLIMITED)
+
+
+def _why_no_node(group: TaskGroup, kinds: Sequence[NodeKind]) -> str:
+    """Count the reasons for which the nodes reject a pod that fits none of them."""
     why: Counter[str] = Counter()
-    room = 0
     for kind in kinds:
-        reason = kind.node.why_not(group.constraints)
-        if reason is None:
-            known = {r: kind.free.get(r, 0) for r in request}
-            fit = min((k // request[r] for r, k in known.items() if k is not None), default=UNLIMITED)
-            room += fit * len(kind.names)
-            short = next((r for r, k in known.items() if k is not None and k < request[r]), None)
-            reason = None if short is None else f"{short}: needs {show(short, request[short])}, too little free"
-        if reason is not None:
-            why[reason] += len(kind.names)
-    nodes = sum(len(kind.names) for kind in kinds)
-    if nodes == 0:
-        return 0, "there are no nodes"
-    return room, "; ".join(f"{reason} ({n} of {nodes} nodes)" for reason, n in sorted(why.items()))
+        short = (
+            f"{r}: needs {show(r, asked)}, too little free"
+            for r, asked in group.pod_resource.items()
+            if (free := kind.free.get(r, 0)) is not None and free < asked
+        )
+        why[kind.node.why_not(group.constraints) or next(short)] += len(kind.names)
+    counts = (f"{reason} ({n} of {why.total()} nodes)" for reason, n in sorted(why.items()))
+    return "; ".join(counts) or "there are no nodes"

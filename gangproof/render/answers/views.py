@@ -87,14 +87,14 @@ def plain(value: object) -> Any:
     """Convert dataclasses, enums and containers. Fractions are rounded to six digits: they decide nothing here."""
     if value is None or type(value) in (str, int, float, bool):
         return value
+    if isinstance(value, list | tuple):
+        return list(map(plain, value))
+    if type(value) is dict or isinstance(value, Mapping):
+        return {plain(key): plain(item) for key, item in value.items()}
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, Rational):
         return round(float(value), 6)
-    if isinstance(value, Mapping):
-        return {plain(key): plain(item) for key, item in value.items()}
-    if isinstance(value, list | tuple):
-        return list(map(plain, value))
     if is_dataclass(value):
         return {field.name: plain(getattr(value, field.name)) for field in fields(value)}
     return value
