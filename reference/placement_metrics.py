@@ -14,7 +14,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from fractions import Fraction
 
-from reference.cluster import PODS, Cluster, Node, Placement, Resources, total
+from reference.cluster import Cluster, Node, Placement, Resources, total
 from reference.cluster.resources import dominant_share, jain
 from reference.framework.fragmentation import Devices, Fragmentation, gpu_resource, pod_classes
 
@@ -76,7 +76,7 @@ def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
         by_queue[apps[a.application].queue].append(amount)
     capacity = total(node.available for node in cluster.nodes)
     used = total(node.counted(total(held[node.name])) for node in cluster.nodes if node.name in held)
-    shares = {name: dominant_share(_without_pods(total(each)), capacity) for name, each in sorted(by_queue.items())}
+    shares = {name: dominant_share(total(each).without_pods(), capacity) for name, each in sorted(by_queue.items())}
     weights = sum(app.weight for app in cluster.applications)
     admitted = sum(apps[name].weight for name in placement.admitted)
     fragmented, idle = _fragmentation(cluster, placement, held)
@@ -92,11 +92,6 @@ def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
         nodes_used=placement.nodes_used(),
         cost=sum(price.get(node.node_type, 0) for node in cluster.nodes if node.name in held),
     )
-
-
-def _without_pods(amounts: Resources) -> Resources:
-    """Drop ``pods``: most nodes do not limit them, so they have no share."""
-    return Resources({name: amount for name, amount in amounts.items() if name != PODS})
 
 
 def _fragmentation(

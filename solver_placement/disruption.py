@@ -16,10 +16,10 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Cluster, RunningPod, total
+from reference.framework.neighbourhood import selects_labels
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution, Status
 from solver_placement.classes.movers import NO_QUEUE
-from solver_placement.classes.neighbours import selects
 
 MAX_BRANCHES: Final = 16
 
@@ -77,7 +77,9 @@ def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], ti
 def _budgets(cluster: Cluster) -> list[_Budget]:
     pods = (*cluster.running, *cluster.foreign)
     return [
-        _Budget(frozenset(p.name for p in pods if selects(each.selector, p.neighbours.labels)), max(each.allowed, 0))
+        _Budget(
+            frozenset(p.name for p in pods if selects_labels(each.selector, p.neighbours.labels)), max(each.allowed, 0)
+        )
         for each in cluster.disruption_budgets
     ]
 

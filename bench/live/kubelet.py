@@ -20,7 +20,6 @@ class Pod:
     phase: str
     is_placeholder: bool
     is_deleted: bool
-    is_gated: bool
 
     @property
     def is_active(self) -> bool:
@@ -41,7 +40,6 @@ def _observe(obj: Object) -> Pod:
         obj["status"]["phase"],
         any(key.endswith("yunikorn.apache.org/placeholder") for key in tags),
         "deletionTimestamp" in metadata,
-        bool(obj["spec"].get("schedulingGates")),
     )
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 
-from gangproof.render.witness import constraints_text, requirement_text, taint_text
+from gangproof.render.witness import constraints_text, requirement_text
 from reference.cluster import (
     NOBODY,
     Application,
@@ -18,6 +18,7 @@ from reference.cluster import (
     TopologyConstraint,
 )
 from reference.cluster.amounts import exact, resource_name
+from reference.cluster.node import taint_text
 
 Table = tuple[tuple[str, ...], list[tuple[str, ...]]]
 """A head and rows."""

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from gangproof.render.amounts import show_resources
 from reference.cluster import Application, Cluster, Constraints, Node, Requirement, TaskGroup
-from reference.cluster.node import Operator, Taint, TaintEffect, Toleration
+from reference.cluster.node import Operator, TaintEffect, Toleration, taint_text
 from reference.cluster.status import required_pods
 from solver_placement.comparison.resize import least_request
 from solver_placement.comparison.witness import Witness
@@ -78,8 +78,3 @@ def _toleration(toleration: Toleration) -> str:
     key = toleration.key or "everything"
     value = "" if toleration.exists else f"={toleration.value}"
     return key + value + ("" if toleration.effect is None else f":{toleration.effect.value}")
-
-
-def taint_text(taint: Taint) -> str:
-    """Return ``key=value:effect``."""
-    return f"{taint.key}={taint.value}:{taint.effect.value}" if taint.value else f"{taint.key}:{taint.effect.value}"

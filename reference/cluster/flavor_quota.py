@@ -133,7 +133,7 @@ def charge_admitted(cluster: Cluster, flavors: Flavors, tree: Mapping[str, Quota
             alike.setdefault((pod.application or pod.name, pod.queue, pod.task_group, pod.resources), []).append(pod)
     labels = {node.name: node.labels for node in cluster.nodes} if alike else {}
     for (name, queue, group, resources), pods in alike.items():
-        request = Resources({resource: amount for resource, amount in resources.items() if resource != PODS})
+        request = resources.without_pods()
         pod_set = PodSet(group, (group,), len(pods), len(pods), request, pods[0].constraints)
         assignment = infer_assignment(flavors, tree[queue], pod_set, [labels[pod.node] for pod in pods])
         known = held.get(name) or Workload(name, queue, (), reserved_at=pods[0].started, is_queued=False)

@@ -38,6 +38,11 @@ class Taint:
     effect: TaintEffect
 
 
+def taint_text(taint: Taint) -> str:
+    """Format a taint as ``key=value:effect``, like ``kubectl``."""
+    return f"{taint.key}={taint.value}:{taint.effect.value}" if taint.value else f"{taint.key}:{taint.effect.value}"
+
+
 @dataclass(frozen=True, slots=True)
 class Toleration:
     """A toleration. An empty ``key`` with ``exists`` matches every key, and ``effect=None`` every effect."""
@@ -160,7 +165,7 @@ class Node:
         """
         if PODS in self.capacity or PODS not in amounts:
             return amounts
-        return Resources({name: amount for name, amount in amounts.items() if name != PODS})
+        return amounts.without_pods()
 
     @property
     def available(self) -> Resources:
@@ -177,8 +182,7 @@ class Node:
             if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
                 continue
             if not any(t.tolerates(taint) for t in constraints.tolerations):
-                value = f"={taint.value}" if taint.value else ""
-                return f"taint {taint.key}{value}:{taint.effect.value} is not tolerated"
+                return f"taint {taint_text(taint)} is not tolerated"
         return None
 
     def why_not_selected(self, constraints: Constraints) -> str | None:

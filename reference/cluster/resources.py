@@ -126,6 +126,10 @@ class Resources(Mapping[str, int]):
         taken = used._amounts
         return _unchecked({name: most - taken.get(name, 0) for name, most in self._amounts.items()})
 
+    def without_pods(self) -> Resources:
+        """Return the amounts without the count of pods."""
+        return _unchecked({name: amount for name, amount in self.items() if name != PODS})
+
     def is_zero(self) -> bool:
         """Return whether every amount is 0."""
         return not any(self._amounts.values())

@@ -8,14 +8,12 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
-    PODS,
     Application,
     Caveat,
     GangState,
     GangStatus,
     Reason,
     ReasonCode,
-    Resources,
     RunningPod,
     TaskGroup,
     total,
@@ -292,7 +290,7 @@ class Controllers:
         controller = pod.controller or Controller()
         if not _is_replaced(pod) or not state.base.queues.find(queue):
             return None
-        name, request = f"{pod.name} (recreated)", Resources({n: a for n, a in pod.resources.items() if n != PODS})
+        name, request = f"{pod.name} (recreated)", pod.resources.without_pods()
         app = Application(
             name,
             queue,

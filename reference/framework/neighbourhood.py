@@ -34,10 +34,11 @@ HARD_POD_AFFINITY_WEIGHT: Final = 1
 
 def selects(selector: Selector, pod: InterPodConstraints) -> bool:
     """Return whether ``selector`` matches the pod's labels."""
-    return _matches(selector, pod.labels)
+    return selects_labels(selector, pod.labels)
 
 
-def _matches(selector: Selector, labels: Labels) -> bool:
+def selects_labels(selector: Selector, labels: Labels) -> bool:
+    """Return whether ``selector`` matches these labels."""
     by_key = dict(labels)
     return all(requirement.matches(by_key) for requirement in selector)
 
@@ -157,7 +158,7 @@ class Neighbourhood:
         self._count_labels()
         for key in self._candidates(selector):
             where = self._pods[key]
-            if where and (terminating or not key[1]) and _matches(selector, key[0]):
+            if where and (terminating or not key[1]) and selects_labels(selector, key[0]):
                 yield from ((self.nodes[n], count) for n, count in where.items() if within is None or n in within)
 
     def _candidates(self, selector: Selector) -> Iterable[tuple[Labels, bool]]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from dataclasses import dataclass, replace
 
-from reference.cluster import PODS, Application, Cluster, Resources, RunningPod, TaskGroup
+from reference.cluster import Application, Cluster, Resources, RunningPod, TaskGroup
 from reference.cluster.controller import Needs
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime
@@ -77,7 +77,7 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
                 groups.append(replace(own, name=group_name(len(gangs), gang.name, name)))
     alike: dict[Resources, list[RunningPod]] = {}
     for pod in loose:
-        alike.setdefault(Resources({n: a for n, a in pod.resources.items() if n != PODS}), []).append(pod)
+        alike.setdefault(pod.resources.without_pods(), []).append(pod)
     for i, (request, pods) in enumerate(alike.items()):
         groups.append(TaskGroup(f"running-{i}", len(pods), request))
         names.update(dict.fromkeys((pod.name for pod in pods), groups[-1].name))

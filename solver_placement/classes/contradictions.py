@@ -8,7 +8,8 @@ from collections.abc import Iterator
 from reference.cluster import Application, Cluster, Constraints, TaskGroup
 from reference.cluster.neighbours import Selector
 from reference.errors import one_line
-from solver_placement.classes.neighbours import company, selects
+from reference.framework.neighbourhood import selects_labels
+from solver_placement.classes.neighbours import company
 
 
 def contradictions(cluster: Cluster) -> dict[str, str]:
@@ -22,12 +23,12 @@ def contradictions(cluster: Cluster) -> dict[str, str]:
 
     @functools.cache
     def exists(selector: Selector) -> bool:
-        return any(selects(selector, each) for each in labels)
+        return any(selects_labels(selector, each) for each in labels)
 
     def reasons(app: Application, group: TaskGroup) -> Iterator[str]:
         own = group.neighbours
         together = {key for near in (*app.topology, *group.topology) if near.required for key in near.keys}
-        for key in (term.topology_key for term in own.anti_affinity if selects(term.selector, own.labels)):
+        for key in (term.topology_key for term in own.anti_affinity if selects_labels(term.selector, own.labels)):
             if key in together and group.min_member > 1:
                 yield f"topology requires one domain of {key}, and pod anti-affinity forbids two members in one"
             if None not in (domains := values(group.constraints, key)) and 0 < len(domains) < group.min_member:

@@ -7,9 +7,10 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from reference.cluster import PODS, Application, Assignment, Cluster, Move, Placement, Resources, RunningPod, TaskGroup
+from reference.framework.neighbourhood import selects_labels
 from solver_placement.classes.host_ports import ports_as_anti_affinity
 from solver_placement.classes.kinds import node_kinds
-from solver_placement.classes.neighbours import company, selects
+from solver_placement.classes.neighbours import company
 
 NO_QUEUE = ""
 """The queue of such a gang. The pod is already charged to its real queue."""
@@ -27,7 +28,7 @@ def movable(cluster: Cluster) -> dict[str, RunningPod]:
     everyone = {g.neighbours for app in cluster.applications for g in app.task_groups}
     everyone |= {pod.neighbours for pod in (*cluster.running, *cluster.foreign)}
     selectors = {selector for each in everyone for selector in company(each)}
-    tied = {n for n in everyone if n.affinity or n.spread or any(selects(each, n.labels) for each in selectors)}
+    tied = {n for n in everyone if n.affinity or n.spread or any(selects_labels(each, n.labels) for each in selectors)}
     clashing, crowded = (
         _clashing(ports_as_anti_affinity(cluster, of_bound_pods=True)),
         {name for kind in node_kinds(cluster) if kind.crowded for name in kind.names},
@@ -57,7 +58,7 @@ def _clashing(cluster: Cluster) -> set[str]:
         for pod in bound
         for term in pod.neighbours.anti_affinity
         for other in inside.get((term.topology_key, labels[pod.node].get(term.topology_key)), ())
-        if other is not pod and selects(term.selector, other.neighbours.labels)
+        if other is not pod and selects_labels(term.selector, other.neighbours.labels)
         for name in (pod.name, other.name)
     }
 

@@ -17,15 +17,10 @@ import numpy.typing as npt
 from reference.cluster import Cluster, InterPodConstraints, Node, TaskGroup
 from reference.cluster.features import repelling_terms
 from reference.cluster.neighbours import Selector
+from reference.framework.neighbourhood import selects_labels
 
 Numbers = npt.NDArray[np.int64]
 Mask = npt.NDArray[np.bool_]
-
-
-def selects(selector: Selector, labels: tuple[tuple[str, str], ...]) -> bool:
-    """Whether ``selector`` selects a pod with ``labels``."""
-    table = dict(labels)
-    return all(requirement.matches(table) for requirement in selector)
 
 
 def company(neighbours: InterPodConstraints) -> Iterator[Selector]:
@@ -170,7 +165,7 @@ class _Tables:
         return [replace(n, taints=(), schedulable=True) if n.taints or not n.schedulable else n for n in self.nodes]
 
     def selected(self, selector: Selector) -> frozenset[int]:
-        return frozenset(t for each, ts in self.classes.items() if selects(selector, each.labels) for t in ts)
+        return frozenset(t for each, ts in self.classes.items() if selects_labels(selector, each.labels) for t in ts)
 
     def count(self, domains: dict[str, int], nodes: Sequence[list[str]]) -> Numbers:
         found = np.zeros(max(domains.values(), default=-1) + 2, np.int64)
@@ -180,7 +175,7 @@ class _Tables:
 
     def level(self, domains: dict[str, int], selector: Selector, is_spread: bool = False) -> Level:
         pods = self.lasting if is_spread else self.running  # topology spread ignores terminating pods
-        running = self.count(domains, [nodes for each, nodes in pods.items() if selects(selector, each.labels)])
+        running = self.count(domains, [nodes for each, nodes in pods.items() if selects_labels(selector, each.labels)])
         return Level(np.array([domains.get(node.name, -1) for node in self.places], np.int64), running)
 
 
@@ -207,7 +202,7 @@ class Tags:
         """Return the pod's own rules and the selectors that match it."""
         own = group.neighbours
         if own not in self._selecting:
-            self._selecting[own] = frozenset(each for each in self._selectors if selects(each, own.labels))
+            self._selecting[own] = frozenset(each for each in self._selectors if selects_labels(each, own.labels))
         return own.affinity, own.anti_affinity, own.spread and (own.spread, group.constraints), self._selecting[own]
 
     def node(self, node: Node) -> Hashable:

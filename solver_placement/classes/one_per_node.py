@@ -12,8 +12,8 @@ from dataclasses import replace
 
 from reference.cluster import Cluster, InterPodConstraints, PodAffinityTerm, Resources, RunningPod, TaskGroup
 from reference.cluster.features import repelling_terms
+from reference.framework.neighbourhood import selects_labels
 from solver_placement.classes.host_ports import ports_as_anti_affinity
-from solver_placement.classes.neighbours import selects
 
 MAX_RESOURCES = 16
 """The most terms to encode, in order of pod count. Each adds a dimension to every knapsack."""
@@ -32,7 +32,7 @@ def as_resources(cluster: Cluster) -> Cluster:
     waiting = {group.neighbours for group in groups}
     names: dict[PodAffinityTerm, str] = {}
     for term, _ in pods.most_common():
-        mutual = ((term in each.anti_affinity) == selects(term.selector, each.labels) for each in waiting)
+        mutual = ((term in each.anti_affinity) == selects_labels(term.selector, each.labels) for each in waiting)
         if len(names) < MAX_RESOURCES and all(mutual) and _names_nodes(cluster, term.topology_key):
             names[term] = f"pod anti-affinity {len(names) + 1} ({term.topology_key})"
     relevant = repelling_terms(cluster) - names.keys()
@@ -40,7 +40,7 @@ def as_resources(cluster: Cluster) -> Cluster:
 
     @functools.cache
     def blocked(own: InterPodConstraints) -> list[PodAffinityTerm]:
-        return [term for term in names if term in own.anti_affinity or selects(term.selector, own.labels)]
+        return [term for term in names if term in own.anti_affinity or selects_labels(term.selector, own.labels)]
 
     def bound(pod: RunningPod) -> RunningPod:
         own = pod.neighbours

@@ -14,9 +14,11 @@ from dataclasses import dataclass, field
 from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.edits import stays
+from reference.cluster.node import taint_text
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
-from solver_placement.classes.neighbours import company, selects
+from reference.framework.neighbourhood import selects_labels
+from solver_placement.classes.neighbours import company
 from solver_placement.classes.options import groups_below
 from solver_placement.explain import edits
 from solver_placement.explain.neighbours import term_text
@@ -78,7 +80,7 @@ def owners(cluster: Cluster, app: Application) -> Callable[[RunningPod], Owner]:
     """Return a function from a running pod to its owner, or to ``COMPANY``."""
     owner = _owners(cluster, app)
     selectors = {each for group in app.task_groups for each in company(group.neighbours)}
-    wanted = functools.cache(lambda labels: any(selects(each, labels) for each in selectors))
+    wanted = functools.cache(lambda labels: any(selects_labels(each, labels) for each in selectors))
     return lambda pod: (
         COMPANY if pod.application == app.counts_as or (selectors and wanted(pod.neighbours.labels)) else owner(pod)
     )
@@ -219,7 +221,7 @@ def _neighbours(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         yield one(kind, whose, whose, what, edits.all_of([lift for _, lift in each]))
     bound = (*cluster.running, *cluster.foreign)
     for term in dict.fromkeys(term for pod in bound for term in pod.neighbours.anti_affinity):
-        if any(selects(term.selector, group.neighbours.labels) for group in app.task_groups):
+        if any(selects_labels(term.selector, group.neighbours.labels) for group in app.task_groups):
             names = sample([pod.name for pod in bound if term in pod.neighbours.anti_affinity])
             lift = edits.without_running_anti_affinity(term)
             yield one(Kind.POD_ANTI_AFFINITY, "", f"running {names}", term_text(term), lift)
@@ -256,11 +258,6 @@ def _selectors(cluster: Cluster, app: Application) -> Iterator[Constraint]:
 
 def _of(count: int, cluster: Cluster) -> str:
     return f"{count} of {len(cluster.nodes)} nodes"
-
-
-def taint_text(taint: Taint) -> str:
-    """Format a taint as ``key=value:effect``, like ``kubectl``."""
-    return f"{taint.key}={taint.value}:{taint.effect.value}" if taint.value else f"{taint.key}:{taint.effect.value}"
 
 
 def repels(taint: Taint, group: TaskGroup) -> bool:

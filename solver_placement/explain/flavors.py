@@ -16,14 +16,14 @@ from reference.cluster import Application, Cluster, Placement, Resources
 from reference.cluster.amounts import show
 from reference.cluster.flavor_quota import FlavorResource, usage_of
 from reference.cluster.flavors import Flavors
-from reference.cluster.node import ANYWHERE, Toleration
+from reference.cluster.node import ANYWHERE, Toleration, taint_text
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, PodSet, ResourceFlavor
 from reference.errors import sample
 from solver_placement.classes.flavors import Quota, resource_name
 from solver_placement.classes.options import minimal_counts
 from solver_placement.classes.problem import flavor_assignments
 from solver_placement.effort import Effort
-from solver_placement.explain.constraints import Constraint, Kind, taint_text
+from solver_placement.explain.constraints import Constraint, Kind
 from solver_placement.explain.fit import Answer, Fit, decide
 from solver_placement.explain.ground import Question
 from solver_placement.reservations import with_reservations

@@ -13,11 +13,11 @@ import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
-from reference.cluster.node import CORDON
+from reference.cluster.node import CORDON, taint_text
 from solver_placement.classes.neighbours import Apart, Rule, Together
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
-from solver_placement.explain.constraints import COMPANY, Constraint, Kind, owners, repels, taint_text, topologies
+from solver_placement.explain.constraints import COMPANY, Constraint, Kind, owners, repels, topologies
 from solver_placement.explain.neighbours import allowed, neighbour_rules
 
 Amounts = npt.NDArray[np.int64]

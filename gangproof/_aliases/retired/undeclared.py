@@ -8,6 +8,7 @@ from types import CodeType
 
 from model.language import bytecode
 from model.language.errors import Location, SpecError, definition
+from model.language.slips.undeclared import _loaded
 
 
 def check_declared(spec: Callable[..., object]) -> None:
@@ -85,11 +86,3 @@ def _unused(scope: CodeType) -> Iterator[CodeType]:
         if store.opname in ("STORE_LOCAL", "STORE_NAME") and store.argval not in scope.co_freevars:
             if _loaded(scope).isdisjoint((store.argval, "locals", "globals")):
                 yield function
-
-
-@bytecode.per_code
-def _loaded(code: CodeType) -> frozenset[str]:
-    """The names that ``code`` reads, including the outer names that its nested functions read."""
-    own = (each.argval for each in bytecode.instructions(code) if each.opname in ("LOAD_LOCAL", "LOAD_GLOBAL"))
-    nested = [each for each in code.co_consts if isinstance(each, CodeType)]
-    return frozenset(own).union(*(_loaded(each).difference(each.co_varnames) for each in nested))

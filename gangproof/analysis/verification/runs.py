@@ -77,10 +77,6 @@ class Runs:
             tuple(each for each in timeouts if not each.is_certain),
         )
 
-    def is_final(self, state: State) -> bool:
-        """Return whether nothing more happens, unless a gang times out."""
-        return (rest := self.rest(state)) is not None and not rest.optional and not rest.harmless
-
     def settle(self, state: State, order: Order = Order.TOGETHER) -> State:
         """Let the controllers and the scheduler run until nothing changes."""
         turn, is_fresh = 0, order in (Order.INTERLEAVED, Order.RANDOM)

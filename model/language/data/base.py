@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias
 
+from model.language import walking
 from model.language.errors import Location, SpecError, is_language, where
 from model.language.expressions import Const, Expr, Op, Quantified, Read, Symbol, arithmetic, boolean, ite
 from model.language.indexing import bound_symbol, element_of
@@ -216,14 +217,14 @@ def at_top(use: str) -> Recording:
 def both(parts: Sequence[Expr]) -> Expr:
     """The conjunction of ``parts``, without literal True."""
     kept = [p for p in parts if not is_true(p)]
-    return _joined("&", kept) if kept else TRUE
+    return walking.conjunction(tuple(kept)) if kept else TRUE
 
 
 def either(parts: Sequence[Expr]) -> Expr:
     """Any of ``parts``."""
     if any(is_true(p) for p in parts):
         return TRUE
-    return _joined("|", parts) if parts else Const(False)
+    return walking.disjunction(parts)
 
 
 def total(parts: Sequence[Expr]) -> Expr:
@@ -232,13 +233,6 @@ def total(parts: Sequence[Expr]) -> Expr:
         half = len(parts) // 2
         return arithmetic("+", total(parts[:half]), total(parts[half:]))
     return parts[0] if parts else Const(0)
-
-
-def _joined(op: str, parts: Sequence[Expr]) -> Expr:
-    if len(parts) == 1:
-        return parts[0]
-    half = len(parts) // 2
-    return Op(op, BOOL, _joined(op, parts[:half]), _joined(op, parts[half:]))
 
 
 def negation(condition: Expr) -> Expr:

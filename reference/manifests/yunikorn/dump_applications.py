@@ -88,7 +88,7 @@ class DumpReader:
                 self._gang(each, number, header, pods, hold)
             return
         for pod in (pod for pod in pods if not pod.node):
-            group = TaskGroup("pod", 1, _request(pod.resources))
+            group = TaskGroup("pod", 1, pod.resources.without_pods())
             single = replace(header, name=f"{name}/{pod.name}", task_groups=(group,), priority=pod.priority)
             single = replace(single, is_gang=False, application_id=name)
             if pod.name in self.required_nodes:
@@ -129,7 +129,7 @@ class DumpReader:
             if name.name() in groups:
                 raise name.invalid(f"task group {name.value!r} is listed twice")
             count = data.need("count", "the number of placeholders").integer(1, 2**31 - 1, "a whole number, 1 or more")
-            stated = TaskGroup(name.name(), count, _request(amounts(data.get("minResource"))))
+            stated = TaskGroup(name.name(), count, amounts(data.get("minResource")).without_pods())
             own = [pod for pod in pods if pod.task_group == stated.name]
             groups[stated.name] = self._group(gang.name, stated, own, started)
             # The shim does not replace a lost placeholder.
@@ -137,7 +137,8 @@ class DumpReader:
                 hold = hold or short_of_pods(left, count, f"placeholders of {stated.name}")
         others = Counter(pod.resources for pod in pods if not pod.node and pod.task_group not in groups)
         extra = [
-            TaskGroup(f"(no task group)-{i}", 0, _request(size), size=n) for i, (size, n) in enumerate(others.items())
+            TaskGroup(f"(no task group)-{i}", 0, size.without_pods(), size=n)
+            for i, (size, n) in enumerate(others.items())
         ]
         gang = replace(
             gang,
@@ -158,7 +159,7 @@ class DumpReader:
 
     def _group(self, gang: str, stated: TaskGroup, pods: list[RunningPod], started: bool) -> TaskGroup | None:
         real = [pod for pod in pods if not pod.is_placeholder]
-        waiting = [_request(pod.resources) for pod in real if not pod.node]
+        waiting = [pod.resources.without_pods() for pod in real if not pod.node]
         placeholders = [pod for pod in pods if pod.is_placeholder and pod.node]
         request = reduce(largest, waiting, stated.min_resource)
         if not request.fits_in(stated.min_resource):
@@ -183,7 +184,3 @@ class DumpReader:
 
 def _time(each: Field, key: str) -> int:
     return each.optional(key, lambda field: field.integer(0, INT64_MAX), 0) // 1000
-
-
-def _request(resources: Resources) -> Resources:
-    return Resources({name: amount for name, amount in resources.items() if name != PODS})
