@@ -10,6 +10,7 @@ from typing import Final
 
 # "PodGroup ml/podgroup-1" names the object itself.
 _NAME: Final = re.compile(r"(?<![\w./-])(?<!PodGroup )(?<!Workload )[\w-]++/[\w.-]*\w")
+_AFTER_SLASH: Final = re.compile(r"/(?<!</)([\w.-]*\w)")
 # Volcano's pods without a role are a task group with the name of their PodGroup.
 _TASK_GROUP: Final = re.compile(r"(\bgroup (?:'|&#39;)?|\bpods? (?:of|for) |[\w-]/[\w.-]+/)(podgroup-[\w-]+)")
 _names: ContextVar[Mapping[str, str]] = ContextVar("owners")
@@ -33,4 +34,10 @@ def with_owners(text: str) -> str:
         return text
     if "podgroup-" in text:
         text = _TASK_GROUP.sub(lambda found: found[1] + names.get(found[2], found[2]), text)
-    return _NAME.sub(lambda found: names.get(found[0], found[0]), text)
+
+    def in_line(line: str) -> str:
+        if names.keys().isdisjoint(_AFTER_SLASH.findall(line)):  # much faster than trying every word
+            return line
+        return _NAME.sub(lambda found: names.get(found[0], found[0]), line)
+
+    return "\n".join(map(in_line, text.split("\n")))

@@ -6,6 +6,7 @@ from collections.abc import Container, Sequence
 from dataclasses import replace
 
 from reference.cluster.cluster import Cluster, RunningPod
+from reference.cluster.resources import Resources, total
 from reference.cluster.status import Lifetime
 
 
@@ -30,12 +31,12 @@ def difference(old: Sequence[RunningPod], new: Sequence[RunningPod]) -> list[tup
 
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
     """Remove these pods of ``cluster.foreign``, and free their resources."""
-    nodes = {node.name: node for node in cluster.nodes}
+    freed: dict[str, list[Resources]] = {}
     for pod in cluster.foreign:
         if pod.name in names:
-            nodes[pod.node] = replace(nodes[pod.node], occupied=nodes[pod.node].occupied - pod.resources)
-    staying = tuple(pod for pod in cluster.foreign if pod.name not in names)
-    return replace(cluster, nodes=tuple(nodes.values()), foreign=staying)
+            freed.setdefault(pod.node, []).append(pod.resources)
+    nodes = (replace(n, occupied=n.occupied - total(freed[n.name])) if n.name in freed else n for n in cluster.nodes)
+    return replace(cluster, nodes=tuple(nodes), foreign=tuple(pod for pod in cluster.foreign if pod.name not in names))
 
 
 def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:

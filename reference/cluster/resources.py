@@ -75,7 +75,7 @@ class Resources(Mapping[str, int]):
         return self._amounts.get(name, 0)
 
     def __add__(self, other: Resources) -> Resources:
-        return self._plus(other, 1) if self._amounts else other
+        return (self._plus(other, 1) if other._amounts else self) if self._amounts else other
 
     def __sub__(self, other: Resources) -> Resources:
         return self._plus(other, -1) if other._amounts else self

@@ -123,11 +123,10 @@ class ClusterBuilder:
         many must run in all, by default the sum of the parts' minima. With ``outlives_owner``, a group without pods
         still counts after its workload has finished.
         """
-        field = _field(source)
-        kind = source.kind if isinstance(source, Object) else "Pod"
+        field, kind = _field(source), _kind(source)
         if isinstance(header.queue, Reason):
             hold, header = header.queue, replace(header, queue="")
-        gang = self._define(source, replace(header, name=self._unique(header.name, kind)), parts, pods, minimum)
+        gang = self._define(source, header, parts, pods, minimum)
         if (names := ownership(gang.name, source, pods)).owner or names.others:
             self.ownerships.append(names)
         least = max(required_pods(gang), minimum or 0)
@@ -300,6 +299,7 @@ class ClusterBuilder:
         stated = source.annotations().first(WEIGHT) if isinstance(source, Object) else source.annotation(WEIGHT)
         return replace(
             header,
+            name=self._unique(header.name, _kind(source)),
             task_groups=tuple(replace(each, priority=own[each.name]) if each.name in own else each for each in groups),
             min_members=min_members,
             weight=weight_of([stated, *(pod.annotations.first(WEIGHT) for pod in pods)]),
@@ -448,7 +448,8 @@ def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None
         if not rules.keys().isdisjoint(own):
             reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
             by_group.append((part.name, *either(reactions, "the role of the pod")))
-    return replace(controller, late=late, by_task_group=tuple(by_group))
+    is_same = not (late or controller.late or rules)
+    return controller if is_same else replace(controller, late=late, by_task_group=tuple(by_group))
 
 
 @functools.lru_cache(maxsize=1024)
@@ -501,6 +502,10 @@ def replicas(pod: Pod) -> list[Pod]:
 
 def _field(source: Object | Pod) -> Field:
     return source.field if isinstance(source, Object) else source.source
+
+
+def _kind(source: Object | Pod) -> str:
+    return source.kind if isinstance(source, Object) else "Pod"
 
 
 def _selects_by_name(gang: Application) -> bool:

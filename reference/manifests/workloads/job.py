@@ -40,8 +40,10 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         controller = replace(controller, may_need=Needs.ALL_PODS)  # its pods can address each other
     later = max(whole_number(spec.get("completions"), 0) - ended - whole_number(spec.get("parallelism"), 1), 0)
     controller = replace(controller, has_later_pods=True) if later else controller
-    workload = Workload(obj, obj.name, (pods,), request, selector, caveats=caveats, controller=controller)
-    yield replace(workload, suspended=suspended, finished=finished, succeeded=succeeded, later=later, failed=failed)
+    yield Workload(
+        obj, obj.name, (pods,), request, selector, suspended=suspended, finished=finished, succeeded=succeeded,
+        caveats=caveats, controller=controller, failed=failed, later=later,
+    )  # fmt: skip
 
 
 def _failed_indexes(status: Field) -> int:
@@ -54,7 +56,7 @@ def job_controller(spec: Field, failed: int = 0) -> Controller:
     """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
     codes = EVICTION_CODES if spec.get("podFailurePolicy") else EVICTION_CODES[:1]
     outcomes = [_after_eviction(spec, code, failed) for code in codes]
-    if len(set(outcomes)) == 1:
+    if outcomes[0] == outcomes[-1]:
         return outcomes[0]
     tolerated = min(each.tolerated_losses for each in outcomes if each != Controller())
     return Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule="podFailurePolicy", tolerated_losses=tolerated)

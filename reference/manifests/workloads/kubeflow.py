@@ -73,27 +73,27 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     )
     suspended = section(obj.spec, "runPolicy").optional("suspend", Field.boolean, False)
     finished = any(map(obj.has_condition, ("Succeeded", "Failed")))
-    workload = Workload(obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished)
     # MPI workers and parameter servers never exit by themselves.
     has_servers = any(each.count and each.name == ("worker" if is_mpi else "ps") for each in pod_sets)
     cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
     # mpi-operator applies the TTL to the launcher alone.
     expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
     keeps_failed = cleanup in ("", "None") and not expires
-    if has_servers and keeps_failed:
-        workload = replace(workload, keeps_pods=True, caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"),))
-    doubts = tuple(_elasticity(obj, pod_sets))
-    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
+    keeps_pods, doubts = has_servers and keeps_failed, tuple(_elasticity(obj, pod_sets))
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, keeps_failed_pods=keeps_failed)
     if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
-        controller = Controller(Needs.ANY_POD, Needs.MINIMUM, is_elastic=True)
+        controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
-        controller = Controller(Needs.ANY_POD, Needs.ALL_PODS, is_elastic=True)
-    elif not is_mpi and not workload.keeps_pods and _never_restarts(obj):
+        controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
+    elif not is_mpi and not keeps_pods and _never_restarts(obj):
         controller = replace(controller, on_pod_loss=PodLoss.ABORT, loss_rule="restartPolicy: Never")
-    controller = replace(controller, keeps_failed_pods=keeps_failed)
     # The remaining pods of a failed job may wait for their peers without end.
     is_abandoned = keeps_failed and obj.has_condition("Failed")
-    yield replace(workload, caveats=(*workload.caveats, *doubts), controller=controller, is_open_ended=is_abandoned)
+    caveats = (kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts
+    yield Workload(
+        obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished, keeps_pods=keeps_pods,
+        caveats=caveats, controller=controller, is_open_ended=is_abandoned,
+    )  # fmt: skip
 
 
 def _never_restarts(obj: Object) -> bool:
