@@ -24,7 +24,6 @@ from reference.cluster import (
 from reference.cluster.controller import Controller, Needs
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
-from reference.dynamics.causes import causes_of, known_cause, with_causes
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, in_node_order, is_held, refreshed, with_bound
@@ -32,6 +31,7 @@ from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
+from reference.framework.causes import causes_of, known_cause, with_causes
 
 MAX_ENDING_STEPS: Final = 8
 """The pods of a workload that ends gradually end in at most this many steps."""

@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from reference.cluster import Caveat, Cluster, Placement, Reason, Settings
 from reference.dynamics.state import Gang, State
 from reference.framework import Policy, PolicyRun
+from reference.framework.causes import causes_of
+from reference.framework.kept import Kept
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,14 +60,26 @@ class Scheduler:
 
     def __init__(self, policy: Policy, options: Mapping[str, object] | None = None) -> None:
         self.policy, self.options = policy, options or {}
+        self._kept = Kept()
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """Run until idle. ``known`` is the policy's result on this cluster, if the caller has it.
 
         ``memory`` is that of its last cycle, or None in the first.
         """
-        run = known or self.policy.run(cluster, self.options)
+        run = known or self.resumed_policy(self.tables(cluster)).run(cluster, self.options)
         return Cycle(run.placement, run.caveats, self.enqueued(run), run.placement.released)
+
+    def tables(self, cluster: Cluster, memory: Hashable = None) -> Kept:
+        """Begin a cycle, and return what the earlier ones have left for it."""
+        kind, policy, options = type(self), self.policy, self.options
+        return self._kept.next_run(
+            lambda: causes_of(kind(policy, options).cycle(cluster, None, memory).placement.pending)
+        )
+
+    def resumed_policy(self, kept: Kept) -> Policy:
+        """Return the policy as it runs on ``kept``, if it can."""
+        return self.policy
 
     def admit(self, cluster: Cluster) -> Cycle:
         """Run only the admission step."""

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Protocol, TypeAlias
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
+from reference.framework.causes import causes_of, with_causes
 
 if TYPE_CHECKING:
     from reference.framework.result import LogEntry, ScheduleResult
@@ -87,5 +88,5 @@ PolicyLike: TypeAlias = "str | Policy | Callable[..., object]"
 
 def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:
     """Return ``placement`` with the gangs on hold listed as pending, and with typed reasons."""
-    pending = {**cluster.on_hold(), **placement.pending}
-    return replace(placement, pending={name: Reason.of(pending[name]) for name in sorted(pending)})
+    held = {name: Reason.of(why) for name, why in cluster.on_hold().items() if name not in placement.pending}
+    return replace(placement, pending=with_causes(causes_of(placement.pending), held))

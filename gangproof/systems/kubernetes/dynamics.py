@@ -4,17 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
+from functools import partial
 
 from gangproof.systems.kubernetes.ties import tied_nodes
 from reference.cluster import Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.dynamics import Cycle, Gang, Scheduler, State
+from reference.framework import Policy
+from reference.framework.kept import Kept
+from reference.schedulers.kubernetes.batch import resume
 
 
 class KubernetesScheduler(Scheduler):
     """It has no queues whose order would connect gangs on different nodes."""
 
     interleaves = True
+
+    def resumed_policy(self, kept: Kept) -> Policy:
+        return replace(self.policy, schedule=partial(resume, kept))
 
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
         return False

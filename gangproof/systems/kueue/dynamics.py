@@ -58,9 +58,9 @@ class KueueScheduler(Scheduler):
             return _cycle(known.placement, known.caveats + assumed, known.state)
         reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
         refuse_too_many_pods(reduced)
-        withheld, looping = dict[str, str](), set[str]()
+        withheld, looping, kept = dict[str, str](), set[str](), self.tables(cluster)
         while True:
-            result, run = admit_and_bind(reduced, withheld)
+            result, run = admit_and_bind(reduced, withheld, kept)
             caveats += result.caveats
             # A loop has no last state. Its cohort stays as it is, and its members can neither start nor finish.
             members = {name for loop in run.loops.values() for name in loop}

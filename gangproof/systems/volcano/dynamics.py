@@ -4,15 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from functools import partial
 
 from reference.cluster import Settings
 from reference.dynamics import Cycle, Gang, Scheduler, State
-from reference.framework import PolicyRun
+from reference.framework import Policy, PolicyRun
+from reference.framework.kept import Kept
 from reference.schedulers.volcano import Step, StepKind
+from reference.schedulers.volcano.batch import resume
 
 
 class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
+
+    def resumed_policy(self, kept: Kept) -> Policy:
+        return replace(self.policy, schedule=partial(resume, kept))
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         settings = run.cluster.settings.volcano

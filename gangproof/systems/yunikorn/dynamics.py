@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -12,10 +12,10 @@ from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age
 from reference.cluster import Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
-from reference.dynamics.causes import DeferredCauses
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
 from reference.framework import PolicyRun
+from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
@@ -25,28 +25,30 @@ from reference.schedulers.yunikorn.current.snapshot import SnapshotGangs
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
-_EXPLAINED_CYCLES: Final = 4
-"""The first cycles lead to the present state, whose reasons every answer reads."""
 
 
 class YuniKornScheduler(Scheduler):
     """The core runs until its reservations and preemptions are done, with its placeholder timers stopped."""
 
     requests_race, no_memory = True, Reservations(frozenset())
-    _last: SnapshotGangs | None = None
-    """The core of the last cycle. The next one takes over its tables."""
-    _count = 0
-    """How many cores have been started."""
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
-        run, dropped = self._run(cluster, memory)
+        run, dropped = self._core(cluster, kept := self.tables(cluster, memory))
+        if isinstance(memory, Reservations):
+            memory.restore(run, cluster)
+        else:
+            reserve_by_age(run, cluster)
+        run.finish(timeouts=False)
+        run.keep(kept)
         waiting = {name: gang for name, gang in run.gangs.items() if not gang.is_running}
         reserving = frozenset(name for name, gang in waiting.items() if gang.unreserved)
         had_placeholders = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
         past = (name for name, gang in waiting.items() if gang.application.is_gang and name not in reserving)
+        pending = waiting | {name: gang for name, gang in run.ended.items() if not gang.is_running}
+        causes = {**cluster.on_hold(), **{n: run.why(n) if gang.preempted else None for n, gang in pending.items()}}
         return Cycle(
-            placement_of(run, self._causes(run, waiting, cluster, memory)),
+            placement_of(run, kept.defer(causes, lambda name: {name: run.why(name)})),
             dropped,
             reserving=reserving,
             resumed=frozenset(name for name in past if waiting[name].preempted or name in had_placeholders),
@@ -54,48 +56,21 @@ class YuniKornScheduler(Scheduler):
             memory=Reservations.of(run, memory),
         )
 
-    def _run(self, cluster: Cluster, memory: Hashable) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
-        run, dropped = self._core(cluster)
-        if isinstance(memory, Reservations):
-            memory.restore(run, cluster)
-        else:
-            reserve_by_age(run, cluster)
-        run.finish(timeouts=False)
-        self._last = run
-        return run, dropped
-
-    def _causes(self, run: Gangs, waiting: Collection[str], cluster: Cluster, memory: Hashable) -> Mapping[str, str]:
-        """Reasons that are read after the next cycle has begun cost another run of this one."""
-        gangs, count = run.ended | run.gangs, self._count
-        names = [name for name, gang in gangs.items() if name in waiting or (name in run.ended and not gang.is_running)]
-
-        def explain(name: str) -> dict[str, Reason]:
-            if self._last and count == self._count:
-                return {name: self._last.why(name)}
-            again, _ = self._run(cluster, memory)
-            return {each: again.why(each) for each in names}
-
-        known = {**cluster.on_hold(), **{name: run.why(name) if gangs[name].preempted else None for name in names}}
-        causes = DeferredCauses(dict(sorted(known.items())), explain)
-        return causes if count > _EXPLAINED_CYCLES else dict(causes)
-
     def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:
         """The shim creates placeholders one by one, so the core may get those of several gangs in any order."""
-        run, dropped = self._core(cluster)
+        run, dropped = self._core(cluster, kept := self.tables(cluster))
         served = Counter((name, group, node) for name, group in pods if (node := _allocated(run, name, group)))
         partial = tuple(Assignment(*cell, count) for cell, count in served.items())
         reserving = frozenset(name for name, gang in run.gangs.items() if gang.unreserved)
-        self._last = run
+        run.keep(kept)
         return Cycle(Placement((), (), partial=partial), dropped, reserving=reserving)
 
-    def _core(self, cluster: Cluster) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
+    def _core(self, cluster: Cluster, kept: Kept) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
         reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
         refuse_too_many_pods(reduced)
         check_names(NAME, self.options, ["node_order"])
         order = Options.of(reduced, self.options).node_order
-        last, self._last = self._last, None  # a run that is interrupted leaves no tables
-        self._count += 1
-        return SnapshotGangs(reduced, order, last=last), dropped
+        return SnapshotGangs(reduced, order, kept), dropped
 
     def timeouts_before(self, cluster: Cluster, run: PolicyRun) -> dict[str, tuple[str, ...]]:
         found: dict[str, tuple[str, ...]] = {}

@@ -29,10 +29,11 @@ from reference.cluster.features import Feature, gang_features, reduce_to
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.cluster.status import is_whole
 from reference.errors import InputError
+from reference.framework.kept import Kept
 from reference.framework.quotas import Quotas
 from reference.framework.reasons import reworded
 from reference.schedulers.kubernetes.api import MAX_LEVELS
-from reference.schedulers.kubernetes.bound_pods import load_cluster
+from reference.schedulers.kubernetes.bound_pods import Tables
 from reference.schedulers.kubernetes.events import Outcome, Record
 from reference.schedulers.kubernetes.options import Options
 from reference.schedulers.kubernetes.plan import Member, Plan, is_pooled, keys_of, plain_pods, plan_of
@@ -61,14 +62,20 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
 
     Raises InputError for a bad option, and for too many pods (``reference.schedulers.limits``).
     """
+    return resume(Kept(), cluster, **options)
+
+
+def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
+    """Like ``schedule``, with the tables of earlier runs."""
     refuse_too_many_pods(cluster)
     _check_names(cluster)
     settings = cluster.settings.kubernetes or KubernetesSettings()
-    run = _Run(cluster, settings, Options.of(settings.profile, options))
+    run = _Run(cluster, settings, Options.of(settings.profile, options), kept)
     for _, level in itertools.groupby(run.gangs, key=lambda gang: gang.app.priority):
         run.settle(list(level))
     run.stop_preempting()
     run.settle(run.gangs)
+    run.tables.keep(kept)
     return ScheduleResult("kubernetes", run.placement(), tuple(run.log), tuple(_caveats(cluster)))
 
 
@@ -126,8 +133,8 @@ class _Gang:
 
 
 class _Run:
-    def __init__(self, cluster: Cluster, settings: KubernetesSettings, options: Options) -> None:
-        self.cluster = cluster
+    def __init__(self, cluster: Cluster, settings: KubernetesSettings, options: Options, kept: Kept) -> None:
+        self.cluster, self._kept = cluster, kept
         self.scheduler = Scheduler(options)
         self.quotas = Quotas(cluster)
         self.log: list[Record] = []
@@ -140,7 +147,8 @@ class _Run:
         bound, orders = cluster.pods_by_gang(), {each.gang: each.pods for each in settings.waiting}
         gangs = [self._gang(app, bound.get(app.name, ()), orders.get(app.name, ())) for app in cluster.applications]
         self.gangs = sorted(gangs, key=lambda g: (-g.app.priority, g.app.submitted, g.app.name))
-        self.bound = load_cluster(self.scheduler, cluster, self.statuses, self.pod_groups)
+        self.tables = Tables(self.scheduler, cluster, self.statuses, kept)
+        self.bound = self.tables.load(self.pod_groups)
 
     def _gang(self, app: Application, bound: Sequence[RunningPod], order: Sequence[tuple[str, str]]) -> _Gang:
         """Register the gang's groups, and sort its waiting pods by ``order``."""
@@ -167,19 +175,22 @@ class _Run:
     def _plan(self, app: Application, bound: Sequence[RunningPod]) -> Plan:
         """Plan a partly placed gang whole, so that bound pods count for minCount only until they are preempted."""
         if not app.is_gang and not app.composites and not any(keys_of(app)):
-            return plain_pods(app)
+            return self._kept.get(("pods", app.name), app, lambda: plain_pods(app))
         whole, counts = self.statuses[app.name].definition, Counter(pod.task_group for pod in bound)
         missing = {group.name: group.max_pods - counts[group.name] for group in whole.task_groups}
         is_remainder = all(missing.get(group.name) == group.max_pods for group in app.task_groups)
         if bound and is_remainder and not self.statuses[app.name].succeeded and not _has_two_minima(whole):
-            plan = plan_of(replace(whole, priority=app.priority, can_preempt=app.can_preempt))
+            plan = self._plan_of(replace(whole, priority=app.priority, can_preempt=app.can_preempt))
             leaves = {g.name: pod.pod_group for root in (plan, *plan.later) for pod, g in (*root.least, *root.extra)}
             self.pod_groups.update((pod.name, leaves[pod.task_group]) for pod in bound if pod.task_group in leaves)
             return plan
         if _has_two_minima(app):
             alone = Cluster((), self.cluster.queues, (app,))
             (app,) = reduce_to(alone, SUPPORTED_FEATURES - {Feature.MIN_MEMBERS}, "kubernetes")[0].applications
-        return plan_of(app)
+        return self._plan_of(app)
+
+    def _plan_of(self, app: Application) -> Plan:
+        return self._kept.get(("plan", app.name), app, lambda: plan_of(app))
 
     def stop_preempting(self) -> None:
         """Keep later retries from evicting pods that this run has placed, which a placement cannot express."""

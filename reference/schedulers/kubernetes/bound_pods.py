@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Final
 
-from reference.cluster import ANYWHERE, Cluster, GangStatus, RunningPod
+from reference.cluster import ANYWHERE, Application, Cluster, GangStatus, RunningPod
+from reference.cluster.edits import difference
 from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.framework.kept import Kept
 from reference.schedulers.domains import labelled
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.groups import Unit, UnitKind
@@ -21,48 +24,85 @@ _INFINITY: Final = 2**63
 def load_cluster(
     scheduler: Scheduler, cluster: Cluster, gangs: Mapping[str, GangStatus], pod_groups: Mapping[str, str]
 ) -> dict[str, RunningPod]:
-    """Add nodes and bound pods, and return the pods by their names in the scheduler.
+    """Add nodes and bound pods, and return the pods by their names in the scheduler. See ``Tables.load``."""
+    return Tables(scheduler, cluster, gangs, Kept()).load(pod_groups)
 
-    ``pod_groups`` gives the PodGroup of the pods of partly placed gangs. For speed, a pod that can matter neither as a
-    member, as a victim nor as a neighbour is only added to its node's sums.
+
+class Tables:
+    """The cache, the snapshot and the index of a new scheduler, with the nodes of ``cluster``.
+
+    If ``kept`` has those of an earlier run on the same nodes, the scheduler takes them over.
     """
-    waiting = cluster.applications
-    keys = sorted({keys for app in waiting for each in (app, gangs[app.name].definition) for keys in keys_of(each)})
-    for node in cluster.nodes:
-        scheduler.add_node(labelled(node, keys))
-    infos, registry = scheduler.cache.infos, scheduler.registry
-    registry.budgets = cluster.disruption_budgets
-    foreign = [pod for pod in cluster.foreign if pod.node in infos]
-    for pod in foreign:  # taken out of Node.occupied here, and added like any other pod below
-        infos[pod.node].itemise(pod.resources)
-        infos[pod.node].change(pod.resources, -1)
-    highest = max((app.priority for app in waiting if app.can_preempt), default=-_INFINITY)
-    rules = (group.neighbours for app in waiting for group in app.task_groups)
-    are_selected = any(each.has_required_rules or each.preferred or each.preferred_spread for each in rules)
-    settings = cluster.settings.kubernetes or KubernetesSettings()
-    together = {name: unit for unit in settings.disruption_units for name in unit.pods}
-    by_name = {app.name: app for app in waiting}
-    found: dict[str, RunningPod] = {}
-    for pod in (*cluster.running, *foreign):
-        status, own = gangs.get(pod.application), pod.neighbours
-        gang = status.definition if status and status.definition.is_gang and cluster.system == "kubernetes" else None
-        priority = _INFINITY if not pod.preemptable else gang.priority if gang else pod.priority
-        is_neighbour = are_selected or own.affinity or own.anti_affinity or own.preferred
-        if not (is_neighbour or priority < highest or pod.name in pod_groups):
-            infos[pod.node].change(pod.resources)
-            continue
-        name = f"|{part(pod.name)}"
-        found[name] = pod
-        # A cycle rejects a group whose pods disagree. The reader has already put such gangs on hold.
-        app = by_name.get(pod.application) if pod.name in pod_groups else None
-        stated, can_preempt = (app.priority, app.can_preempt) if app else (pod.priority, True)
-        spec = pod_spec(
-            pod.resources, own, ANYWHERE, stated, can_preempt=can_preempt, is_terminating=pod.is_terminating
-        )
-        unit = Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)
-        if shared := together.get(pod.name):
-            unit = Unit(shared.pods[0], UnitKind.COMPOSITE if shared.is_composite else UnitKind.POD_GROUP, priority)
-        registry.set_unit(name, unit)
-        scheduler.create_pod(Pod(name, spec, pod_groups.get(pod.name, "")), pod.node)
-        registry.pods[name].started = pod.started or _INFINITY
-    return found
+
+    def __init__(self, scheduler: Scheduler, cluster: Cluster, gangs: Mapping[str, GangStatus], kept: Kept) -> None:
+        self._scheduler, self._cluster, self._gangs, self._kept = scheduler, cluster, gangs, kept
+        apps = (each for app in cluster.applications for each in (app, gangs[app.name].definition))
+        keys = sorted({keys for app in apps if app.all_topology for keys in keys_of(app) if keys[1:]})
+        self._frame = cluster.nodes, cluster.foreign, keys, scheduler.options
+        self._summed: list[RunningPod] = []
+        """The pods that are only in their nodes' sums."""
+        if last := kept.take("kubernetes", self._frame):
+            old, self._summed = last._scheduler, last._summed
+            scheduler.cache, scheduler.snapshot, scheduler.index = old.cache, old.snapshot, old.index
+            return
+        for node in cluster.nodes:
+            scheduler.add_node(labelled(node, keys))
+        infos = scheduler.cache.infos
+        for pod in cluster.foreign:
+            if pod.node in infos:  # taken out of Node.occupied here, and loaded like any other pod
+                infos[pod.node].itemise(pod.resources)
+                infos[pod.node].change(pod.resources, -1)
+
+    def keep(self, kept: Kept) -> None:
+        """Leave the tables to the next run."""
+        kept.put("kubernetes", self._frame, self)
+
+    def load(self, pod_groups: Mapping[str, str]) -> dict[str, RunningPod]:
+        """Make the bound pods those of the cluster, and return them by their names in the scheduler.
+
+        ``pod_groups`` gives the PodGroup of the pods of partly placed gangs. For speed, a pod that can matter neither
+        as a member, as a victim nor as a neighbour is only added to its node's sums.
+        """
+        cluster, cache, registry = self._cluster, self._scheduler.cache, self._scheduler.registry
+        waiting, registry.budgets = cluster.applications, cluster.disruption_budgets
+        highest = max((app.priority for app in waiting if app.can_preempt), default=-_INFINITY)
+        rules = (group.neighbours for app in waiting for group in app.task_groups)
+        are_selected = any(each.has_required_rules or each.preferred or each.preferred_spread for each in rules)
+        settings = cluster.settings.kubernetes or KubernetesSettings()
+        together = {name: unit for unit in settings.disruption_units for name in unit.pods}
+        by_name = {app.name: app for app in waiting}
+        found: dict[str, RunningPod] = {}
+        summed: list[RunningPod] = []
+        for pod in (*cluster.running, *(pod for pod in cluster.foreign if pod.node in cache.infos)):
+            status, own = self._gangs.get(pod.application), pod.neighbours
+            is_gang = status and status.definition.is_gang and cluster.system == "kubernetes"
+            gang = status.definition if status and is_gang else None
+            priority = _INFINITY if not pod.preemptable else gang.priority if gang else pod.priority
+            is_neighbour = are_selected or own.affinity or own.anti_affinity or own.preferred
+            if not (is_neighbour or priority < highest or pod.name in pod_groups):
+                summed.append(pod)
+                continue
+            source = pod, by_name.get(pod.application) if pod.name in pod_groups else None, pod_groups.get(pod.name, "")
+            bound = self._kept.get(("bound", pod.name), source, partial(_bound, *source))
+            found[bound.name] = pod
+            unit = Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)
+            if shared := together.get(pod.name):
+                unit = Unit(shared.pods[0], UnitKind.COMPOSITE if shared.is_composite else UnitKind.POD_GROUP, priority)
+            registry.set_unit(bound.name, unit)
+            self._scheduler.restore_pod(bound, pod.node, pod.started or _INFINITY)
+        for name in [name for name in cache.pods if name not in found]:
+            cache.remove(name)
+        for pod, count in difference(self._summed, summed):
+            cache.infos[pod.node].change(pod.resources, count)
+            cache.changed_nodes.add(pod.node)
+        self._summed = summed
+        return found
+
+
+def _bound(pod: RunningPod, app: Application | None, pod_group: str) -> Pod:
+    """A cycle rejects a group whose pods disagree. The reader has already put such gangs on hold."""
+    priority, can_preempt = (app.priority, app.can_preempt) if app else (pod.priority, True)
+    spec = pod_spec(
+        pod.resources, pod.neighbours, ANYWHERE, priority, can_preempt=can_preempt, is_terminating=pod.is_terminating
+    )
+    return Pod(f"|{part(pod.name)}", spec, pod_group)

@@ -5,8 +5,6 @@ Rules between pods see the whole cluster, even while only the nodes of one topol
 
 from __future__ import annotations
 
-import itertools
-import operator
 from collections import Counter
 from collections.abc import Sequence
 
@@ -105,16 +103,19 @@ def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) 
 def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     """Count the nodes that each filter rejects. The figures are those of the resource that most nodes lack."""
     spec, around = pod.spec, Filters(snapshot, pod).around
-    rules = snapshot.exclusions(spec.constraints)
-    rules = rules if nodes is snapshot.infos else [rules[info.rank] for info in nodes]
-    counts = Counter(filter(None, rules))
+    if nodes is snapshot.infos:
+        ranks, excluded = snapshot.sifted(spec.constraints)
+        left, counts = [nodes[rank] for rank in ranks], excluded.copy()
+    else:
+        rules = snapshot.exclusions(spec.constraints)
+        left = [info for info in nodes if not rules[info.rank]]
+        counts = Counter(filter(None, [rules[info.rank] for info in nodes]))
     lacking: dict[str, list[int]] = {}
-    left = list(itertools.compress(nodes, map(operator.not_, rules)))
     for resource, amount in spec.demand.items():
         absent = amount if resource == PODS else 0  # as in short_of
         if amount > 0 and (short := [n for info in left if (n := info.free.get(resource, absent)) < amount]):
             lacking[resource] = short
-            left = [info for info in left if info.free.get(resource, absent) >= amount]
+            left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
     for info in left:
         counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
     details: dict[str, int | str] = {"nodes": len(nodes)}

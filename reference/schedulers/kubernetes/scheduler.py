@@ -145,6 +145,15 @@ class Scheduler:
         self._note(root)
         return Record(EventName.CREATE_POD, pod.name, activated=self._admit(root))
 
+    def restore_pod(self, pod: Pod, node: str, started: int) -> None:
+        """Add a bound pod before any pending one, as from a snapshot. The cache may have it from an earlier run."""
+        self.registry.add_pod(TrackedPod(pod, (self.queue.now, self.queue.number()), Phase.BOUND, node, started))
+        if pod.name in self.cache.pods:
+            if self.cache.pods[pod.name] is pod and self.cache.node_of[pod.name] == node:
+                return
+            self.cache.remove(pod.name)
+        self.cache.add(pod, node)
+
     def delete_pod(self, name: str) -> Record:
         """Remove a pod that has finished, or was deleted or evicted."""
         if name not in self.registry.pods:

@@ -7,6 +7,7 @@ A cycle records its trial placements in a journal, so that it can roll them back
 from __future__ import annotations
 
 import hashlib
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
@@ -101,6 +102,7 @@ class Snapshot:
         self._journal: list[tuple[bool, Pod, str]] = []
         self._exclusions: dict[Constraints, list[str | None]] = {}
         self._buckets: dict[tuple[Constraints, Constraints], list[tuple[int, int] | None]] = {}
+        self._siftings: dict[Constraints, tuple[list[int], Counter[str]]] = {}
 
     # ---- start of a cycle
 
@@ -143,7 +145,11 @@ class Snapshot:
             for pod in info.pods.values():
                 self._count(pod, name, 1)
         self.shape += 1
-        self._exclusions, self._buckets = {}, {}
+        self._exclusions, self._buckets, self._siftings = {}, {}, {}
+
+    def share_rules(self, other: Snapshot) -> None:
+        """Use what a snapshot of the same nodes knows about their labels and taints."""
+        self._exclusions, self._buckets = other._exclusions, other._buckets
 
     def _take(self, original: NodeInfo) -> None:
         old = self.by_name[original.node.name]
@@ -218,8 +224,16 @@ class Snapshot:
         """Return by rank the rule that excludes each node for a pod, or None."""
         if (found := self._exclusions.get(constraints)) is None:
             if len(self._exclusions) >= self.MAX_EXCLUSIONS:
-                self._exclusions, self._buckets = {}, {}
+                self._exclusions, self._buckets, self._siftings = {}, {}, {}
             found = self._exclusions[constraints] = [info.node.why_not(constraints) for info in self.infos]
+        return found
+
+    def sifted(self, constraints: Constraints) -> tuple[list[int], Counter[str]]:
+        """Return the ranks of the nodes that admit a pod, and count the others by their rule. Both are shared."""
+        if (found := self._siftings.get(constraints)) is None:
+            rules = self.exclusions(constraints)
+            found = [rank for rank, rule in enumerate(rules) if not rule], Counter(filter(None, rules))
+            self._siftings[constraints] = found
         return found
 
     def buckets(self, spec: PodSpec) -> list[tuple[int, int] | None]:

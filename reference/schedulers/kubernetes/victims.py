@@ -59,6 +59,7 @@ class Candidates:
                 self.pods.setdefault(unit, {})[pod.name, name] = pod
                 cleared.remove(pod)
         self.cleared.update(self._cache)
+        self.cleared.share_rules(self.source)
         self.cleared.nominated, self.cleared.nominated_node = self.source.nominated, self.source.nominated_node
 
     def _is_pending(self, pod: Pod) -> bool:

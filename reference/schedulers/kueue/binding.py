@@ -12,6 +12,7 @@ from reference.cluster import (
     Application,
     Assignment,
     Cluster,
+    Node,
     Placement,
     Queue,
     QueueTree,
@@ -24,8 +25,9 @@ from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import with_flavors
 from reference.cluster.settings.kueue import Domain
 from reference.cluster.status import is_whole
+from reference.framework.kept import Kept
 from reference.framework.scores import HOSTNAME
-from reference.schedulers import kubernetes
+from reference.schedulers.kubernetes.batch import resume
 from reference.schedulers.kueue.admission import Admission
 from reference.schedulers.kueue.state import WorkloadState
 from reference.schedulers.result import ScheduleResult
@@ -34,20 +36,19 @@ _HOST: Final = "gangproof.dev/host"
 """Selects the node of a domain. A spread or an affinity must not see a hostname label that the node lacks."""
 
 
-def bind(cluster: Cluster, run: Admission, victims: Collection[str]) -> ScheduleResult:
+def bind(cluster: Cluster, run: Admission, victims: Collection[str], kept: Kept | None = None) -> ScheduleResult:
     """Place the gangs that have quota, in the order of admission, after those that Kueue does not manage.
 
     A victim that gets quota again takes its room too, but its new pods are not part of the placement.
     """
+    kept, nodes = kept or Kept(), cluster.nodes
     after = replace(
         cluster,
-        nodes=tuple(
-            replace(node, labels={**node.labels, _HOST: node.labels.get(HOSTNAME, node.name)}) for node in cluster.nodes
-        )
+        nodes=kept.get("hosts", nodes, lambda: _with_hosts(nodes))
         if cluster.topologies and cluster.settings.kueue
-        else cluster.nodes,
-        queues=QueueTree(_unlimited(cluster.queues.root)),
-        running=tuple(_as_pod(pod, run) for pod in cluster.running if pod.name not in victims),
+        else nodes,
+        queues=kept.get("unlimited", cluster.queues, lambda: QueueTree(_unlimited(cluster.queues.root))),
+        running=tuple(_as_pod(pod, run, kept) for pod in cluster.running if pod.name not in victims),
     )
     left = {app.name: app for app in cluster.applications if app.name not in run.released}
     restarted = {each.name: each.definition for each in cluster.statuses if each.name in run.released}
@@ -64,7 +65,7 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str]) -> Schedule
     if not gangs:
         return ScheduleResult("kubernetes", Placement((), (), refused))
     statuses = tuple(each for each in cluster.statuses if each.name not in run.workloads)
-    result = kubernetes.schedule(replace(after, applications=tuple(gangs), statuses=statuses))
+    result = resume(kept, replace(after, applications=tuple(gangs), statuses=statuses))
     placed = pods.merged(result.placement, left)
     return replace(result, placement=replace(placed, pending={**placed.pending, **refused}))
 
@@ -78,11 +79,17 @@ def _over_maximum(app: Application, workload: WorkloadState) -> Reason | None:
     return None
 
 
-def _as_pod(pod: RunningPod, run: Admission) -> RunningPod:
+def _with_hosts(nodes: Iterable[Node]) -> tuple[Node, ...]:
+    return tuple(replace(node, labels={**node.labels, _HOST: node.labels.get(HOSTNAME, node.name)}) for node in nodes)
+
+
+def _as_pod(pod: RunningPod, run: Admission, kept: Kept) -> RunningPod:
     """kube-scheduler sees the priority of the pod, not that of its Workload."""
     workload = run.workloads.get(pod.application or pod.name)
     own = (each for each in workload.spec.pod_sets if pod.task_group in each.task_groups) if workload else ()
-    return next((replace(pod, priority=each.pod_priority) for each in own), pod)
+    if (priority := next((each.pod_priority for each in own), pod.priority)) == pod.priority:
+        return pod
+    return kept.get(("pod", pod.name), (pod, priority), lambda: replace(pod, priority=priority))
 
 
 def _unlimited(queue: Queue) -> Queue:

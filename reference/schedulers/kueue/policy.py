@@ -12,6 +12,8 @@ from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import KueueSettings
 from reference.cluster.status import submitters
 from reference.errors import sample
+from reference.framework.causes import causes_of
+from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
 from reference.framework.reasons import reworded
@@ -66,15 +68,17 @@ def bind_admitted(cluster: Cluster) -> ScheduleResult:
     return bind(cluster, Admission(State(cluster), ()), ())
 
 
-def admit_and_bind(cluster: Cluster, withheld: Mapping[str, str] = {}) -> tuple[ScheduleResult, Admission]:
+def admit_and_bind(
+    cluster: Cluster, withheld: Mapping[str, str] = {}, kept: Kept | None = None
+) -> tuple[ScheduleResult, Admission]:
     """Run both schedulers until nothing changes. ``withheld`` are Workloads to leave pending, with the reason."""
     settings, limit, required = cluster.settings.kueue or KueueSettings(), None, _required_topology(cluster)
-    names = {app.name for app in cluster.applications}
+    names, kept = {app.name for app in cluster.applications}, kept or Kept()
     left_out = {w.name: why_backing_off(w) for w in settings.workloads if w.backoff and w.name in names} | {**withheld}
     while True:
         run = _admit(cluster, left_out, limit)
         evictions = tuple(_evictions(cluster, run))
-        bound = bind(cluster, run, {each.victim for each in evictions})
+        bound = bind(cluster, run, {each.victim for each in evictions}, kept)
         placed = bound.placement
         # Kueue reserves no quota for a Workload without a domain.
         failed = [name for name in _without_domains(run) if name in required and name in placed.pending]
@@ -87,9 +91,11 @@ def admit_and_bind(cluster: Cluster, withheld: Mapping[str, str] = {}) -> tuple[
         for name in failed:
             text = f"no topology domain has room: {placed.pending[name]}"
             left_out[name] = Reason(text, ReasonCode.NO_TOPOLOGY_DOMAIN)
+    known = {**causes_of(placed.pending), **dict(_reasons(cluster, run, placed)), **causes_of(left_out)}
+    blockers = [each.name for each in unready]
     placement = replace(
         _with_quota(placed, run),
-        pending=dict(sorted({**placed.pending, **dict(_reasons(cluster, run, placed, unready)), **left_out}.items())),
+        pending=kept.defer(known, lambda name: {name: why_no_quota(run, run.workloads[name], blockers)}),
         evictions=tuple(sorted((*evictions, *placed.evictions))),
     )
     caveats = (*_caveats(cluster, run), *bound.caveats)
@@ -168,16 +174,15 @@ def _reservations(run: Admission) -> Iterator[FlavorAssignment]:
             yield from (FlavorAssignment(each.name, own.name, *pair, own.count) for pair in own.flavors if pair[1])
 
 
-def _reasons(
-    cluster: Cluster, run: Admission, placed: Placement, unready: list[WorkloadState]
-) -> Iterator[tuple[str, Reason]]:
+def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tuple[str, Reason | None]]:
+    """The reason of a Workload that finds no quota is None, and left to ``why_no_quota``."""
     for each in (run.workloads[app.name] for app in cluster.applications if app.name in run.workloads):
         if each.name in (loop := run.loops.get(each.queue.path()[-1], [])):
             yield each.name, why_looping(loop)
         elif each.name in run.released:
             yield each.name, why_evicted(run, each)
         elif not each.admission:
-            yield each.name, why_no_quota(run, each, [other.name for other in unready])
+            yield each.name, None
         elif each.name in placed.pending:
             why = placed.pending[each.name]
             is_quota = Reason.of(why).code is ReasonCode.QUOTA and "queue" in Reason.of(why).details

@@ -9,6 +9,7 @@ from typing import Final
 from reference.cluster import Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
+from reference.framework.kept import Kept
 from reference.framework.neighbourhood import selects
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
@@ -52,11 +53,17 @@ def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     An evicted pod terminates during the next session and is not recreated. No other pod ends. Raises InputError for a
     bad option and for too many pods.
     """
+    return resume(Kept(), cluster, **options)
+
+
+def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
+    """Like ``schedule``, with the tables of earlier runs."""
     chosen = Options.parse(options)
     refuse_too_many_pods(cluster)
-    run = _Run(Snapshot(cluster, chosen))
+    run = _Run(Snapshot(cluster, chosen, kept))
     run.settle()
-    placement = run.placement()
+    run.snapshot.keep(kept)
+    placement = run.placement(kept)
     caveats = tuple(_caveats(cluster, placement)) if run.snapshot.settings else ()
     return ScheduleResult("volcano", placement, tuple(run.log), caveats)
 
@@ -129,7 +136,7 @@ class _Run:
         nominated = tuple(tasks[name].nominated for name in self.snapshot.groups if name in tasks)
         return tuple(job.phase for job in self._scheduler.jobs.values()), nominated
 
-    def placement(self) -> Placement:
+    def placement(self, kept: Kept) -> Placement:
         groups, jobs = self.snapshot.groups, self._scheduler.jobs
         assignments, partial, admitted, waiting = list[Assignment](), list[Assignment](), [], []
         pending = dict(self.snapshot.refused)
@@ -153,13 +160,15 @@ class _Run:
             held = jobs.get(name) if hold.code is ReasonCode.SHORT_OF_PODS else None
             if held and held.phase is PodGroupPhase.PENDING and held.reason:
                 waiting.append(held)
-        if waiting:
+
+        def explain(_: str) -> dict[str, Reason]:
             diagnosis = Diagnosis(self.snapshot, self._pipelined)
-            pending |= {job.name: diagnosis.reason(job) for job in sorted(waiting, key=lambda j: -j.spec.priority)}
+            return {job.name: diagnosis.reason(job) for job in sorted(waiting, key=lambda j: -j.spec.priority)}
+
         return Placement(
             tuple(sorted(assignments)),
             tuple(sorted(admitted)),
-            dict(sorted(pending.items())),
+            kept.defer({**pending, **{job.name: None for job in waiting}}, explain),
             evictions=tuple(sorted(self._evictions)),
             partial=tuple(sorted(partial)),
         )

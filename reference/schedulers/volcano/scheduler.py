@@ -9,7 +9,7 @@ from __future__ import annotations
 import enum
 import itertools
 from collections import Counter
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Node, Resources, RunningPod
@@ -169,8 +169,9 @@ class Scheduler:
 
     def set_hyper_nodes(self, hyper_nodes: Iterable[HyperNode]) -> Record:
         """Replace the HyperNodes. A job with a topology is assigned to the lowest that holds its running pods."""
-        self._given_hyper_nodes = tuple(sorted(hyper_nodes, key=lambda each: (each.tier, each.name)))
-        self._set_nodes(self.nodes)
+        if (given := tuple(sorted(hyper_nodes, key=lambda each: (each.tier, each.name)))) != self._given_hyper_nodes:
+            self._given_hyper_nodes = given
+            self._set_nodes(self.nodes)
         held = {h.name: {node.name for node in self.hyper_nodes.nodes(h.name)} for h in self._given_hyper_nodes}
         for job in self.jobs.values():
             used = {task.node for task in job.in_status(TaskStatus.RUNNING)} if job.spec.network_topology else None
@@ -216,6 +217,28 @@ class Scheduler:
         if node:
             self.nodes[node].add(task)
             self._index.touch(node)
+
+    def restart(self, queues: Iterable[Queue], staying: Container[Job]) -> None:
+        """Keep only the nodes. The tasks of ``staying`` remain on theirs, and each such job must be ``adopt``ed."""
+        for job in self.jobs.values():
+            for task in job.tasks.values() if job not in staying else ():
+                self._leave(task)
+        self.queues, self.jobs, self.tasks, self.quotas = {ROOT: Queue(ROOT)}, {}, {}, {}
+        self._usage = QueueUsage()
+        for queue in queues:
+            self.add_queue(queue)
+
+    def adopt(self, job: Job) -> None:
+        """Add a job again whose tasks have not changed since they were added. It ends as a new job would."""
+        self.jobs[job.name], job.number = job, next(self._numbers)
+        job.phase, job.allocated_hyper_node = job.spec.phase, job.spec.allocated_hyper_node
+        job.reason, job.failure, job.fit_errors = "", None, {}
+        self.tasks.update(job.tasks)
+        for task in job.tasks.values():
+            task.number, task.nominated = next(self._numbers), task.spec.nominated
+            if task.node:
+                beside = self.nodes[task.node].tasks
+                beside[task.name] = beside.pop(task.name)
 
     def update_job(self, name: str, min_available: int) -> Record:
         """Change a PodGroup's minMember."""

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import Final, NamedTuple, TypeVar
 
 from reference.cluster import (
     NOTHING,
@@ -22,6 +23,7 @@ from reference.cluster import (
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
 from reference.cluster.status import is_whole, required_pods
 from reference.errors import InputError
+from reference.framework.kept import Kept
 from reference.schedulers.names import part, pod_name
 from reference.schedulers.volcano.api import (
     ROOT,
@@ -38,16 +40,42 @@ from reference.schedulers.volcano.installation import installation, own_settings
 from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.scheduler import Scheduler
 
+T = TypeVar("T")
+
 _CRITICAL: Final = ("system-cluster-critical", "system-node-critical")
 _PHASES: Final = frozenset(phase.value for phase in PodGroupPhase)
 _NOT_CREATED: Final = 2**63
 """The creation time of a pod that does not exist yet."""
 
 
-class Snapshot:
-    """A scheduler that holds ``cluster``, and the way back from its tasks to the cluster's names."""
+class _Source(NamedTuple):
+    """All that a job is made from. ``owner`` is a gang, or the spec of pods that are in none."""
 
-    def __init__(self, cluster: Cluster, options: Options) -> None:
+    owner: GangStatus | JobSpec
+    pods: Sequence[RunningPod]
+    rest: Application | None = None
+    stored: PodGroupStatus | None = None
+
+
+class _Entry(NamedTuple):
+    """A job as it was added, with its part of the snapshot's tables."""
+
+    source: _Source
+    job: Job
+    changes: int
+    pods: dict[str, RunningPod]
+    groups: dict[str, str]
+    uncreated: tuple[list[TaskSpec], Resources] | None
+
+
+class Snapshot:
+    """A scheduler that holds ``cluster``, and the way back from its tasks to the cluster's names.
+
+    If ``kept`` has another snapshot, this one takes over its nodes, and the jobs that neither its sessions nor the new
+    cluster have changed.
+    """
+
+    def __init__(self, cluster: Cluster, options: Options, kept: Kept | None = None) -> None:
         self.cluster, self.settings = cluster, own_settings(cluster, options)
         self.gangs = cluster.gangs()
         self.pods: dict[str, RunningPod] = {}
@@ -64,14 +92,31 @@ class Snapshot:
         if ROOT in self._queues:
             self._queues[cluster.queues.root.name] = ROOT
         outside = [pod for pod in cluster.running if pod.queue not in self._queues]
-        self.scheduler = Scheduler(configuration, cluster.nodes, queues, running=outside, foreign=cluster.foreign)
+        sources = self._sources()
+        frame = cluster.nodes, cluster.foreign, outside, configuration, self._queues, self._network, not self.settings
+        last: Snapshot | None = kept.take("volcano", frame) if kept else None
+        same = (
+            {name: each for name, each in last._entries.items() if _is_intact(each, sources.get(name))} if last else {}
+        )
+        if last:
+            self.scheduler: Scheduler = last.scheduler
+            self.scheduler.restart(queues, {each.job for each in same.values()})
+        else:
+            self.scheduler = Scheduler(configuration, cluster.nodes, queues, running=outside, foreign=cluster.foreign)
         for namespace, weight in cluster.namespace_weights:
             self.scheduler.set_quota(namespace, "weight", weight)
-        self._add_jobs()
+        self._frame = frame
+        self._entries: dict[str, _Entry] = {
+            name: self._adopt(same[name]) if name in same else self._load(source) for name, source in sources.items()
+        }
         if self._network.hyper_nodes:
             self.scheduler.set_hyper_nodes(self._network.hyper_nodes)
         self._count_running_applications()
         self.create_pods()
+
+    def keep(self, kept: Kept) -> None:
+        """Leave the tables to the next snapshot."""
+        kept.put("volcano", self._frame, self)
 
     def create_pods(self, *, of_all: bool = False) -> None:
         """Do the job controller's part: it creates a job's pods once its PodGroup is enqueued."""
@@ -79,12 +124,15 @@ class Snapshot:
             job = self.scheduler.jobs[name]
             if of_all or job.phase is not PodGroupPhase.PENDING:
                 tasks, unready = self._uncreated.pop(name)
-                job.spec = replace(job.spec, unready=unready)
-                job.changes += 1
+                if unready != job.spec.unready:
+                    job.spec = replace(job.spec, unready=unready)
+                    job.changes += 1
                 for task in tasks:
                     self.scheduler.restore_task(job, task, TaskStatus.PENDING)
 
-    def _add_jobs(self) -> None:
+    def _sources(self) -> dict[str, _Source]:
+        """Return the jobs by name, oldest first."""
+        found: dict[str, _Source] = {}
         left = {app.name: app for app in self.cluster.applications}
         for app in left.values():
             if app.queue not in self._queues:
@@ -102,16 +150,35 @@ class Snapshot:
                     loose.setdefault((pod.queue, pod.namespace or "default"), []).append(pod)
         for (queue, namespace), pods in sorted(loose.items()):
             name = f"pods of {namespace} that run in {queue}"
-            while name in self.gangs or name in self.scheduler.jobs:
+            while name in self.gangs or name in found:
                 name += "."
             priority = max(pod.priority for pod in pods)
             spec = JobSpec(name, self._queues[queue], 0, (), namespace, priority=priority, phase=PodGroupPhase.RUNNING)
-            self._add(spec, pods, {})
+            found[name] = _Source(spec, pods)
         for gang in sorted(self.gangs.values(), key=lambda each: (each.definition.submitted, each.name)):
             rest = None if gang.name in self.refused else left.get(gang.name)
             has_pod_group = self.settings and (gang.kind == "PodGroup" or _is_held_by_pods(gang))
             if gang.definition.queue in self._queues and (rest or gang.name in bound or has_pod_group):
-                self._add_gang(gang, rest, bound.get(gang.name, []))
+                found[gang.name] = _Source(gang, bound.get(gang.name, []), rest, self._pod_groups.get(gang.name))
+        return found
+
+    def _load(self, source: _Source) -> _Entry:
+        owner, bound, pending = source.owner, len(self.pods), len(self.groups)
+        if isinstance(owner, JobSpec):
+            self._add(owner, source.pods, {})
+        else:
+            self._add_gang(owner, source.rest, source.pods)
+        job = self.scheduler.jobs[owner.name]
+        pods, groups = _last(self.pods, len(self.pods) - bound), _last(self.groups, len(self.groups) - pending)
+        return _Entry(source, job, job.changes, pods, groups, self._uncreated.get(job.name))
+
+    def _adopt(self, entry: _Entry) -> _Entry:
+        self.scheduler.adopt(entry.job)
+        self.pods |= entry.pods
+        self.groups |= entry.groups
+        if entry.uncreated:
+            self._uncreated[entry.job.name] = entry.uncreated
+        return entry
 
     def _add_gang(self, gang: GangStatus, rest: Application | None, pods: Sequence[RunningPod]) -> None:
         whole, stored = gang.definition, self._pod_groups.get(gang.name)
@@ -254,6 +321,15 @@ class Snapshot:
                 )
                 limit = queue.max_jobs + started - len(self.cluster.running_applications(path))
                 scheduler.add_queue(replace(queue, max_jobs=limit))
+
+
+def _is_intact(entry: _Entry, source: _Source | None) -> bool:
+    return entry.job.changes == entry.changes and entry.source == source
+
+
+def _last(table: dict[str, T], count: int) -> dict[str, T]:
+    """Return the items that were added last."""
+    return dict(itertools.islice(reversed(table.items()), count))
 
 
 def _is_held_by_pods(gang: GangStatus) -> bool:

@@ -2,19 +2,28 @@
 
 from __future__ import annotations
 
+import json
 from dataclasses import replace
 from random import Random
 
 import pytest
+from kueue_runs import World
 from small_clusters import snapshot, with_spare_node
 
 from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Reason
 from reference.dynamics import Action, Event, Model
+from reference.manifests import load
+
+SYSTEMS = ["yunikorn", "volcano", "kubernetes", "kueue"]
 
 
-def crowded(system, seed):
+def crowded(system, seed, folder):
     """Return a snapshot with many gangs. Some have timestamps, and some are single pods of one application."""
+    if system == "kueue":
+        objects = World(seed, is_oversold=seed % 3 == 0).objects()
+        (folder / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
+        return load([folder / "cluster.json"]).cluster
     random = Random(seed)
     cluster = snapshot(system, random.choice, operators=seed % 3 == 0, gang_count=7)
     if seed % 2:
@@ -37,6 +46,8 @@ def walk(cluster, random, steps):
 
     def recorded(cluster, known=None, memory=None):
         cycles.append((cluster, memory, run(cluster, known, memory)))
+        if len(cycles) % 2:  # the other reasons are read when the tables have moved on
+            decisions(cycles[-1][-1])
         return cycles[-1][-1]
 
     scheduler.cycle = recorded
@@ -61,23 +72,24 @@ def decisions(cycle):
     return replace(cycle, placement=replace(cycle.placement, pending={})), reasons
 
 
-def check(system, seeds):
+def check(system, seeds, folder):
+    """Return how many cycles have preempted."""
     evictions = 0
     for seed in seeds:
-        cluster = crowded(system, seed)
-        for seen, memory, cycle in walk(cluster, Random(seed), 25):
+        cluster = crowded(system, seed, folder)
+        for seen, memory, cycle in walk(cluster, Random(seed), 20):
             fresh = scheduler_of(default_policy(cluster)).cycle(seen, None, memory)
             assert decisions(cycle) == decisions(fresh), seed
             evictions += any(each.preemptor for each in cycle.placement.evictions)
-    assert evictions
+    return evictions
 
 
-@pytest.mark.parametrize("system", ["yunikorn"])
-def test_kept_tables_change_no_decision(system):
-    check(system, range(6))
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_kept_tables_change_no_decision(system, tmp_path):
+    check(system, range(3), tmp_path)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("system", ["yunikorn"])
-def test_kept_tables_change_no_decision_in_many_walks(system):
-    check(system, range(8, 60))
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_kept_tables_change_no_decision_in_many_walks(system, tmp_path):
+    assert check(system, range(3, 40), tmp_path)

@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 from reference.cluster import Application, Cluster, RunningPod
 from reference.cluster.settings.yunikorn import YuniKornSettings
+from reference.framework.kept import Kept
 from reference.schedulers.yunikorn.current.application import Application as CoreApplication
 from reference.schedulers.yunikorn.current.gangs import Gang, Gangs
 from reference.schedulers.yunikorn.nodes import Nodes
@@ -34,7 +35,7 @@ def start(cluster: Cluster, node_order: NodeOrder | None = None, *, submit: bool
 
     With ``submit=False`` the caller submits the gangs that have no bound pod, and the shim answers without delay.
     """
-    return SnapshotGangs(cluster, node_order or NodeOrder(cluster.node_sort_policy), submit=submit)
+    return SnapshotGangs(cluster, node_order or NodeOrder(cluster.node_sort_policy), Kept(), submit=submit)
 
 
 class _Entry(NamedTuple):
@@ -49,17 +50,14 @@ class _Entry(NamedTuple):
 class SnapshotGangs(Gangs):
     """The core of a snapshot.
 
-    ``last`` is that of any other snapshot, and must not be used again. Its timers must not have fired. The new core
-    takes over its nodes and the applications that neither its run nor the new snapshot has changed. It decides exactly
-    what a core without ``last`` does.
+    If ``kept`` has the core of another snapshot, this one takes over its nodes, and the applications that neither its
+    run nor the new snapshot has changed. It decides exactly what a new core does.
     """
 
-    def __init__(
-        self, cluster: Cluster, node_order: NodeOrder, *, submit: bool = True, last: SnapshotGangs | None = None
-    ) -> None:
+    def __init__(self, cluster: Cluster, node_order: NodeOrder, kept: Kept, *, submit: bool = True) -> None:
         settings = cluster.settings.yunikorn or YuniKornSettings()
-        self._frame: object = (cluster.nodes, cluster.foreign, cluster.queues, cluster.settings.yunikorn, node_order)
-        last = last if last and last._frame == self._frame else None
+        self._frame = (cluster.nodes, cluster.foreign, cluster.queues, cluster.settings.yunikorn, node_order)
+        last: SnapshotGangs | None = kept.take("yunikorn", self._frame)
         recovered, fixed = _split(cluster, settings)
         bound = (*cluster.running, *cluster.foreign)
         times = [pod.created for pod in bound] + [pod.started for pod in bound]
@@ -68,7 +66,7 @@ class SnapshotGangs(Gangs):
         uses = Counter(name for name, _ in sources)
         # Gangs that share an application arrive between others, so it is always made anew.
         single = {name: source for name, source in sources if uses[name] == 1}
-        kept = last._give_up(single if last.snapshot_time == now else {}) if last else {}
+        same = last._give_up(single if last.snapshot_time == now else {}) if last else {}
         tables, interval = last.partition if last else None, SHIM_INTERVAL_MS if submit else 0
         super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
         self.partition.add_first_nodes(tables)
@@ -77,10 +75,14 @@ class SnapshotGangs(Gangs):
             self._keys, self._gang_of, self._pod_names = last._keys, last._gang_of, last._pod_names
         self._entries: dict[str, _Entry] = {}
         for name, source in sources:
-            if entry := self._adopt(kept[name]) if name in kept else self._add(name, source):
+            if entry := self._adopt(same[name]) if name in same else self._add(name, source):
                 entry.app.has_changed = False
                 if name in single:
                     self._entries[name] = entry
+
+    def keep(self, kept: Kept) -> None:
+        """Leave the tables to the next core. No timer of an application may have fired."""
+        kept.put("yunikorn", self._frame, self)
 
     def _add(self, name: str, source: _Source) -> _Entry | None:
         app, whole, pods = source

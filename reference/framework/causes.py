@@ -14,11 +14,12 @@ class DeferredCauses(Mapping[str, Reason]):
     """
 
     def __init__(self, known: dict[str, Reason | None], explain: Callable[[str], Mapping[str, Reason]]) -> None:
-        self.known, self._explain = known, explain
+        self.known, self.explain = known, explain
 
     def __getitem__(self, name: str) -> Reason:
         if (reason := self.known[name]) is None:
-            self.known.update(found := self._explain(name))
+            found = self.explain(name)
+            self.known.update((each, why) for each, why in found.items() if self.known.get(each, why) is None)
             return found[name]
         return reason
 
@@ -46,7 +47,7 @@ def known_cause(causes: Mapping[str, Reason], name: str) -> Reason | None:
 
 
 def with_causes(causes: Mapping[str, Reason], others: Mapping[str, Reason]) -> Mapping[str, Reason]:
-    """Add or replace reasons, without working out the deferred ones."""
+    """Add or replace reasons, without working out the deferred ones. The result is sorted by name."""
     if isinstance(causes, DeferredCauses):
-        return DeferredCauses({**causes.known, **others}, lambda name: {name: causes[name]})
-    return {**causes, **others}
+        return DeferredCauses(dict(sorted({**causes.known, **others}.items())), lambda name: {name: causes[name]})
+    return dict(sorted({**causes, **others}.items()))
