@@ -3,8 +3,7 @@
 A node has a number of slots for a pod. Another pod takes away at most ceil(its request / this request) of them, in the
 resource where that is largest. If all competing pods together cannot take every slot, the pod fits.
 
-That overrates small competitors, so a second bound counts dominant shares: to close a node, competing pods must fill
-one of its resources until the pod no longer fits.
+That overrates small competitors, so a second bound counts their dominant ``Shares``.
 """
 
 from __future__ import annotations
@@ -17,6 +16,7 @@ from typing import Final
 
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quota, Quotas
+from gangproof.analysis.verification.shares import Shares
 from reference.cluster import (
     ALONE,
     NOTHING,
@@ -92,7 +92,9 @@ class Room:
         self._costs: dict[tuple[Shape, Shape], int] = {}
         # A fixed point asks about the same claims in every round.
         self._taken_by = cache(lambda shape: cache(partial(self._slots_taken, shape)))
-        self._shares_of, self._crowded = cache(self._shares), cache(self._crowded_nodes)
+        self._shared_by = cache(lambda shape: cache(partial(self._share_taken, shape)))
+        self._shares_of, self._sizes = cache(self._shares), cache(self._sizes_near)
+        self._crowded = cache(self._crowded_nodes)
 
     @cached_property
     def _around(self) -> Neighbourhood:
@@ -153,7 +155,8 @@ class Room:
             slots, coming = self._slots_of(shape)[1], self._coming
             short = set(self._short(slots, self._taken_by(shape), own, rivals, coming, stuck))
             if short and shape.neighbours is None and slots:
-                short.intersection_update(self._short(*self._shares_of(shape), own, rivals, coming, stuck))
+                supply = self._shares_of(shape).supply
+                short.intersection_update(self._short(supply, self._shared_by(shape), own, rivals, coming, stuck))
             found |= short
         return found
 
@@ -204,10 +207,24 @@ class Room:
         def is_idle(claim: Claim, other: Shape) -> bool:
             return claim.name in no_quota or other.neighbours is not None
 
+        def may_waste_all(claim: Claim, other: Shape) -> bool:
+            return is_idle(claim, other) or any(n and not shape.request.amount(r) for r, n in other.request.items())
+
+        def share_taken(claim: Claim) -> tuple[int, int]:
+            shares, whole, spared = self._shares_of(shape), self._shared_by(shape)(claim)[0], []
+            for other, count in claim.asks:
+                gain = 0  # by a pod that reserves a node instead of having one
+                if self._meet(shape, other):
+                    waiting = shares.most if may_waste_all(claim, other) else shares.of_reserving(other.request)
+                    gain = waiting - shares.of(other.request)
+                whole += max(gain, 0) * count
+                spared.append(max(-gain, 0))
+            return whole, min(spared, default=0)
+
         def slots_taken(claim: Claim) -> tuple[int, int]:
             whole, spared = self._taken_by(shape)(claim)[0], 1
             for other, count in (each for each in claim.asks if self._meet(shape, each[0])):
-                if is_idle(claim, other) or any(n and not shape.request.amount(r) for r, n in other.request.items()):
+                if may_waste_all(claim, other):
                     whole, spared = whole + most * count, 0
                 elif _ratio(other.request, shape.request) > most:
                     spared = 0
@@ -218,7 +235,11 @@ class Room:
             return pods, all(self._meet(shape, other) and not is_idle(claim, other) for other, _ in claim.asks)
 
         own = [each for each in claims if any(other is shape for other, _ in each.asks)]
-        if not (short := set(self._short(supply, slots_taken, own, claims, self._coming, True))):
+        short = set(self._short(supply, slots_taken, own, claims, self._coming, True))
+        if short and shape.neighbours is None and slots:
+            supply = self._shares_of(shape).supply
+            short.intersection_update(self._short(supply, share_taken, own, claims, self._coming, True))
+        if not short:
             return short
         roomy = slots.keys() - {node for other in shapes for node in self._crowded(other)}
         return short.intersection(self._short(len(roomy), nodes_taken, own, claims, self._coming, True))
@@ -269,27 +290,21 @@ class Room:
             if demand - counted.get(claim.name, displaced.get(self._gate(claim), 0)) + taken(claim)[0] > supply:
                 yield claim.name
 
-    def _shares(self, shape: Shape) -> tuple[int, Callable[[Claim], tuple[int, int]]]:
-        """Return the supply and the demand function of the bound by dominant shares. Any positive prices are sound."""
-        nodes, request = [self.free[node] for node in self._slots_of(shape)[0]], shape.request
-        sums = {name: sum(free.get(name, 0) for free in nodes) for name, amount in request.items() if amount > 0}
-        prices = {name: 2**80 // amount + 1 for name, amount in sums.items() if amount}
+    def _shares(self, shape: Shape) -> Shares:
+        return Shares(shape.request, map(self.free.__getitem__, self._slots_of(shape)[0]), self._sizes(shape.constraints))
 
-        @cache
-        def share(size: Resources) -> int:
-            return max((size.amount(name) * price for name, price in prices.items()), default=0)
+    def _sizes_near(self, constraints: Constraints) -> set[Resources]:
+        """Return the size of each pod that is not fixed, and is or can be on a node that these constraints allow."""
+        nodes, fixed = self.eligible(constraints), {pod.name for pod in self._fixed}
+        asked = {(g.constraints, g.pod_resource) for app in self.inventory.left.values() for g in app.task_groups}
+        sizes = {size for own, size in asked if not self.eligible(own).isdisjoint(nodes)}
+        return sizes.union(p.resources for p in self.inventory.cluster.running if p.node in nodes and p.name not in fixed)
 
-        @cache
-        def taken(claim: Claim) -> tuple[int, int]:
-            costs = [(share(other.request) * self._meet(shape, other), count) for other, count in claim.asks]
-            whole = sum(cost * count for cost, count in costs) + sum(share(pod.resources) for pod in claim.bound)
-            whole += sum(share(other.request) * self._meet(shape, other) * count for other, count in claim.held)
-            return whole, min(costs, default=(0, 0))[0]
-
-        closing = (
-            min(((free[n] - request[n] + 1) * p for n, p in prices.items() if n in free), default=0) for free in nodes
-        )
-        return sum(closing) + share(request) - 1, taken
+    def _share_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
+        share, nodes = self._shares_of(shape).of, self._slots_of(shape)[0]
+        costs = [(share(other.request) * self._meet(shape, other), n) for other, n in (*claim.asks, *claim.held)]
+        whole = sum(cost * n for cost, n in costs) + sum(share(p.resources) for p in claim.bound if p.node in nodes)
+        return whole, min(costs[: len(claim.asks)], default=(0, 0))[0]
 
     def _meet(self, shape: Shape, other: Shape) -> bool:
         if (shape, other) not in self._meeting:
