@@ -275,7 +275,7 @@ class Outlooks:
         elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):
             advice = "Yes. Its pods start one by one as running pods finish."
         advice += self._own_timeout(name)
-        if gap := self._analysis.gap if limit else None:
+        if gap := self._analysis.gap(self._budget) if limit else None:
             advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
         return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
 
@@ -326,7 +326,7 @@ class Outlooks:
     def _is_small(self) -> bool:
         """Whether every order would be tried, given the time. Counting alone does not cover evictions."""
         start = self._analysis.start
-        return self._analysis.gap is not None and self._runs.is_small(start, start.members)
+        return self._analysis.gap(self._budget) is not None and self._runs.is_small(start, start.members)
 
     def _refusal(self, name: str, cause: Reason, bad: State) -> _Answer:
         """Answer for a gang that starts in no run that was tried."""
@@ -351,7 +351,7 @@ class Outlooks:
             return _Answer(Outlook.UNKNOWN, advice)
         if name not in forecast.proved and not self._is_blocked_for_good(name):
             raise Exhausted(f"{_ONLY_TRIED}, but {forecast.limits.get(name, TOO_LARGE)}")
-        gap = None if name in forecast.proved else self._analysis.gap
+        gap = None if name in forecast.proved else self._analysis.gap(self._budget)
         answer = "Probably not" if gap else "No"
         timers = {each.gang: each for each in self._model.timers(bad)}
         if not fired and name in timers and holders(self._model, bad)[1:]:  # a timeout ends the deadlock

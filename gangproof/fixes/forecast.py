@@ -268,8 +268,9 @@ class Forecast:
         """Return whether counting shows that a gang starts in every order of arrival."""
         analysis = self._analysis
         with contextlib.suppress(Exhausted):
-            if analysis.gap is None and not analysis.support.against_start(gang):
-                return gang not in analysis.suspects(Budget(self._seconds, sys.maxsize)).gangs
+            budget = Budget(self._seconds, sys.maxsize)
+            if analysis.gap(budget) is None and not analysis.support.against_start(gang):
+                return gang not in analysis.suspects(budget).gangs
         return False
 
     def prospect(self, gang: str) -> Prospect:

@@ -15,10 +15,11 @@ from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.forecast import Forecast
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
-from gangproof.analysis.verification.rules import Races, Rules
+from gangproof.analysis.verification.rules import EVICTIONS, Races, Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.stranded import mark_stranded
 from gangproof.analysis.verification.suspects import Proof, Suspects
+from gangproof.analysis.verification.victims import lasting_victims
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
@@ -153,10 +154,22 @@ class Analysis:
         self._budget = budget
         return self.counting.exposed if self.counting else ()
 
+    def gap(self, budget: Budget) -> Caveat | None:
+        """Return what can happen in this cluster that counting does not cover."""
+        races = self.races(self.rules)
+        return (races and races.gap(budget)) or self.eviction_gap
+
     @cached_property
-    def gap(self) -> Caveat | None:
-        """What can happen in this cluster that counting does not cover."""
-        return self.rules.gap() if self.rules else _UNPROVED
+    def eviction_gap(self) -> Caveat | None:
+        """The part of ``gap`` that does not come from the system's own races."""
+        if self.rules is None:
+            return _UNPROVED
+        return self.rules.gap() or (EVICTIONS if self.rules.inventory.waiting and self.victims else None)
+
+    @cached_property
+    def victims(self) -> list[str]:
+        """The workloads that evictions may leave with a part of their pods for good."""
+        return lasting_victims(self.model, self.rules) if self.rules else []
 
     @cached_property
     def spare_cycles(self) -> int:

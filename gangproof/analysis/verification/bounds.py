@@ -291,14 +291,18 @@ class Room:
                 yield claim.name
 
     def _shares(self, shape: Shape) -> Shares:
-        return Shares(shape.request, map(self.free.__getitem__, self._slots_of(shape)[0]), self._sizes(shape.constraints))
+        return Shares(
+            shape.request, map(self.free.__getitem__, self._slots_of(shape)[0]), self._sizes(shape.constraints)
+        )
 
     def _sizes_near(self, constraints: Constraints) -> set[Resources]:
         """Return the size of each pod that is not fixed, and is or can be on a node that these constraints allow."""
         nodes, fixed = self.eligible(constraints), {pod.name for pod in self._fixed}
         asked = {(g.constraints, g.pod_resource) for app in self.inventory.left.values() for g in app.task_groups}
         sizes = {size for own, size in asked if not self.eligible(own).isdisjoint(nodes)}
-        return sizes.union(p.resources for p in self.inventory.cluster.running if p.node in nodes and p.name not in fixed)
+        return sizes.union(
+            p.resources for p in self.inventory.cluster.running if p.node in nodes and p.name not in fixed
+        )
 
     def _share_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
         share, nodes = self._shares_of(shape).of, self._slots_of(shape)[0]

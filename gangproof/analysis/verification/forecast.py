@@ -86,7 +86,7 @@ class Forecast:
     def sample(self, names: Collection[str], budget: Budget) -> list[str]:
         """Try one order for the gangs that need a search, and return those. Raises Exhausted."""
         analysis, runs = self._analysis, Runs(self._model, budget)
-        suspects, gap = set(analysis.suspects(budget).gangs), analysis.gap
+        suspects, gap = set(analysis.suspects(budget).gangs), analysis.gap(budget)
         has_timers = any(each.is_harmless for each in self._model.timers(analysis.start))
         if gap is None:
             self.proved.update(name for name in names if name not in suspects)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import itertools
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -14,6 +14,7 @@ from gangproof.analysis.verification.forecast import Outcomes
 from gangproof.analysis.verification.inventory import listed, needs_peers, prefixed, violation
 from gangproof.analysis.verification.parts import isolated, split
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
+from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs, cause_of, without_arrivals
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
@@ -48,7 +49,7 @@ class Progress:
     def never_starts(self) -> Result:
         """Decide whether a gang can be left waiting with nothing left to finish."""
         question, analysis = Question.NEVER_STARTS, self._analysis
-        suspects, gap = self._suspects.gangs, analysis.gap
+        suspects, gap = self._suspects.gangs, analysis.gap(self._budget)
         holds = Result(question, Verdict.HOLDS, "each waiting gang fits once the running work has finished")
         if not suspects and gap is None:
             return holds
@@ -157,11 +158,30 @@ class Progress:
                 )
             return Result(question, Verdict.HOLDS, "at most one gang can stay partly placed")
         gangs = [gang.name for name in sorted(names) for gang in state.members[name][0]]
-        own = [self._runs.play(self._runs.drained(self._analysis.start)), self._runs.play(self._analysis.start)]
-        every = (states for _, states, _ in self._all_runs(gangs, is_needed=True))
-        doubt = ""
-        for reached in itertools.chain.from_iterable(itertools.chain(own, self._likely_runs(), every)):
-            each = without_arrivals(reached)
+        return self._first_deadlock(self._deadlock_runs(gangs))
+
+    def deadlock_of_victims(self) -> Result:
+        """Decide the same for workloads that lose a part of their pods to evictions."""
+        question, now, others = Question.DEADLOCK, self._rules.inventory, self._suspects.holders
+        if not self._analysis.victims or len({*self._analysis.victims, *others}) < 2:
+            return Result(question, Verdict.HOLDS, "", by_design=True)
+        if others or now.coming:  # these can keep the room that the victims have lost
+            return self._first_deadlock(self._deadlock_runs(now.left, until_started=False))
+        with contextlib.suppress(Exhausted):
+            every = self._all_runs(now.left, is_needed=False, until_started=False)
+            return self._first_deadlock(states for _, states, _ in every)
+        self._budget.check()
+        return Result(question, Verdict.HOLDS, "all work that can evict others ends", caveats=(EVICTIONS,))
+
+    def _deadlock_runs(self, gangs: Collection[str], *, until_started: bool = True) -> Iterator[Iterator[State]]:
+        yield self._runs.play(self._runs.drained(self._analysis.start))
+        yield self._runs.play(self._analysis.start)
+        yield from self._likely_runs()
+        yield from (states for _, states, _ in self._all_runs(gangs, is_needed=True, until_started=until_started))
+
+    def _first_deadlock(self, runs: Iterable[Iterator[State]]) -> Result:
+        question, doubt = Question.DEADLOCK, ""
+        for each in map(without_arrivals, itertools.chain.from_iterable(runs)):
             if (rest := self._runs.rest(each)) and not rest.harmless and not (doubt and rest.optional):
                 if stuck := deadlocked(self._runs, each):
                     if not rest.optional:
@@ -194,11 +214,13 @@ class Progress:
             sampler = Runs(self._model, self._budget.share(2 * self._analysis.spare_cycles))
             yield from itertools.takewhile(lambda _: not is_answered(), sampler.random_runs(state, suspects.gangs))
 
-    def _all_runs(self, gangs: Collection[str], *, is_needed: bool) -> Iterator[tuple[Runs, Iterator[State], set[str]]]:
+    def _all_runs(
+        self, gangs: Collection[str], *, is_needed: bool, until_started: bool = True
+    ) -> Iterator[tuple[Runs, Iterator[State], set[str]]]:
         """Yield the search of each part that has one of these gangs. One that is not needed gets a small budget."""
         budget = self._budget if is_needed else self._budget.share(self._analysis.spare_cycles)
         runs = Runs(self._model, budget)
-        for states, own in every_run(runs, gangs):
+        for states, own in every_run(runs, gangs, until_started=until_started):
             yield runs, states, own
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Protocol
+from typing import Final, Protocol
 
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
@@ -13,12 +13,17 @@ from gangproof.analysis.verification.quotas import exceeded
 from gangproof.analysis.verification.results import Question, Result, Violation
 from reference.cluster import NOTHING, Application, Caveat, Resources, total
 
+EVICTIONS: Final = Caveat("evictions", "the proof does not cover what evicted pods do when they return")
+
 
 class Races(Protocol):
     """Shortcuts for orders of events that are too fine for ``Runs``. They are built from ``Rules`` and ``Analysis``."""
 
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide a question other than that about quotas. Raises Exhausted."""
+
+    def gap(self, budget: Budget) -> Caveat | None:
+        """Return what these orders allow, unless counting rules it out. Raises Exhausted."""
 
     def endangered(self, budget: Budget) -> Collection[str]:
         """Return the gangs that may get stuck in a way that ``Proof`` leaves out. Raises Exhausted."""
@@ -44,6 +49,10 @@ class Rules:
     def threatens(self, preemptor: Application, victim: str) -> bool:
         """Return whether ``preemptor``, if it has to wait, may take the gang ``victim`` below its minimum."""
         raise NotImplementedError
+
+    def may_evict_priority(self, priority: int) -> bool:
+        """Return whether a pod of this priority may be evicted in a way that the proof by counting does not cover."""
+        return self.evicts() and bool(self.contended)
 
     def exceeded(self) -> Iterator[Violation]:
         """Yield each maximum that the snapshot exceeds."""
@@ -90,7 +99,7 @@ class Rules:
     def gap(self) -> Caveat | None:
         """Return what can happen in this cluster that the proof by counting does not cover."""
         if self.inventory.waiting and self.evicts() and self.contended:
-            return Caveat("evictions", "the proof does not cover what evicted pods do when they return")
+            return EVICTIONS
         return None
 
     def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
@@ -129,9 +138,14 @@ class Rules:
         present = {name: gang for name, gang in now.gangs.items() if name in now.left or name in now.pods}
         victims = [name for name, gang in present.items() if gang.definition.is_gang and self._can_break(name)]
         for app in now.left.values() if victims and self.evicts() else ():
-            if app.name in self.contended:
-                near = (victim for victim in victims if self.threatens(app, victim))
-                yield from ((app.name, victim) for victim in near if self._may_meet(app, victim))
+            yield from ((app.name, victim) for victim in victims if self._is_threat(app, victim))
+
+    def is_threatened(self, victim: str) -> bool:
+        """Return whether ``threats`` has this victim."""
+        return any(self._is_threat(app, victim) for app in self.inventory.left.values())
+
+    def _is_threat(self, app: Application, victim: str) -> bool:
+        return app.name in self.contended and self.threatens(app, victim) and self._may_meet(app, victim)
 
     @cached_property
     def _room(self) -> Room:

@@ -58,7 +58,7 @@ class _Verifier:
 
     def answer(self, question: Question, budget: Budget) -> Result:
         parts: list[Result] = []
-        for search in self._searches(question, budget):
+        for search in self._searches(question, budget, parts):
             try:
                 parts.append(search())
             except Exhausted as error:
@@ -66,7 +66,8 @@ class _Verifier:
             budget = budget.renewed()
         return qualified(_combined(parts), self._analysis, budget.renewed())
 
-    def _searches(self, question: Question, budget: Budget) -> Iterator[Callable[[], Result]]:
+    def _searches(self, question: Question, budget: Budget, parts: list[Result]) -> Iterator[Callable[[], Result]]:
+        """Yield the searches that together decide a question. ``parts`` has the results of the earlier ones."""
         analysis, races = self._analysis, self._races
         if question is Question.QUOTA:
             yield lambda: safety.quota(self._rules, Runs(analysis.model, budget))
@@ -82,6 +83,8 @@ class _Verifier:
                 return search.deadlock() if question is Question.DEADLOCK else search.never_starts()
 
             yield progress
+        if question is Question.DEADLOCK and all(each.verdict is Verdict.HOLDS for each in parts):
+            yield lambda: Progress(analysis, budget.renewed()).deadlock_of_victims()
 
     @cached_property
     def _uncertain(self) -> list[str]:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import cached_property
 
+from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
 from reference.cluster import Application, Caveat, PodAffinityTerm
@@ -25,29 +26,29 @@ class KubernetesRules(Rules):
     def evicts(self) -> bool:
         return self._profile.pods_preempt or self._profile.groups_preempt
 
+    def may_evict_priority(self, priority: int) -> bool:
+        return self.evicts() and priority < self._highest and bool(self.contended)
+
+    @cached_property
+    def _highest(self) -> int:
+        return max((app.priority for app in self.inventory.left.values() if app.can_preempt), default=-UNLIMITED)
+
     def gap(self) -> Caveat | None:
         """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
-        highest = max((app.priority for app in now.left.values() if app.can_preempt), default=None)
-        staying = [
-            pod.priority
-            for pod in (*now.cluster.running, *now.cluster.foreign)
-            if not leaves(pod) and (pod.queue == "" or stays(pod))
-        ]
-        staying += [now.left[name].priority for name in now.coming]
-        lasting = [
-            app.priority
-            for name, app in now.left.items()
-            if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
-        ]
+        pods = (*now.cluster.running, *now.cluster.foreign)
+        at_risk = [pod.priority for pod in pods if not leaves(pod) and (pod.queue == "" or stays(pod))]
+        lasting = []
+        for name, app in now.left.items():
+            controller = now.gangs[name].controller
+            may_fail = (controller and controller.may_abort) or any(map(spark_role, app.task_groups))
+            if name in now.services or may_fail:  # it may be evicted before it has all its pods
+                at_risk.append(app.priority)
+            if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1)):
+                lasting.append(app.priority)
         victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
-        for app in (app for app in now.left.values() if highest is not None and app.priority < highest):
-            controller = now.gangs[app.name].controller
-            if (controller and controller.may_abort) or any(map(spark_role, app.task_groups)):
-                return super().gap()  # it may fail for an eviction before it has all its pods
-        if lasting and min(victims) < max(lasting):
-            return super().gap()
-        return super().gap() if highest is not None and min(staying, default=highest) < highest else None
+        is_open = min(at_risk, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
+        return super().gap() if is_open else None
 
     def may_reserve(self, name: str) -> bool:
         """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""

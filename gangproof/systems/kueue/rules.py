@@ -54,6 +54,10 @@ class KueueRules(Rules):
         )
         return any(max(self._pod_priorities(name)) > lowest for name in self.contest.entries)
 
+    def may_evict_priority(self, priority: int) -> bool:
+        """Its proof counts the victims among the Workloads that may be stuck."""
+        return False
+
     def threatens(self, preemptor: Application, victim: str) -> bool:
         return preemptor.can_preempt and max(self._pod_priorities(preemptor.name)) > min(self._pod_priorities(victim))
 

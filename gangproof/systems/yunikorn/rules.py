@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quotas
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import NOTHING, Application, Caveat, Resources, SortPolicy
+from reference.cluster import NOTHING, Application, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, YuniKornSettings
 
 
@@ -58,21 +57,6 @@ class YuniKornRules(Rules):
         pods = self.inventory.pods.get(name, ())
         reserves = self.inventory.left[name].is_gang and name not in self._settings.without_placeholders
         return reserves and all(pod.is_placeholder for pod in pods)
-
-    def gap(self) -> Caveat | None:
-        has_gangs = len(self.contended) > 1 and any(self.inventory.gangs[name].minimum > 1 for name in self.contended)
-        if has_gangs or (self.contended and self._may_cross()):
-            text = (
-                "placeholders and node reservations can block each other until a timeout, though not in the sample runs"
-            )
-            return Caveat("placeholderTimeoutInSeconds", text)
-        return super().gap()
-
-    def _may_cross(self) -> bool:
-        """Return whether a pod may keep a reserved node that it cannot use from one that could."""
-        room = Room(self.inventory)
-        claims = [room.claim(name) for name in self.inventory.waiting if not self.rejects(name)]
-        return room.may_idle(claims) and bool(room.behind_reservations(claims))
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         app = self.inventory.gangs[victim].definition

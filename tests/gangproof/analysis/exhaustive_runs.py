@@ -293,7 +293,7 @@ class Sessions:
         if self.cluster.system == "kubernetes":  # any of the nodes with the best score
             for job, node in itertools.product(singly, self.cluster.nodes[1:]):
                 yield self.cycle(jobs, self.found, only=job.name, winner=node.name)[0], coming
-        after, looping = self.settle(jobs, self.found)
+        after, looping, _ = self.settle(jobs, self.found)
         yield after, coming
         if over_maximum(self.cluster, [pod for job in after for pod in job.pods]):
             self.found.add(QUOTA)
@@ -314,18 +314,19 @@ class Sessions:
         """The scheduler may run after any of the pods has ended."""
         yield jobs
         for count in range(1, len(pods)):
-            yield from self.while_ending(self.settle(jobs, self.found, pods[count:])[0], pods[count:])
+            after, _, left = self.settle(jobs, self.found, pods[count:])
+            yield from self.while_ending(after, left)
 
-    def settle(self, jobs: tuple, found: set[str], ending: tuple = ()) -> tuple[tuple[Job, ...], set[str]]:
-        """Let evicted pods return until nothing changes. Return the jobs, and those in an eviction loop."""
+    def settle(self, jobs: tuple, found: set[str], ending: tuple = ()) -> tuple[tuple[Job, ...], set[str], tuple]:
+        """Let evicted pods return until nothing changes. Return the jobs, those in a loop, and the ending pods."""
         history: list[tuple[tuple, set[str]]] = []
         while True:
             after, victims, ending = self.cycle(jobs, found, ending)
             if after == jobs and not victims:
-                return jobs, set()
+                return jobs, set(), ending
             history.append((jobs, victims))
             if after in (earlier := [each for each, _ in history]):
-                return after, set().union(*(each for _, each in history[earlier.index(after) :]))
+                return after, set().union(*(each for _, each in history[earlier.index(after) :])), ending
             jobs = after
 
     def cycle(

@@ -81,6 +81,21 @@ def snapshot(system: str, pick: Pick, *, operators: bool = False, gang_count: in
     return replace(cluster, settings=_settings(cluster, gangs, pick))
 
 
+def evicting_snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cluster:
+    """Two gangs run side by side, and one or two arrive that mostly outrank them. Often one is a service."""
+    base = snapshot(system, pick)
+    nodes = tuple(replace(base.nodes[0], name=f"n{i}", labels={"host": f"n{i}", "pool": "x"}) for i in range(2))
+    cluster, gangs = Cluster(nodes, base.queues, (), system=system), []
+    for i in range(pick([3, 4])):
+        gang = _gang(system, i, pick(base.queues.leaves()[:1] * 3 + base.queues.leaves()).name, pick)
+        gang = replace(gang, priority=pick([0, 0, 5] if i < 2 else [0, 5, 10, 10]), topology=())
+        gangs.append(_operated(system, gang, pick) if operators else gang)
+        cluster = _with_gang(cluster, gangs[-1], "r" if i < 2 else "", pick)
+    if (service := pick([None, None, gangs[0], gangs[2], gangs[-1]])) and not controller_of(service):
+        cluster = _with_service(cluster, service.name)
+    return replace(cluster, settings=_settings(cluster, gangs, pick))
+
+
 def _queues(system: str, pick: Pick) -> QueueTree:
     def queue(name: str, *children: Queue) -> Queue:
         maximum = pick([NOTHING] * 5 + [Resources(vcore=n) for n in (3000, 5000, 7000)] + [Resources(memory=9 * GI)])

@@ -8,10 +8,11 @@ from random import Random
 
 import pytest
 from exhaustive_runs import Sessions, own_order, violated
-from small_clusters import snapshot, with_spare_node
+from small_clusters import evicting_snapshot, snapshot, with_spare_node
 
 from gangproof.analysis.diagnosis import Outlook, diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
+from reference.cluster import Cluster
 
 SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 
@@ -20,7 +21,11 @@ def check(system: str, seed: int, operators: bool = False, spare: bool = False) 
     """Return the verdicts of one cluster, after checking them and the outlooks."""
     # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
     cluster = snapshot(system, Random(seed).choice, operators=operators)
-    cluster = with_spare_node(cluster) if spare else cluster
+    return checked(with_spare_node(cluster) if spare else cluster, seed)
+
+
+def checked(cluster: Cluster, seed: int) -> tuple[Verdict, ...]:
+    system = cluster.system
     verified, (expected, possible) = verify(cluster, time_limit=200), violated(cluster)
     for each in verified.results:
         if each.question.value in expected:
@@ -61,6 +66,14 @@ def test_many_clusters(system: str, count: int) -> None:
     assert len(found) == count
     assert min(holding, broken) >= count // 10
     assert unknown <= count // 50
+
+
+@pytest.mark.slow
+@pytest.mark.timeout(1800)
+@pytest.mark.parametrize("system", ["volcano", "kubernetes"])
+def test_clusters_with_evictions(system: str) -> None:
+    clusters = ((evicting_snapshot(system, Random(i).choice, operators=i % 3 == 2), i) for i in range(100))
+    assert {checked(*each)[0] for each in clusters} >= {Verdict.HOLDS, Verdict.VIOLATED}
 
 
 @pytest.mark.parametrize(

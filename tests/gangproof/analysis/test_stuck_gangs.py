@@ -97,7 +97,7 @@ def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
         cluster = snapshot(system, Random(seed).choice, operators=seed % 2 == 1)
         analysis, budget = Analysis(cluster, default_policy(cluster)), Budget(1000, 10**6)
         runs, present = Runs(analysis.model, budget), analysis.present(budget)
-        if analysis.gap and analysis.rules.evicts():
+        if analysis.gap(budget) and analysis.rules.evicts():
             continue
         *_, final = runs.play(present)
         names = [n for n in present.gangs if not present.has_started(n) and Impasse(runs, present).blocks(n, final)]

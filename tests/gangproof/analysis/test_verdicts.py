@@ -27,6 +27,7 @@ from reference.cluster import (
 )
 from reference.cluster.settings import Settings
 from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
+from reference.cluster.status import Lifetime
 from reference.manifests import load
 
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
@@ -55,6 +56,28 @@ def cluster(system: str, nodes: list[int], *gangs: Application, **parent: object
 def verdicts(found: Cluster) -> str:
     """Return the initials of the verdicts on deadlock, minimum, quota and start."""
     return "".join(each.verdict.name[0] for each in verify(found).results)
+
+
+def beside_two_gangs(lifetime: Lifetime, bystanders: int = 0) -> Cluster:
+    """A pod of a higher priority needs a whole node, on which two gangs have one of their two pods."""
+    nodes, gangs = [2, 2, *[1] * bystanders], [gang(2), gang(2), *[gang(1)] * bystanders]
+    found = cluster("kubernetes", nodes, gang(1, 2, priority=9), *gangs)
+    first, *others = found.applications
+    pods = [bound_pod(each, each.task_groups[0], i, f"n{i}") for each in others[:2] for i in (0, 1)]
+    pods += [bound_pod(each, each.task_groups[0], 0, f"n{i}") for i, each in enumerate(others[2:], 2)]
+    statuses = [GangStatus(each, GangState.RUNNING, each.members) for each in others]
+    statuses.append(GangStatus(first, GangState.WAITING, 1, lifetime=lifetime))
+    return replace(found, applications=(first,), running=tuple(pods), statuses=tuple(statuses))
+
+
+def test_gangs_deadlock_if_a_service_evicts_a_part_of_each() -> None:
+    assert verdicts(beside_two_gangs(Lifetime.SERVICE))[0] == "V"
+
+
+def test_victims_get_their_room_back_from_work_that_ends_on_a_cluster_of_any_size() -> None:
+    [result] = verify(beside_two_gangs(Lifetime.BATCH, 60), questions=[Question.DEADLOCK]).results
+    assert result.verdict is Verdict.HOLDS
+    assert "evictions" not in {each.subject for each in result.caveats}
 
 
 @pytest.mark.parametrize(

@@ -29,6 +29,10 @@ _HOLDS: Final = {
     Question.BELOW_MINIMUM: "each Soft gang completes if the running work finishes before its timeout",
     Question.NEVER_STARTS: "each waiting gang fits once the running work has finished",
 }
+_BLOCKING: Final = Caveat(
+    "placeholderTimeoutInSeconds",
+    "placeholders and node reservations can block each other until a timeout, though not in the sample runs",
+)
 
 
 class Placeholders:
@@ -289,6 +293,11 @@ class Placeholders:
         }
         claims = [self._claims.get(name) or self._room.claim(name) for name in names]
         return ReservedNodes(self._analysis, self._witnesses, self._room, claims, among)
+
+    def gap(self, budget: Budget) -> Caveat | None:
+        """Return what placeholders and reservations may do, unless counting rules that out."""
+        self._alone(budget)
+        return _BLOCKING if self._analysis.exposed(budget) or self._reserved.stuck else None
 
     def endangered(self, budget: Budget) -> list[str]:
         """Return the gangs that node reservations may keep from their nodes."""

@@ -71,17 +71,17 @@ class ReservedNodes:
         """Return gangs that reservations may keep from their nodes. The list is empty only if there is none."""
         if question not in self._victims:
             among = set(self._among[question])
-            own = [each for each in self._stuck if each.name in among] if among else []
+            own = [each for each in self.stuck if each.name in among] if among else []
             if own and (question is Question.NEVER_STARTS or self.victims(Question.NEVER_STARTS, budget)):
                 from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
 
                 self._victims[question] = behind_reservations(
-                    self._room, self._stuck, own, question, budget.seconds_left
+                    self._room, self.stuck, own, question, budget.seconds_left
                 )
         return self._victims.setdefault(question, [])
 
     @cached_property
-    def _stuck(self) -> list[Claim]:
+    def stuck(self) -> list[Claim]:
         """The claims that counting does not keep out of a stuck state, and those of services."""
         stuck = set(self._room.behind_reservations(self._claims) if self.are_possible else ())
         return [each for each in self._claims if each in stuck or each.name in self._now.coming] if stuck else []
