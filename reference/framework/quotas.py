@@ -45,9 +45,13 @@ class Quotas:
             if usage.applications[app.counts_as] <= 0:
                 del usage.applications[app.counts_as]
 
+    def limits(self, leaf: str) -> bool:
+        """Return whether ``leaf`` or an ancestor has a limit."""
+        return bool(self._paths.get(leaf))
+
     def admits(self, app: Application) -> bool:
         """Return whether the limits have room for the gang's minimum."""
-        if not self._paths.get(app.queue):
+        if not self.limits(app.queue):
             return True
         return self._full(app) is None and self.has_room(app.queue, app.placeholder_ask)
 

@@ -341,6 +341,8 @@ def _shape(state: State, name: str) -> Hashable:
 
 def _may_free_room_early(state: State, workload: str) -> bool:
     """Gangs that wait only for the number of applications to fall gain nothing before an application's last pod."""
-    pods, causes = state.pods_of(workload), (state.causes.get(n) for n, gang in state.gangs.items() if gang.lacks_pods)
-    is_gated = {cause and cause.code for cause in causes} == {ReasonCode.MAX_APPLICATIONS}
-    return len(pods) > 1 and not (is_gated and len({pod.application for pod in pods}) == 1)
+    pods, lacking = state.pods_of(workload), [name for name, gang in state.gangs.items() if gang.lacks_pods]
+    if len(pods) < 2 or not lacking or len({pod.application for pod in pods}) > 1:
+        return len(pods) > 1
+    causes = map(state.causes.get, lacking)  # each is worked out when it is read
+    return not all(cause and cause.code is ReasonCode.MAX_APPLICATIONS for cause in causes)

@@ -125,8 +125,10 @@ class _Gang:
         return bool(others or first.neighbours.affinity or first.neighbours.spread)
 
     def is_whole(self, more: Sequence[Member] = ()) -> bool:
+        if not self.placed and not more:
+            return False
         counts = Counter(group for group, _ in self.placed.elements()) + Counter(group.name for _, group in more)
-        return bool(counts) and is_whole(self.app, counts)
+        return is_whole(self.app, counts)
 
     def assignments(self) -> Iterator[Assignment]:
         return (Assignment(self.app.name, *cell, count) for cell, count in self.placed.items())
@@ -227,6 +229,8 @@ class _Run:
         quotas = self.quotas
         if refusal := quotas.why_no_slot(app):
             return [], refusal
+        if not quotas.limits(app.queue):
+            return list(members), None
         allowed, taken = list[Member](), NOTHING
         for pod, group in members:
             if quotas.has_room(app.queue, more := taken + group.pod_resource):

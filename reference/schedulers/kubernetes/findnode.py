@@ -102,7 +102,13 @@ def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) 
 
 def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     """Count the nodes that each filter rejects. The figures are those of the resource that most nodes lack."""
-    spec, around = pod.spec, Filters(snapshot, pod).around
+    spec = pod.spec
+    known, key = (
+        snapshot.reasons if nodes is snapshot.infos and not snapshot.mark() else {},
+        (spec.request, spec.constraints),
+    )
+    if reason := known.get(key):
+        return reason
     if nodes is snapshot.infos:
         ranks, excluded = snapshot.sifted(spec.constraints)
         left, counts = [nodes[rank] for rank in ranks], excluded.copy()
@@ -116,6 +122,7 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
         if amount > 0 and (short := [n for info in left if (n := info.free.get(resource, absent)) < amount]):
             lacking[resource] = short
             left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
+    around = Filters(snapshot, pod).around if left else None
     for info in left:
         counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
     details: dict[str, int | str] = {"nodes": len(nodes)}
@@ -124,4 +131,7 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
         details |= {"resource": resource, "needed": spec.demand[resource], "available": max(0, *free)}
     found = ", ".join(node_count(n, rule) for rule, n in sorted(counts.items(), key=lambda item: (-item[1], item[0])))
     text = f"0/{len(nodes)} nodes are available" + (f": {found}" if found else "")
-    return Reason(text, ReasonCode.NO_NODE_FITS, **details)
+    reason = Reason(text, ReasonCode.NO_NODE_FITS, **details)
+    if not left:  # then no rule between pods was asked
+        known[key] = reason
+    return reason

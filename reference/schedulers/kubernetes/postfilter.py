@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from reference.framework.neighbourhood import company, selects
+from reference.framework.node_state import short_of
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import Filters
@@ -141,9 +142,9 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
     """Try each node on its own, and take the one whose victims matter least."""
     snapshot = candidates.source
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
-    rules = candidates.cleared.exclusions(pod.spec.constraints)
+    infos, (ranks, _) = candidates.cleared.infos, candidates.cleared.sifted(pod.spec.constraints)
     found: list[tuple[tuple[int, ...], Preemption]] = []
-    for info in (each for each in candidates.cleared.infos if not rules[each.rank] and each.has_room(pod.spec)):
+    for info in (infos[rank] for rank in ranks if short_of(pod.spec.demand, infos[rank].free) is None):
         if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared):
             found.append(choice)
             if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):

@@ -217,7 +217,8 @@ class Scheduler:
         self.snapshot.nominate(self._nominations(root))
         algorithm = Algorithm(self.snapshot, self.index, self.options)
         result = algorithm.run(cycle.tree)
-        return replace(self._decided(cycle, result), tried=tuple(algorithm.tried))
+        record = self._decided(cycle, result)
+        return replace(record, tried=tuple(algorithm.tried)) if algorithm.tried else record
 
     def _decided(self, cycle: Cycle, result: Result) -> Record:
         root = cycle.entry.name

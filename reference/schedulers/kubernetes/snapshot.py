@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
-from reference.cluster import Constraints, Node
+from reference.cluster import Constraints, Node, Reason
 from reference.framework.neighbourhood import Neighbourhood
 from reference.framework.scores import intolerable_taints, node_affinity_weight
 from reference.schedulers.kubernetes.api import Pod, PodSpec
@@ -99,6 +99,10 @@ class Snapshot:
         self.shape = 0
         self.changes: list[int] = []
         self.changes_dropped = 0
+        self.updates = 0
+        """How often ``update`` has replaced nodes."""
+        self.reasons: dict[object, Reason] = {}
+        """Why a kind of pod fits on no node without trial placements."""
         self._journal: list[tuple[bool, Pod, str]] = []
         self._exclusions: dict[Constraints, list[str | None]] = {}
         self._buckets: dict[tuple[Constraints, Constraints], list[tuple[int, int] | None]] = {}
@@ -109,6 +113,8 @@ class Snapshot:
     def update(self, cache: Cache, leaving: bool = False) -> None:
         """Catch up with the cache. The journal must be empty."""
         assert not self._journal, "a cycle left something behind"
+        if cache.nodes_changed or cache.changed_nodes:
+            self.updates, self.reasons = self.updates + 1, {}
         if cache.nodes_changed:
             self._take_nodes(cache)
         else:
@@ -149,7 +155,7 @@ class Snapshot:
 
     def share_rules(self, other: Snapshot) -> None:
         """Use what a snapshot of the same nodes knows about their labels and taints."""
-        self._exclusions, self._buckets = other._exclusions, other._buckets
+        self._exclusions, self._buckets, self._siftings = other._exclusions, other._buckets, other._siftings
 
     def _take(self, original: NodeInfo) -> None:
         old = self.by_name[original.node.name]

@@ -31,6 +31,7 @@ class Candidates:
         self.pods: dict[Unit, dict[tuple[str, str], Pod]] = {}
         self._on_node: dict[str, list[tuple[Unit, Pod]]] = {}
         self._seen: dict[str, NodeInfo] = {}
+        self._updates = -1
         self._budgets: dict[str, list[int]] = {}
         self._cache = Cache()
         self._cache.nodes_changed = True
@@ -43,7 +44,9 @@ class Candidates:
         for name in busy_nodes:
             if any(self._is_pending(pod) for _, pod in self._on_node.get(name, ())):
                 self._seen.pop(name, None)
-        infos = self.source.by_name
+                self._updates = -1
+        infos = self.source.by_name if self._updates != self.source.updates else {}
+        self._updates = self.source.updates
         for name in list(itertools.compress(infos, map(operator.is_not, infos.values(), map(self._seen.get, infos)))):
             info = self._seen[name] = infos[name]
             for unit, pod in self._on_node.get(name, ()):
