@@ -40,7 +40,7 @@ class Action:
     node: str = ""
     """The node that wins if a BIND's scores are tied."""
     pods: tuple[tuple[str, str], ...] = ()
-    """For a BIND without subjects, the gang and task group of each request that reaches the scheduler, in order."""
+    """For a BIND without subjects, the gang and task group of each request, in order. An EVICT has one request."""
 
 
 @dataclass(frozen=True, slots=True)

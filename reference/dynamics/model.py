@@ -163,6 +163,10 @@ class Model:
             case Event.BIND if action.pods:
                 self.before_cycle()
                 return self._apply(state, self.scheduler.allocate(self.cluster_of(state), action.pods)).changed()
+            case Event.EVICT:
+                self.before_cycle()
+                after = self._apply(state, self.scheduler.preempt(self.cluster_of(state), *action.pods[0]))
+                return replace(after.changed(), broken=after.broken)
             case Event.BIND:
                 return self._bind_some(state, action.subjects, action.count, action.node)
             case Event.FINISH:

@@ -93,6 +93,10 @@ class Scheduler:
         """Serve single requests, given as gang and task group. A scheduler that sees gangs as a whole serves none."""
         return Cycle(Placement((), ()))
 
+    def preempt(self, cluster: Cluster, gang: str, task_group: str) -> Cycle:
+        """Let a single request that finds no room evict others, and serve it."""
+        return Cycle(Placement((), ()))
+
     def tied_nodes(self, state: State) -> Sequence[str]:
         """Return the nodes that a random choice among equal scores may prefer, if that can change who starts."""
         return ()

@@ -10,8 +10,9 @@ from gangproof._aliases.retired.jobs import staged_jobs
 from gangproof.analysis.verification import progress, safety
 from gangproof.analysis.verification import runs as current
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import Inventory, listed
+from gangproof.analysis.verification.progress import EVERY_ORDER
 from gangproof.analysis.verification.results import Question, Result, Step, Verdict
 from gangproof.analysis.verification.rules import Rules
 from reference import dynamics
@@ -131,7 +132,10 @@ class Progress:
 
 def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[], bool]) -> Result:
     """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted."""
-    return safety.below_minimum(runs.analysis, runs.budget, evicts_between_requests)
+    result = safety.below_minimum(runs.analysis, runs.budget)
+    if result.summary == EVERY_ORDER and evicts_between_requests():
+        raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
+    return result
 
 
 def quota(rules: Rules, runs: Runs) -> Result:

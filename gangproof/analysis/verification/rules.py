@@ -12,6 +12,7 @@ from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import exceeded
 from gangproof.analysis.verification.results import Question, Result, Violation
 from reference.cluster import NOTHING, Application, Caveat, Resources, total
+from reference.dynamics import State
 
 EVICTIONS: Final = Caveat("evictions", "the proof does not cover what evicted pods do when they return")
 
@@ -28,8 +29,8 @@ class Races(Protocol):
     def endangered(self, budget: Budget) -> Collection[str]:
         """Return the gangs that may get stuck in a way that ``Proof`` leaves out. Raises Exhausted."""
 
-    def may_preempt(self, budget: Budget) -> bool:
-        """Return False if no pod can evict another in those orders. Raises Exhausted."""
+    def after_evictions(self, budget: Budget) -> Iterator[State]:
+        """Yield the state after each eviction in those orders. Raises Exhausted."""
 
 
 class Rules:

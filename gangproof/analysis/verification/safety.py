@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -48,10 +48,10 @@ def quota(rules: Rules, runs: Runs) -> Result:
     return Result(question, Verdict.HOLDS, EVERY_ORDER)
 
 
-def below_minimum(analysis: Analysis, budget: Budget, evicts_between_requests: Callable[[], bool]) -> Result:
+def below_minimum(analysis: Analysis, budget: Budget, between_requests: Iterable[State] = ()) -> Result:
     """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted.
 
-    In the runs a gang requests all its pods at once. ``evicts_between_requests`` covers the other interleavings.
+    In the runs a gang requests all its pods at once. ``between_requests`` has the other evictions.
     """
     question, rules, runs = Question.BELOW_MINIMUM, analysis.rules, Runs(analysis.model, budget)
     assert rules is not None
@@ -82,7 +82,7 @@ def below_minimum(analysis: Analysis, budget: Budget, evicts_between_requests: C
     if not threats and not singly:
         return Result(question, Verdict.HOLDS, "no waiting gang can evict a pod that another gang needs")
     at_risk, is_open = {victim for _, victim in threats}, False
-    for state in _eviction_states(analysis, runs, threats, singly):
+    for state in itertools.chain(_eviction_states(analysis, runs, threats, singly), between_requests):
         if rules.picks_victims_at_random and any(step.event is Event.EVICT for step in state.steps):
             is_open |= any(state.gangs[name].has_minimum for name in at_risk & state.gangs.keys())
         if state.broken:
@@ -90,8 +90,6 @@ def below_minimum(analysis: Analysis, budget: Budget, evicts_between_requests: C
             return Result.violated(question, violation(analysis.cluster, text, state.broken, state.steps))
     if is_open:
         raise Exhausted("no run breaks a gang, but pods are evicted and the scheduler may choose other victims")
-    if evicts_between_requests():
-        raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
     return Result(question, Verdict.HOLDS, EVERY_ORDER)
 
 

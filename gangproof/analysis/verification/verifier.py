@@ -73,7 +73,7 @@ class _Verifier:
             yield lambda: safety.quota(self._rules, Runs(analysis.model, budget))
             return
         if question is Question.BELOW_MINIMUM:
-            yield lambda: safety.below_minimum(analysis, budget, lambda: bool(races and races[0].may_preempt(budget)))
+            yield lambda: safety.below_minimum(analysis, budget, races[0].after_evictions(budget) if races else ())
         if races:
             yield lambda: self._raced(question, budget.renewed())
         if question is not Question.BELOW_MINIMUM:

@@ -65,6 +65,19 @@ class YuniKornScheduler(Scheduler):
         run.keep(kept)
         return Cycle(Placement((), (), partial=partial), dropped, reserving=reserving)
 
+    def preempt(self, cluster: Cluster, gang: str, task_group: str) -> Cycle:
+        run, dropped = self._core(cluster, self.tables(cluster))  # not kept, because the ask is backdated
+        if not run.preempt(gang, task_group):
+            return Cycle(Placement((), ()), dropped)
+        node = _allocated(run, gang, task_group)
+        partial = (Assignment(gang, task_group, node, 1),) if node else ()
+        return Cycle(
+            Placement((), (), evictions=tuple(sorted(run.evictions)), partial=partial),
+            dropped,
+            reserving=frozenset(name for name, each in run.gangs.items() if each.unreserved),
+            resumed=frozenset(name for name, each in run.gangs.items() if each.preempted and each.application.is_gang),
+        )
+
     def _core(self, cluster: Cluster, kept: Kept) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
         reduced, dropped = reduce_with_caveats(cluster, self.policy.features, NAME)
         refuse_too_many_pods(reduced)

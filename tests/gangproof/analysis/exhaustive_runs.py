@@ -177,7 +177,7 @@ class Interleavings:
         grows = {name: self.next_pods(gang, pods) for name, gang in self.gangs.items() if name not in ended}
         complete = {name for name in holders if whole(self.gangs[name], pods)}
         leaving = complete - services(self.cluster)
-        if not leaving and not any(grows[name] for name in holders):
+        if not leaving and not any(grows[name] for name in holders) and not self.is_preempted(pods, holders - complete):
             if holders == complete and not all(grows[name] for name in grows.keys() - holders):
                 self.found.add(START)
             for name in holders - complete:
@@ -191,6 +191,18 @@ class Interleavings:
             yield tuple(cell for cell in cells if cell[0] != name), ended | {name}
         for options in grows.values():
             yield from ((tuple(sorted((*cells, cell))), ended) for cell in options)
+
+    def is_preempted(self, pods: list[RunningPod], stuck: set[str]) -> bool:
+        """Return whether the core evicts a pod for one of the stuck gangs."""
+        if not stuck or not any(queue.guaranteed for queue in self.cluster.queues):
+            return False
+        running = tuple(replace(p, name=f"p{i}", is_placeholder=p.application in stuck) for i, p in enumerate(pods))
+        gangs = [self.gangs[name] for name in sorted(stuck)]
+        left = (remainder(g, Counter(p.task_group for p in pods if p.application == g.name), {}) for g in gangs)
+        statuses = tuple(GangStatus(gang, GangState.PARTLY_PLACED, gang.members) for gang in gangs)
+        run = start(replace(self.cluster, running=running, applications=tuple(left), statuses=statuses))
+        run.finish(timeouts=False)
+        return bool(run.evictions)
 
     def next_pods(self, gang: Application, pods: list[RunningPod]) -> list[tuple[str, str, str]]:
         found = []

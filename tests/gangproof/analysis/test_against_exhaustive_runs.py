@@ -98,6 +98,10 @@ def test_a_late_pod_does_not_block_its_own_gang() -> None:
     assert check("volcano", 608, operators=True)[list(Question).index(Question.BELOW_MINIMUM)] is Verdict.HOLDS
 
 
+def test_a_preemption_between_single_requests_ends_a_deadlock() -> None:
+    assert check("yunikorn", 281, operators=True, spare=True)[list(Question).index(Question.DEADLOCK)] is Verdict.HOLDS
+
+
 def test_an_old_ask_reserves_the_node_that_a_newer_gang_needs() -> None:
     assert check("yunikorn", 416, operators=True)[list(Question).index(Question.DEADLOCK)] is Verdict.VIOLATED
 

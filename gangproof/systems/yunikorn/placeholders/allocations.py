@@ -1,16 +1,15 @@
-"""The allocations of YuniKorn's core as a state with undo. The reference scheduler's node order chooses the nodes."""
+"""A quick estimate of the allocations of YuniKorn's core. It only selects the orders that the model then tries."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Collection, Hashable, Iterator
+from collections.abc import Collection, Iterator
 from typing import NamedTuple
 
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.results import Event, Question
-from gangproof.systems.yunikorn.rules import Victim, YuniKornRules
-from reference.cluster import GangStyle, InterPodConstraints, Resources, total
+from reference.cluster import GangStyle, InterPodConstraints, Resources
 from reference.schedulers.yunikorn.current.snapshot import empty_nodes
 
 
@@ -167,30 +166,6 @@ class Allocations:
         node = self._nodes.first(group.pod_resource, group.constraints, group.neighbours)
         return None if node is None else Move(Event.BIND, name, index, node)
 
-    def may_preempt(self, rules: YuniKornRules) -> bool:
-        """Return whether a pod that finds no room in this state may evict another."""
-        pods, queues = [pod for own in self.pods.values() for pod in own], self._now.cluster.queues
-        usage = {q.name: total(pod.size for pod in pods if f"{pod.queue}.".startswith(f"{q.name}.")) for q in queues}
-        for name, app in self.apps.items():
-            for index, group in enumerate(app.task_groups):
-                size = group.pod_resource
-                if not self._may_ask(name, index) or self.request(name, index):
-                    continue
-                full = list(self._exceeded(name, size))
-                if any(quota.whose for quota in full):
-                    continue
-                victims = [p for p in pods if rules.may_evict(app, size, Victim(p.queue, p.priority, p.size), usage)]
-                # The predicates run before the eviction, and only the victims on the chosen node make room there.
-                for node in self._nodes.index if victims else ():
-                    freed = total(pod.size for pod in victims if pod.node == node)
-                    if (
-                        self._nodes.admits(node, group.constraints)
-                        and self._nodes.suits(node, group.constraints, group.neighbours)
-                        and Resources(self._nodes.lacking(node, size)).fits_in(freed)
-                    ):
-                        return True
-        return False
-
     def requests(self, name: str) -> Iterator[Move]:
         """Yield the allocations that a gang can get now."""
         return filter(None, (self.request(name, index) for index in range(len(self.counts.get(name, ())))))
@@ -202,18 +177,6 @@ class Allocations:
     def has_timer(self, name: str) -> bool:
         """Return whether the gang reserves with placeholders. One that already runs real pods never times out."""
         return self.apps[name].is_gang and all(pod.is_placeholder for pod in self._now.pods.get(name, ()))
-
-    def enabled(self) -> list[Move]:
-        """Return all moves. A Hard gang times out only when it is stuck."""
-        moves = [Move(Event.FINISH, name) for name in self.pods if self.can_finish(name)]
-        if self.is_stuck():
-            hard = (name for name in self.holders() if self.has_timer(name) and self.apps[name].style is GangStyle.HARD)
-            moves += [Move(Event.TIMEOUT, name) for name in hard]
-        return moves + [move for name in self.apps for move in self.requests(name)]
-
-    def key(self) -> Hashable:
-        """Return a value that is equal for states with the same future."""
-        return frozenset(self.ended), tuple(sorted(move[1:] for move in self.moves if move.gang not in self.ended))
 
     def affected(self, question: Question) -> list[str]:
         """Return the gangs for which this state violates the property."""

@@ -11,17 +11,17 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import has_minimum, listed
-from gangproof.analysis.verification.parts import split
-from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
-from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE
+from gangproof.analysis.verification.results import Question, Result, Verdict, Violation
+from gangproof.analysis.verification.runs import Runs
 from gangproof.systems.yunikorn.placeholders import search
 from gangproof.systems.yunikorn.placeholders.allocations import Allocations
+from gangproof.systems.yunikorn.placeholders.interleavings import Interleavings
 from gangproof.systems.yunikorn.placeholders.reserved import ReservedNodes
-from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses
+from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses, soft_holders
 from gangproof.systems.yunikorn.rules import YuniKornRules
 from reference.cluster import Caveat, GangStyle, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
-from reference.dynamics import Gang
+from reference.dynamics import Gang, State
 from reference.schedulers.yunikorn.current.batch import NAME
 
 _HOLDS: Final = {
@@ -47,7 +47,6 @@ class Placeholders:
         self._tight = self._room.blockable(list(self._claims.values()))
         """The gangs that counting cannot prove to fit on their own."""
         self._rejected: set[str] = set()
-        self._unreplayed = self._was_stuck = False
         self._answers: dict[Question, Result] = {}
         self._hopeless: list[Violation] | None = None
         self._harmless: set[tuple[str, ...]] = set()
@@ -150,8 +149,7 @@ class Placeholders:
         return Allocations(self._room, self._rejected)
 
     def _search(self, question: Question, budget: Budget) -> list[Violation]:
-        goals, self._unreplayed = self._goals(question), False
-        if not goals:
+        if not (goals := self._goals(question)):
             return []
         if found := self._greedy(question, [claims for claims, _, _ in goals], budget):
             return found
@@ -187,16 +185,22 @@ class Placeholders:
                 is_open = covered.isdisjoint(gangs) and (
                     question is Question.NEVER_STARTS or gangs not in self._harmless
                 )
-                self._was_stuck = False
-                if is_open and (violation := self._first(question, orders, budget)):
+                if is_open and (violation := self._first(question, self._noting(gangs, orders), budget)):
                     found.append(violation)
                     covered.update(violation.reasons)
-                if is_open and not self._was_stuck:
-                    self._harmless.add(gangs)
         except Exhausted:
             if not found:
                 raise
         return found
+
+    def _noting(self, gangs: tuple[str, ...], orders: Iterable[search.Requests]) -> Iterator[search.Requests]:
+        """Yield the orders, and record the gangs as harmless if none has left one of them stuck."""
+        is_harmless = True
+        for requests in orders:
+            yield requests
+            is_harmless = is_harmless and not self._state.holders()
+        if is_harmless:
+            self._harmless.add(gangs)
 
     def _competitors(self, claims: Sequence[Claim]) -> Iterator[tuple[str, ...]]:
         """Yield the gangs that oversubscribe one resource, largest first, and at last all gangs."""
@@ -222,7 +226,6 @@ class Placeholders:
         state = self._state
         for requests in orders:
             search.play(state, requests, budget)
-            self._was_stuck |= bool(state.holders())
             if state.affected(question):
                 # The same holdings, requested gang by gang, are easier to read.
                 shorter = sorted((move.gang, move.group) for move in state.moves if move.gang in state.pods)
@@ -233,52 +236,47 @@ class Placeholders:
         return None
 
     def _explore(self, question: Question, budget: Budget) -> list[Violation]:
-        for state in self._every_state(budget):
-            if violation := self._confirmed(question, state, budget):
+        runs, soft = Runs(self._analysis.model, budget), list[str]()
+        for state in (self._witnesses.at_rest(runs, each) for each in self._interleavings.states(budget)):
+            if violation := self._witnesses.violation(question, state, budget):
                 return [violation]
-        if self._unreplayed:
-            self._require_exact_placeholders()
-            raise Exhausted("gangs may get stuck, but the model has no such run")
-        if self.may_preempt(budget):
-            raise Exhausted("no run without preemption gets stuck, and runs with preemption are not explored")
+            soft = soft or soft_holders(state)
+        if soft and question is Question.BELOW_MINIMUM:
+            raise Exhausted(f"{listed(soft)} can be stuck until a Soft timeout, and may then race others for the room")
+        self._require_plain_preemption()
         return []
 
-    def _every_state(self, budget: Budget, *, is_limited: bool = True) -> Iterator[Allocations]:
-        """Yield the allocations in every state of each part that shares no node and no quota with the others."""
-        now, model = self._now, self._analysis.model
-        for part in sorted(split(model, model.snapshot), key=lambda part: len(part.workloads)):
-            pods = {pod.name for name in part.workloads for pod in model.snapshot.pods_of(name)}
-            own = part.gangs | {name for name, bound in now.pods.items() if any(pod.name in pods for pod in bound)}
-            if is_limited and len(own.intersection([*now.left, *now.running])) > MAX_EXPLORED_GANGS:
-                raise Exhausted(TOO_LARGE)
-            state = Allocations(self._room, self._rejected | (now.left.keys() - own))
-            others = [name for name in now.pods if name not in own and name not in now.staying]
-            yield from (state for _ in search.explore(state, budget, others))
+    @cached_property
+    def _interleavings(self) -> Interleavings:
+        return Interleavings(self._analysis.model, self._witnesses, self._rejected, evicts=self._rules.evicts())
+
+    def after_evictions(self, budget: Budget) -> Iterator[State]:
+        """Yield the state after each eviction between single requests. Raises Exhausted."""
+        if self._rules.evicts():
+            self._alone(budget)
+            yield from (state for state in self._interleavings.states(budget) if state.evictions)
+            self._require_plain_preemption()
 
     def may_preempt(self, budget: Budget) -> bool:
-        """Return False if no interleaving reaches a state in which a pod can evict another. Raises Exhausted."""
-        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
-        if not self._rules.evicts():
-            return False
-        if settings.undersized or any(name in self._now.left for name, _ in settings.required_nodes):
-            return True
-        return any(each.may_preempt(self._rules) for each in self._every_state(budget, is_limited=False))
+        """Return False if no pod evicts another in any order of requests. Raises Exhausted."""
+        return self._has_other_evictions or any(True for _ in self.after_evictions(budget))
 
-    def _confirmed(self, question: Question, abstract: Allocations, budget: Budget) -> Violation | None:
-        """Return the violation in the current state, if it has one and the model reaches it."""
-        gangs, moves = abstract.affected(question), abstract.moves
-        if not gangs:
+    def _require_plain_preemption(self) -> None:
+        if self._has_other_evictions:
+            raise Exhausted("evictions for pods that require a node or outgrow their placeholders are not explored")
+
+    @cached_property
+    def _has_other_evictions(self) -> bool:
+        settings = self._now.cluster.settings.yunikorn or YuniKornSettings()
+        is_pinned = any(name in self._now.left for name, _ in settings.required_nodes)
+        return self._rules.evicts() and (is_pinned or bool(settings.undersized))
+
+    def _confirmed(self, question: Question, estimate: Allocations, budget: Budget) -> Violation | None:
+        """Return the violation that the model shows after the moves of an estimate which expects one."""
+        if not (gangs := estimate.affected(question)):
             return None
-        state, violation = self._witnesses.after(moves, sorted({*gangs, *abstract.holders()}), budget), None
-        if question is not Question.NEVER_STARTS:
-            violation = self._witnesses.violation(question, state, budget)
-        elif all(n in state.gangs and len(state.gangs[n].pods) == len(abstract.pods.get(n, ())) for n in gangs):
-            text = f"{listed(gangs)} can wait forever, even after all other work has finished"
-            violation = self._witnesses.about(
-                text, state, gangs, in_snapshot=all(m.event is Event.FINISH for m in moves)
-            )
-        self._unreplayed |= violation is None
-        return violation
+        state = self._witnesses.after(estimate.moves, sorted({*gangs, *estimate.holders()}), budget)
+        return self._witnesses.violation(question, state, budget)
 
     # Node reservations
 

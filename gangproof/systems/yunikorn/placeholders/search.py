@@ -1,4 +1,4 @@
-"""Drive the allocations into stuck states. Each generator yields while the allocations are in a candidate state."""
+"""Orders of requests that often leave gangs stuck."""
 
 from __future__ import annotations
 
@@ -68,24 +68,3 @@ def towards(counts: Mapping[tuple[str, int], int]) -> Iterator[Requests]:
     shuffler = random.Random(0)
     for _ in range(SHUFFLES):
         yield shuffler.sample(requests, len(requests))
-
-
-def explore(state: Allocations, budget: Budget, finished: Sequence[str] = ()) -> Iterator[None]:
-    """Visit every state that is reachable from the snapshot without the work in ``finished``, depth first."""
-    state.rewind(0)
-    for name in finished:
-        state.apply(Move(Event.FINISH, name))
-    seen, stack = {state.key()}, [iter(state.enabled())]
-    yield
-    while stack:
-        state.rewind(len(finished) + len(stack) - 1)
-        move = next(stack[-1], None)
-        if move is None:
-            stack.pop()
-            continue
-        state.apply(move)
-        if (key := state.key()) not in seen:
-            budget.spend()
-            seen.add(key)
-            yield
-            stack.append(iter(state.enabled()))

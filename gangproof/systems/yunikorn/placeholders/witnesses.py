@@ -9,7 +9,7 @@ from functools import cached_property
 
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.analysis.verification.inventory import Inventory, violation
+from gangproof.analysis.verification.inventory import Inventory, listed, violation
 from gangproof.analysis.verification.progress import deadlock_violation, deadlocked, every_run, holding
 from gangproof.analysis.verification.results import Question, Violation
 from gangproof.analysis.verification.runs import Runs, without_arrivals
@@ -31,17 +31,17 @@ class Witnesses:
     def after(self, moves: Sequence[Move], arriving: Sequence[str], budget: Budget) -> State:
         """Return the state at rest after those of the moves that the model allows, and these arrivals."""
         if (key := (tuple(moves), tuple(arriving))) not in self._ends:
-            runs, state = Runs(self._model, budget), self._first
+            runs, state = Runs(self._model, budget), self.first
             for event, own in itertools.groupby(moves, lambda move: move.event):
                 state = self._follow(runs, state, event, list(own))
-            self._ends[key] = self._at_rest(runs, runs.submit(state, arriving))
+            self._ends[key] = self.at_rest(runs, runs.submit(state, arriving))
         return self._ends[key]
 
     def alone(self, name: str, budget: Budget) -> State:
         """Return the state after a gang has arrived beside nothing but the services."""
         runs, now = Runs(self._model, budget), self._now
-        others = self._workloads(self._first, {*now.running, *now.holders} - now.services) - {self._workload_of(name)}
-        state = self._freed(self._finished(runs, self._first, now.running).without_workloads(others))
+        others = self._workloads(self.first, {*now.running, *now.holders} - now.services) - {self._workload_of(name)}
+        state = self.freed(self._finished(runs, self.first, now.running).without_workloads(others))
         if coming := [each for each in now.coming if each != name]:
             state = runs.settle(runs.submit(state, coming))
         return runs.settle(without_arrivals(runs.submit(state, [name])))
@@ -51,7 +51,7 @@ class Witnesses:
         runs = Runs(self._model, budget)
         # The asks of a gang that holds placeholders may be old enough to reserve nodes.
         for waited in dict.fromkeys((frozenset[str](), frozenset(self._now.holders))):
-            yield self._at_rest(runs, runs.submit(replace(self._first, memory=Reservations(waited)), names))
+            yield self.at_rest(runs, runs.submit(replace(self.first, memory=Reservations(waited)), names))
 
     def in_every_order(self, gangs: Collection[str], budget: Budget) -> Iterator[State]:
         """Yield the states at rest of all runs in which each gang makes its requests at once."""
@@ -60,7 +60,8 @@ class Witnesses:
             yield from (state for state in map(without_arrivals, states) if self._is_at_rest(runs, state))
 
     @cached_property
-    def _first(self) -> State:
+    def first(self) -> State:
+        """The state before any gang without pods has arrived."""
         return self._model.unsubmitted()
 
     @cached_property
@@ -78,7 +79,7 @@ class Witnesses:
     def _follow(self, runs: Runs, state: State, event: Event, moves: Sequence[Move]) -> State:
         names = list(dict.fromkeys(move.gang for move in moves))
         if event is Event.FINISH:
-            return self._freed(self._finished(runs, state, names))
+            return self.freed(self._finished(runs, state, names))
         if event is Event.BIND:
             pods = tuple((move.gang, self._now.left[move.gang].task_groups[move.group].name) for move in moves)
             return runs.step(self._model.controllers.create(runs.submit(state, names)), Action(event, pods=pods))
@@ -87,16 +88,23 @@ class Witnesses:
         return state
 
     def _finished(self, runs: Runs, state: State, owners: Collection[str]) -> State:
-        wanted = self._workloads(state, owners) - self._workloads(state, self._now.services)
-        names = tuple(each.subjects[0] for each in self._model.endings(state) if each.subjects[0] in wanted)
+        wanted = self._workloads(state, owners)
+        names = tuple(name for name in self.endings(state) if name in wanted)
         return runs.step(state, Action(Event.FINISH, names)) if names else state
 
-    def _freed(self, state: State) -> State:
+    def endings(self, state: State) -> list[str]:
+        """Return the workloads that can finish."""
+        staying = self._workloads(state, self._now.services)
+        return [each.subjects[0] for each in self._model.endings(state) if each.subjects[0] not in staying]
+
+    def freed(self, state: State) -> State:
+        """Let the placeholders time out that no pod needs."""
         for timer in (each for each in self._model.timers(state) if each.is_harmless):
             state = self._model.expire(state, timer)
         return state.changed()
 
-    def _at_rest(self, runs: Runs, first: State) -> State:
+    def at_rest(self, runs: Runs, first: State) -> State:
+        """Return the first state of a run in which only the services and stuck gangs remain."""
         return next(state for state in runs.play(first) if self._is_at_rest(runs, state))
 
     def _is_at_rest(self, runs: Runs, state: State) -> bool:
@@ -107,10 +115,12 @@ class Witnesses:
     # What a state at rest shows
 
     def violation(self, question: Question, state: State, budget: Budget) -> Violation | None:
-        """Return a deadlock, or for the other question a Soft gang that runs without its reservation."""
-        runs, reserving = Runs(self._model, budget), _reserving(state)
+        """Return a gang that waits for ever, a Soft gang that runs without its reservation, or a deadlock."""
+        runs = Runs(self._model, budget)
+        if question is Question.NEVER_STARTS:
+            return self._starvation(runs, state)
         if question is Question.BELOW_MINIMUM:
-            soft = [name for name in reserving if state.gangs[name].definition.style is GangStyle.SOFT]
+            soft = soft_holders(state)
             name = min(soft, key=lambda name: state.gangs[name].definition.placeholder_timeout_seconds, default="")
             return self._resumed(runs, state, name) if name else None
         if stuck := deadlocked(runs, state):
@@ -128,6 +138,21 @@ class Witnesses:
         reasons = {name: holding(state, name) for name in gangs}
         return violation(self._analysis.cluster, text, reasons, state.steps, in_snapshot=in_snapshot)
 
+    def _starvation(self, runs: Runs, state: State) -> Violation | None:
+        """While placeholders can time out, only a gang counts that would get no further without them."""
+        names = [name for name in self._now.waiting if name in state.gangs and not state.has_started(name)]
+        gone = {state.gangs[name].workload for name in _reserving(state)}
+        for name in list(names) if gone else ():
+            workload = state.gangs[name].workload
+            alone = runs.alone(
+                state.without_workloads(gone - {workload}), workload, self._workloads(state, self._now.services)
+            )
+            if name not in alone.gangs or len(alone.pods_of(workload)) > len(state.pods_of(workload)):
+                names.remove(name)
+        text = f"{listed(names)} can wait forever, even after all other work has finished"
+        is_begun = all(step.event is Event.FINISH for step in state.steps)
+        return self.about(text, state, names, in_snapshot=is_begun) if names else None
+
     def _resumed(self, runs: Runs, first: State, name: str) -> Violation | None:
         cause, minimum = holding(first, name), first.gangs[name].status.minimum
         for state, _ in runs.past_timeouts(first, name):
@@ -140,6 +165,11 @@ class Witnesses:
                 text = f"{name} can time out and run without its minimum (Soft)"
                 return violation(self._analysis.cluster, text, reasons, state.steps)
         return None
+
+
+def soft_holders(state: State) -> list[str]:
+    """Return the Soft gangs that have some of their placeholders."""
+    return [name for name in _reserving(state) if state.gangs[name].definition.style is GangStyle.SOFT]
 
 
 def _reserving(state: State) -> list[str]:

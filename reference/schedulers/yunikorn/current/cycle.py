@@ -71,6 +71,19 @@ def try_ask(partition: PartitionState, request: Request, node: str = "") -> Resu
     return _announced(partition, Result(ResultType.ALLOCATED, request, chosen))
 
 
+def try_preempting(partition: PartitionState, request: Request) -> Result | None:
+    """Evict victims for one ask out of turn, as if its delay had passed."""
+    app = partition.applications[request.application]
+    if not can_preempt(partition, app.queue) or (
+        app.state is ApplicationState.ACCEPTED and not may_start(partition, app)
+    ):
+        return None
+    if app.can_replace(request) or not fits(request, user_room(partition, app)):
+        return None
+    request.created = min(request.created, partition.now - app.queue.config.preemption_delay_ms)
+    return try_preemption(partition, app.queue, request, nodes_tried=fits(request, app.queue.head_room()))
+
+
 def _announced(partition: PartitionState, result: Result | None) -> Result | None:
     if result is None:
         return None

@@ -245,6 +245,13 @@ class Gangs:
         self.listen()
         return done
 
+    def preempt(self, name: str, task_group: str) -> bool:
+        """Let one pending pod preempt out of turn. Return whether it has evicted any."""
+        ask = next((ask for ask in self.pending(name) if ask.task_group == task_group), None)
+        done = ask is not None and cycle.try_preempting(self.partition, ask) is not None
+        self.listen()
+        return done
+
     def pending(self, name: str) -> list[Request]:
         """Return a gang's asks that have no node."""
         return self._pending(self.gangs[name]) if name in self.gangs else []
