@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 from dataclasses import replace
 from random import Random
@@ -21,7 +22,8 @@ SYSTEMS = ["yunikorn", "volcano", "kubernetes", "kueue"]
 def crowded(system, seed, folder):
     """Return a snapshot with many gangs. Some have timestamps, and some are single pods of one application."""
     if system == "kueue":
-        objects = World(seed, is_oversold=seed % 3 == 0).objects()
+        worlds = (World(each, is_oversold=seed % 3 == 0) for each in itertools.count(seed * 100))
+        objects = next(world for world in worlds if world.preempts or seed % 2).objects()
         (folder / "cluster.json").write_text(json.dumps({"apiVersion": "v1", "kind": "List", "items": objects}))
         return load([folder / "cluster.json"]).cluster
     random = Random(seed)
