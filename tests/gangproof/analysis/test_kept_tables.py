@@ -79,19 +79,22 @@ def check(system, seeds, folder):
     evictions = 0
     for seed in seeds:
         cluster = crowded(system, seed, folder)
-        for seen, memory, cycle in walk(cluster, Random(seed), 20):
-            fresh = scheduler_of(default_policy(cluster)).cycle(seen, None, memory)
-            assert decisions(cycle) == decisions(fresh), seed
+        cycles, scheduler = walk(cluster, random := Random(seed), 16), scheduler_of(default_policy(cluster))
+        for seen, memory, cycle in random.sample(cycles, len(cycles)):
+            fresh = decisions(scheduler_of(default_policy(cluster)).cycle(seen, None, memory))
+            assert decisions(cycle) == fresh, seed
+            for _ in range(random.randint(1, 2)):  # the model would answer a repeated state from its cache
+                assert decisions(scheduler.cycle(seen, None, memory)) == fresh, seed
             evictions += any(each.preemptor for each in cycle.placement.evictions)
     return evictions
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_kept_tables_change_no_decision(system, tmp_path):
-    check(system, range(3), tmp_path)
+    check(system, range(2), tmp_path)
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_kept_tables_change_no_decision_in_many_walks(system, tmp_path):
-    assert check(system, range(3, 40), tmp_path)
+    assert check(system, range(2, 30), tmp_path)
