@@ -474,9 +474,7 @@ class Outlooks:
 
     def _loop(self, name: str) -> _Answer:
         """Answer for a gang that has started, and loses its pods whenever they return. Other work may still end."""
-        orders = (Order.TOGETHER, Order.OLDEST_FIRST, Order.NEWEST_FIRST)
-        ends = (deque(self._runs.play(self._present, order), 1)[0] for order in orders)
-        found = {state.has_started(name): state for state in ends}
+        found = {state.has_started(name): state for state in self._ends}
         good, bad, text = found.get(True), found.get(False), "The scheduler evicts its pods again whenever they return"
         if not good:
             return _Answer(Outlook.STUCK, f"No. {text}.")
@@ -484,6 +482,17 @@ class Outlooks:
             orders_text = f"That ends if {_order(good, bad)}, but not if {_order(bad, good)}"
             return _Answer(Outlook.UNKNOWN, f"That depends on the order of events. {text}. {orders_text}.", True)
         return _Answer(Outlook.WAIT, f"Probably. {text}, until other work has finished.", is_sampled=True)
+
+    @cached_property
+    def _ends(self) -> list[State]:
+        """The last states of typical runs. Those in which work ends bit by bit get only the spare budget."""
+        ends = [deque(self._runs.play(self._present), 1)[0]]
+        runs = Runs(self._model, self._budget.share(2 * self._analysis.spare_cycles))
+        with contextlib.suppress(Exhausted):
+            for order in (Order.NEWEST_FIRST, Order.OLDEST_FIRST):
+                ends.append(deque(runs.play(self._present, order), 1)[0])
+        self._budget.check()
+        return ends
 
     def _growth(self, name: str) -> _Answer:
         gang, analysis = self._first[name], self._analysis

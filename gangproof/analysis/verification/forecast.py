@@ -137,7 +137,9 @@ class Forecast:
             for part in sorted(parts, key=lambda part: len(part.workloads)):
                 self._examine_part(part, sorted(part.gangs & todo), budget)
             unproved = todo - self.proved - self.hopeless
-            self._shuffle(unproved, budget)
+            if unproved:
+                self._shuffle(unproved, budget)
+                self._settle_reservations(unproved, budget)
         except Exhausted as error:
             self.endangered.update(dict.fromkeys(unproved, str(error)))
             self.limits.update((name, str(error)) for name in names if name not in self.proved | self.limits.keys())
@@ -203,10 +205,9 @@ class Forecast:
         that, no gang is cleared that the stuck ones could block.
         """
         analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
-        has_time = 4 * spare >= _CYCLES_PER_RUN  # a larger cluster gets one sample run, and its answers say so
-        if not names or names.isdisjoint(analysis.exposed(budget)):
-            self._doubt_reservations(names if has_time else set(), budget)
+        if names.isdisjoint(analysis.exposed(budget)):
             return
+        has_time = 4 * spare >= _CYCLES_PER_RUN
         runs, quiet, watched = Runs(self._model, budget.share(4 * spare)), 0, sorted(names)
         with contextlib.suppress(Exhausted):
             while has_time and quiet < _QUIET_RUNS:
@@ -219,12 +220,16 @@ class Forecast:
             text = f"{listed(stuck)} can get stuck and keep what it needs, and too few orders were tried to clear it"
             self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
 
-    def _doubt_reservations(self, names: set[str], budget: Budget) -> None:
-        """Random orders rarely show a gang that others keep from its last nodes."""
+    def _settle_reservations(self, names: set[str], budget: Budget) -> None:
+        """Random orders rarely show a gang that others keep from its last nodes, so that needs a proof."""
         analysis = self._analysis
-        if names and (races := analysis.races(analysis.rules)) and (stuck := races.endangered(budget)):
+        if not (races := analysis.races(analysis.rules)) or not names.isdisjoint(analysis.exposed(budget)):
+            return
+        if stuck := races.endangered(budget):
             text = f"{listed(stuck)} may be stuck behind node reservations in an order that was not tried"
             self.endangered.update(dict.fromkeys(analysis.suspects(budget, stuck).gangs, text))
+        elif analysis.eviction_gap is None and not analysis.exposed(budget):
+            self.proved.update(names.difference(analysis.suspects(budget).gangs))
 
     def _wander(self, state: State, names: list[str], budget: Budget) -> None:
         runs = Runs(self._model, budget.share(2 * self._analysis.spare_cycles))

@@ -137,16 +137,18 @@ class Rules:
         """Yield each preemptor and victim for which an eviction below the minimum is not ruled out."""
         now = self.inventory
         present = {name: gang for name, gang in now.gangs.items() if name in now.left or name in now.pods}
-        victims = [name for name, gang in present.items() if gang.definition.is_gang and self._can_break(name)]
+        victims = [name for name, gang in present.items() if gang.definition.is_gang and self.is_divisible(name)]
         for app in now.left.values() if victims and self.evicts() else ():
-            yield from ((app.name, victim) for victim in victims if self._is_threat(app, victim))
+            if app.name in self.contended:
+                yield from ((app.name, victim) for victim in victims if self._is_threat(app, victim))
 
     def is_threatened(self, victim: str) -> bool:
         """Return whether ``threats`` has this victim."""
-        return any(self._is_threat(app, victim) for app in self.inventory.left.values())
+        apps = (app for name, app in self.inventory.left.items() if name in self.contended)
+        return self.is_divisible(victim) and any(self._is_threat(app, victim) for app in apps)
 
     def _is_threat(self, app: Application, victim: str) -> bool:
-        return app.name in self.contended and self.threatens(app, victim) and self._may_meet(app, victim)
+        return self.threatens(app, victim) and self._may_meet(app, victim)
 
     @cached_property
     def _room(self) -> Room:
@@ -163,7 +165,8 @@ class Rules:
         held += [set(room.eligible(group.constraints)) for group in app.task_groups if victim in now.left]
         return any(not own.isdisjoint(other) for own in wanted for other in held)
 
-    def _can_break(self, name: str) -> bool:
+    def is_divisible(self, name: str) -> bool:
+        """Return whether an eviction can leave the gang with some of its pods, but not with its minimum."""
         gang = self.inventory.gangs[name]
         return gang.minimum > 1 or len(gang.definition.task_groups) > 1
 

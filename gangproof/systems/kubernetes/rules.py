@@ -71,6 +71,9 @@ class KubernetesRules(Rules):
     def threatens(self, preemptor: Application, victim: str) -> bool:
         return preemptor.can_preempt and preemptor.priority > self._divisible.get(victim, preemptor.priority)
 
+    def is_divisible(self, name: str) -> bool:
+        return name in self._divisible and super().is_divisible(name)
+
     @cached_property
     def _divisible(self) -> dict[str, int]:
         """The priority of each gang that an eviction can leave with a part of its pods."""

@@ -56,6 +56,10 @@ class ReservedNodes:
         among, is_start = self._among[question], question is Question.NEVER_STARTS
         if among and not is_start and (found := self._first(question, self._samples(budget), budget)):
             return found
+        if is_start and among and self.stuck:
+            self._analysis.forecast.examine(self._analysis.waiting(budget), budget)
+            if self._analysis.forecast.outcomes.bad:  # which is a violation already
+                raise Exhausted("gangs can get stuck, and node reservations were not examined")
         if not (names := self.victims(question, budget)):
             return []
         try:
