@@ -19,7 +19,7 @@ from gangproof.analysis.verification.rules import EVICTIONS, Races, Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.stranded import mark_stranded
 from gangproof.analysis.verification.suspects import Proof, Suspects
-from gangproof.analysis.verification.victims import lasting_victims
+from gangproof.analysis.verification.victims import Victims
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Placement
 from reference.cluster.features import reduce_with_caveats
@@ -164,12 +164,15 @@ class Analysis:
         """The part of ``gap`` that does not come from the system's own races."""
         if self.rules is None:
             return _UNPROVED
-        return self.rules.gap() or (EVICTIONS if self.rules.inventory.waiting and self.victims else None)
+        if (gap := self.rules.gap()) or not self.rules.inventory.waiting:
+            return gap
+        return EVICTIONS if self.victims.stuck or self.victims.may_fail else None
 
     @cached_property
-    def victims(self) -> list[str]:
-        """The workloads that evictions may leave with a part of their pods for good."""
-        return lasting_victims(self.model, self.rules) if self.rules else []
+    def victims(self) -> Victims:
+        """What evictions may do to the workloads. It needs ``rules``."""
+        assert self.rules is not None
+        return Victims(self.model, self.rules)
 
     @cached_property
     def spare_cycles(self) -> int:

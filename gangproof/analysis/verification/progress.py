@@ -163,7 +163,7 @@ class Progress:
     def deadlock_of_victims(self) -> Result:
         """Decide the same for workloads that lose a part of their pods to evictions."""
         question, now, others = Question.DEADLOCK, self._rules.inventory, self._suspects.holders
-        if not self._analysis.victims or len({*self._analysis.victims, *others}) < 2:
+        if not (victims := self._analysis.victims.stuck) or len({*victims, *others}) < 2:
             return Result(question, Verdict.HOLDS, "", by_design=True)
         if others or now.coming:  # these can keep the room that the victims have lost
             return self._first_deadlock(self._deadlock_runs(now.left, until_started=False))

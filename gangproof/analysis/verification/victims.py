@@ -1,4 +1,4 @@
-"""Finds the workloads that evictions may leave with a part of their pods for good.
+"""Finds the workloads that evictions may fail before they start, or leave with a part of their pods for good.
 
 Take the victim that was whole last. If no pod that stays has been bound since, the room that it lost is free once the
 other work has finished. It gets that room back if its pods are equal and placed at once, so then no victim is stuck.
@@ -6,51 +6,142 @@ other work has finished. It gets that room back if its pods are equal and placed
 
 from __future__ import annotations
 
+from collections import Counter
+from functools import cache, cached_property
+
+from gangproof.analysis.verification.bounds import Room, slots_in
 from gangproof.analysis.verification.inventory import needs_peers
 from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.shares import Shares
+from reference.cluster import Constraints, PodAffinityTerm, Resources, RunningPod, TaskGroup
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
+from reference.dynamics.workloads import SPARK
+from reference.framework.neighbourhood import selects
 
 
-def lasting_victims(model: Model, rules: Rules) -> list[str]:
-    """Return the workloads that may lose some of the pods that they need, unless all get them back."""
-    state = model.snapshot
-    if not rules.evicts():
-        return []
-    divisible = [name for name in state.members if _is_divisible(model, name)]
-    victims = [name for name in divisible if _may_lose_a_part(model, rules, name)]
-    # A workload that is not placed at once can take a victim's room and keep it.
-    rivals = (name for name in divisible if name in victims or name not in state.running)
-    is_safe = rules.is_atomic and not rules.inventory.coming and all(_is_one_block(model, name) for name in rivals)
-    return [] if not victims or (is_safe and rules.gap() is None) else victims
+class Victims:
+    """What evictions may do to the workloads of one snapshot."""
 
+    def __init__(self, model: Model, rules: Rules) -> None:
+        self._model, self._state, self._rules, self._now = model, model.snapshot, rules, rules.inventory
+        self._fits = cache(self._fits_beside_all)
 
-def _is_divisible(model: Model, name: str) -> bool:
-    workload, (gangs, others) = model.workloads[name], model.snapshot.members[name]
-    if workload.lifetime is Lifetime.SERVICE and not any(needs_peers(gang.status) for gang in gangs):
+    @cached_property
+    def stuck(self) -> list[str]:
+        """The workloads that may lose some of the pods that they need, unless all get them back."""
+        rules, state = self._rules, self._state
+        divisible = [name for name in state.members if self._is_divisible(name)] if rules.evicts() else []
+        victims = [name for name in divisible if self._may_lose_a_part(name)]
+        if not victims or not rules.is_atomic or rules.gap() is not None:
+            return victims
+        victims = [name for name in victims if not self._finds_room(name)]
+        # A workload that is not placed at once can take a victim's room and keep it.
+        rivals = {*victims, *(name for name in divisible if name not in state.running)}
+        return victims if self._now.coming or not all(map(self._is_one_block, rivals)) else []
+
+    @cached_property
+    def may_fail(self) -> bool:
+        """Whether a workload may be evicted while it waits for more pods, and then be given up."""
+        if not self._rules.evicts():
+            return False
+        state, workloads = self._state, self._model.workloads
+        jobs = Counter(workloads[name].job for name in state.members)
+        for name in state.members.keys() - state.running:
+            workload, controllers = workloads[name], (gang.status.controller for gang in state.members[name][0])
+            if workload.kind == SPARK or any(each and each.may_abort for each in controllers):
+                has_pods = state.pods_of(name) or (workload.job and jobs[workload.job] > 1)
+                if (has_pods or (self._is_divisible(name) and not self._is_rigid(name))) and self._may_be_evicted(name):
+                    return True
         return False
-    pods = len(others) + sum(max(len(g.pods), sum(t.max_pods for t in g.definition.task_groups)) for g in gangs)
-    return workload.is_interdependent and pods > 1
 
+    def _is_divisible(self, name: str) -> bool:
+        workload, (gangs, others) = self._model.workloads[name], self._state.members[name]
+        if workload.lifetime is Lifetime.SERVICE and not any(needs_peers(gang.status) for gang in gangs):
+            return False
+        pods = sum(max(len(g.pods), sum(each.max_pods for each in g.definition.task_groups)) for g in gangs)
+        return workload.is_interdependent and pods + len(others) > 1
 
-def _may_lose_a_part(model: Model, rules: Rules, name: str) -> bool:
-    gangs, others = model.snapshot.members[name]
-    priorities = [pod.priority for pod in others]
-    priorities += [each for gang in gangs if gang.name in rules.inventory.gangs for each in rules.priorities(gang.name)]
-    if not priorities or not rules.may_evict_priority(min(priorities)):
-        return False
-    return not _is_one_block(model, name) or rules.is_threatened(gangs[0].name)
+    def _may_be_evicted(self, name: str) -> bool:
+        gangs, others = self._state.members[name]
+        priorities = [pod.priority for pod in others]
+        priorities += [p for gang in gangs if gang.name in self._now.gangs for p in self._rules.priorities(gang.name)]
+        return bool(priorities) and self._rules.may_evict_priority(min(priorities))
 
+    def _may_lose_a_part(self, name: str) -> bool:
+        if not self._may_be_evicted(name):
+            return False
+        return not self._is_rigid(name) or self._rules.is_threatened(self._state.members[name][0][0].name)
 
-def _is_one_block(model: Model, name: str) -> bool:
-    """Return whether it is one gang of equal pods, all of which it gets at once."""
-    workload, (gangs, others) = model.workloads[name], model.snapshot.members[name]
-    if others or len(gangs) != 1 or workload.kind or workload.late or gangs[0].uncreated:
-        return False
-    app = gangs[0].definition
-    is_rigid = workload.may_need is not Needs.ALL_PODS or gangs[0].status.minimum >= sum(
-        g.max_pods for g in app.task_groups
-    )
-    is_free = not any(group.neighbours.has_required_rules for group in app.task_groups)
-    return app.is_gang and is_rigid and is_free and len({(g.pod_resource, g.constraints) for g in app.task_groups}) == 1
+    def _is_rigid(self, name: str, *, but_late: bool = False) -> bool:
+        """Return whether it is one gang whose minimum is all that it may need, or all but its late pods."""
+        workload, (gangs, others) = self._model.workloads[name], self._state.members[name]
+        if others or len(gangs) != 1 or workload.kind or (workload.late and not but_late) or gangs[0].uncreated:
+            return False
+        app, minimum = gangs[0].definition, gangs[0].status.minimum
+        first = sum(each.max_pods for each in app.task_groups if (app.name, each.name) not in workload.late)
+        return app.is_gang and (workload.may_need is not Needs.ALL_PODS or minimum >= first)
+
+    def _is_one_block(self, name: str) -> bool:
+        """Return whether it is one gang of equal pods, all of which it gets at once."""
+        if not self._is_rigid(name):
+            return False
+        groups = self._state.members[name][0][0].definition.task_groups
+        is_free = not any(each.neighbours.has_required_rules for each in groups)
+        return is_free and len({(each.pod_resource, each.constraints) for each in groups}) == 1
+
+    def _finds_room(self, name: str) -> bool:
+        """Return whether each pod that it can lack while it has others fits, wherever all other pods are."""
+        (gangs, others), late, cluster = self._state.members[name], self._model.workloads[name].late, self._now.cluster
+        if cluster.resource_quotas or any(q.maximum or q.max_applications or q.limits for q in cluster.queues):
+            return False
+        if any(gang.definition.all_topology or not self._rules.is_regular(gang.definition) for gang in gangs):
+            return False
+        groups = [each for gang in gangs for each in gang.definition.task_groups]
+        if self._is_rigid(name, but_late=True) and not self._rules.is_divisible(gangs[0].name):
+            groups = [each for each in groups if (gangs[0].name, each.name) in late]
+        pods: list[TaskGroup | RunningPod] = [*groups, *others]
+        if any(
+            p.neighbours.has_required_rules or any(selects(t.selector, p.neighbours) for t in self._terms) for p in pods
+        ):
+            return False
+        kinds = {(each.pod_resource, each.constraints) for each in groups} | {
+            (p.resources, p.constraints) for p in others
+        }
+        return all(self._fits(*each) for each in kinds)
+
+    def _fits_beside_all(self, request: Resources, constraints: Constraints) -> bool:
+        room = self._room
+        nodes = {node for node in room.eligible(constraints) if slots_in(room.free[node], request)}
+        sizes = Counter[Resources]()
+        for (size, own, node), count in self._pods.items():
+            if node in nodes or not room.eligible(own).isdisjoint(nodes):
+                sizes[size] += count
+        if not nodes or request not in sizes:
+            return False
+        shares = Shares(request, (room.free[node] for node in nodes), sizes)
+        return sum(shares.of(size) * count for size, count in sizes.items()) <= shares.supply
+
+    @cached_property
+    def _room(self) -> Room:
+        return Room(self._now)
+
+    @cached_property
+    def _pods(self) -> Counter[tuple[Resources, Constraints, str]]:
+        """All pods but those of the services that run. The node is named only if the constraints do not allow it."""
+        now, found = self._now, Counter[tuple[Resources, Constraints, str]]()
+        for pod in (pod for name in now.pods.keys() - now.staying for pod in now.pods[name]):
+            found[
+                pod.resources, pod.constraints, "" if pod.node in self._room.eligible(pod.constraints) else pod.node
+            ] += 1
+        for group in (group for app in now.left.values() for group in app.task_groups):
+            found[group.pod_resource, group.constraints, ""] += group.max_pods
+        return found
+
+    @cached_property
+    def _terms(self) -> set[PodAffinityTerm]:
+        cluster = self._now.cluster
+        owners: list[TaskGroup | RunningPod] = [*cluster.running, *cluster.foreign]
+        owners += [group for app in cluster.applications for group in app.task_groups]
+        return {term for each in owners for term in each.neighbours.anti_affinity}

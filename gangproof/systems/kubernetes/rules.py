@@ -10,7 +10,7 @@ from gangproof.analysis.verification.rules import Rules
 from reference.cluster import Application, Caveat, PodAffinityTerm
 from reference.cluster.edits import leaves, stays
 from reference.cluster.settings.kubernetes import KubernetesSettings
-from reference.dynamics.workloads import launchers, spark_role
+from reference.dynamics.workloads import launchers
 from reference.framework.neighbourhood import selects
 
 
@@ -37,17 +37,15 @@ class KubernetesRules(Rules):
         """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
         pods = (*now.cluster.running, *now.cluster.foreign)
-        at_risk = [pod.priority for pod in pods if not leaves(pod) and (pod.queue == "" or stays(pod))]
-        lasting = []
-        for name, app in now.left.items():
-            controller = now.gangs[name].controller
-            may_fail = (controller and controller.may_abort) or any(map(spark_role, app.task_groups))
-            if name in now.services or may_fail:  # it may be evicted before it has all its pods
-                at_risk.append(app.priority)
-            if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1)):
-                lasting.append(app.priority)
+        staying = [pod.priority for pod in pods if not leaves(pod) and (pod.queue == "" or stays(pod))]
+        staying += [now.left[name].priority for name in now.coming]
+        lasting = [
+            app.priority
+            for name, app in now.left.items()
+            if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
+        ]
         victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
-        is_open = min(at_risk, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
+        is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
         return super().gap() if is_open else None
 
     def may_reserve(self, name: str) -> bool:

@@ -9,6 +9,7 @@ import pytest
 from small_clusters import bound_pod
 
 from gangproof.analysis.verification import Question, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
 from reference.cluster import (
     Application,
     Cluster,
@@ -25,6 +26,7 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.cluster.controller import Controller, Needs
 from reference.cluster.settings import Settings
 from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime
@@ -78,6 +80,20 @@ def test_victims_get_their_room_back_from_work_that_ends_on_a_cluster_of_any_siz
     [result] = verify(beside_two_gangs(Lifetime.BATCH, 60), questions=[Question.DEADLOCK]).results
     assert result.verdict is Verdict.HOLDS
     assert "evictions" not in {each.subject for each in result.caveats}
+
+
+@pytest.mark.parametrize(("cores", "is_proved"), [(4, False), (6, True)])
+def test_a_job_of_single_pods_is_no_lasting_victim_on_nodes_that_have_room_for_all(cores, is_proved) -> None:
+    rivals = [gang(1, 2, pool="n0", priority=9), gang(1, 2, pool="n0"), gang(2, pool="n1", priority=9)]
+    found = cluster("kubernetes", [2, cores], *rivals, gang(3, pool="n1", is_gang=False))
+    *waiting, job = found.applications
+    statuses = [GangStatus(each, GangState.WAITING, each.members) for each in waiting]
+    statuses.append(GangStatus(job, GangState.RUNNING, 3, controller=Controller(Needs.ALL_PODS, Needs.ALL_PODS)))
+    pods = tuple(bound_pod(job, job.task_groups[0], i, "n1") for i in range(3))
+    analysis = Analysis(
+        replace(found, applications=tuple(waiting), running=pods, statuses=tuple(statuses)), "kubernetes"
+    )
+    assert (analysis.eviction_gap is None) == is_proved
 
 
 @pytest.mark.parametrize(
