@@ -52,12 +52,14 @@ _ASSUMED: Final = frozenset({
 _ASSUMED_KINDS: Final = ("PriorityClass ", "WorkloadPriorityClass ", "Topology ", "volcano.sh/oversubscription-")
 _STALE: Final = frozenset({"namespace.quota"})
 """The scheduler may have an older value. That shows if it leaves a gang pending which fits the new one."""
-_EVICTING: Final = ("action ", "lost pods", "foreign preemptor", "quotapreemptionenabled", "tolerationSeconds")
+_EVICTING: Final = (
+    "action ", "lost pods", "foreign preemptor", "preemption.delay", "quotapreemptionenabled", "tolerationSeconds",
+)  # fmt: skip
 _PROTECTING: Final = ("plugin cdp", "plugin PreemptionToleration")
 """These can save a pod from eviction, so they matter only to a gang that may evict one."""
 _FILTERING: Final = ("plugin deviceshare", "plugin resourcequota", "plugin sla")
 """These can keep a gang waiting, but choose no victims."""
-_FREEING: Final = ("eviction outcome", "quota-only resource")
+_FREEING: Final = ("eviction outcome", "preemption.delay", "quota-only resource")
 """With these, a gang may end that holds its room for ever in the model."""
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})

@@ -165,7 +165,9 @@ class Model:
                 return self._apply(state, self.scheduler.allocate(self.cluster_of(state), action.pods)).changed()
             case Event.EVICT:
                 self.before_cycle()
-                after = self._apply(state, self.scheduler.preempt(self.cluster_of(state), *action.pods[0]))
+                cycle = self.scheduler.preempt(self.cluster_of(state), *action.pods[0])
+                self.caveats.update(dict.fromkeys(cycle.caveats))
+                after = self._apply(state, cycle)
                 return replace(after.changed(), broken=after.broken)
             case Event.BIND:
                 return self._bind_some(state, action.subjects, action.count, action.node)

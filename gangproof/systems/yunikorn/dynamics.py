@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import math
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
@@ -14,10 +15,12 @@ from reference.cluster.features import reduce_with_caveats
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
+from reference.errors import sample
 from reference.framework import PolicyRun
 from reference.framework.kept import Kept
 from reference.framework.options import check_names
 from reference.schedulers.limits import refuse_too_many_pods
+from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
 from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
@@ -25,22 +28,38 @@ from reference.schedulers.yunikorn.current.snapshot import SnapshotGangs
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
+_NEVER: Final = 2**62
 
 
 class YuniKornScheduler(Scheduler):
-    """The core runs until its reservations and preemptions are done, with its placeholder timers stopped."""
+    """The core runs until its reservations and preemptions are done, with its placeholder timers stopped.
+
+    A preemption that would come after a placeholder timeout is left to the cycle that follows that timeout.
+    """
 
     requests_race, no_memory = True, Reservations(frozenset())
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
-        run, dropped = self._core(cluster, kept := self.tables(cluster, memory))
-        if isinstance(memory, Reservations):
-            memory.restore(run, cluster)
+        kept, too_late = self.tables(cluster, memory), list[str]()
+        while True:
+            run, dropped = self._core(cluster, kept)
+            if isinstance(memory, Reservations):
+                memory.restore(run, cluster)
+            else:
+                reserve_by_age(run, cluster)
+            run.decide()
+            late = _asks_behind(timer := _first_timer(run), run, cluster)
+            for ask in (ask for name in too_late for ask in late[name]):
+                ask.preemption_checked = _NEVER
+            run.finish(timeouts=False)
+            if not (names := [name for name, asks in late.items() if any(ask.triggered_preemption for ask in asks)]):
+                break
+            too_late += names
+        if too_late:
+            dropped += _delay_caveats(timer, too_late)
         else:
-            reserve_by_age(run, cluster)
-        run.finish(timeouts=False)
-        run.keep(kept)
+            run.keep(kept)
         waiting = {name: gang for name, gang in run.gangs.items() if not gang.is_running}
         reserving = frozenset(name for name, gang in waiting.items() if gang.unreserved)
         had_placeholders = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
@@ -67,8 +86,11 @@ class YuniKornScheduler(Scheduler):
 
     def preempt(self, cluster: Cluster, gang: str, task_group: str) -> Cycle:
         run, dropped = self._core(cluster, self.tables(cluster))  # not kept, because the ask is backdated
+        is_late = _asks_behind(timer := _first_timer(run), run, cluster).get(gang)
         if not run.preempt(gang, task_group):
             return Cycle(Placement((), ()), dropped)
+        if is_late:
+            return Cycle(Placement((), ()), dropped + _delay_caveats(timer, [gang]))
         node = _allocated(run, gang, task_group)
         partial = (Assignment(gang, task_group, node, 1),) if node else ()
         return Cycle(
@@ -163,6 +185,33 @@ class YuniKornScheduler(Scheduler):
 def _allocated(run: Gangs, name: str, group: str) -> str:
     """Allocate one pod if the core allows it, and return its node."""
     return next(reversed(run.gangs[name].bound.values())).node if run.allocate(name, group) else ""
+
+
+def _first_timer(run: Gangs) -> tuple[float, str]:
+    """Return when the first gang that lacks placeholders times out, in milliseconds, and its name."""
+    apps = run.partition.applications
+    timers = ((apps[g.application.counts_as].placeholder_timer, name) for name, g in run.gangs.items() if g.unreserved)
+    return min(((due, name) for due, name in timers if due is not None), default=(math.inf, ""))
+
+
+def _asks_behind(timer: tuple[float, str], run: Gangs, cluster: Cluster) -> dict[str, list[Request]]:
+    """Return, by gang, the asks whose ``preemption.delay`` has not passed by that timeout."""
+    found, elapsed = {}, ((cluster.taken_at or 0) - run.snapshot_time) // 1000 if run.snapshot_time else 0
+    for name, gang in run.gangs.items() if timer[1] else ():
+        if asks := [ask for ask in run.pending(name) if not ask.triggered_preemption]:
+            created = (at - run.snapshot_time) // 1000 if (at := gang.application.created) else max(elapsed, 0)
+            delay = run.partition.applications[asks[0].application].queue.config.preemption_delay_ms
+            if max(timer[0], elapsed) <= created + delay:
+                found[name] = asks
+    return found
+
+
+def _delay_caveats(timer: tuple[float, str], preemptors: list[str]) -> tuple[Caveat, ...]:
+    """The model has no clock, and in another run the asks may be older when the timer starts."""
+    text = (
+        f"the placeholders of {timer[1]} may time out before preemption.delay lets {sample(preemptors, 3)} evict pods"
+    )
+    return tuple(Caveat("preemption.delay", text, name) for name in dict.fromkeys((*preemptors, timer[1])))
 
 
 def _equal_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:

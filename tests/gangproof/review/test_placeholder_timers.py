@@ -1,0 +1,49 @@
+"""YuniKorn's placeholder timer can end before the gang has had its chance."""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+from review_objects import node, obj, written, yunikorn_pod
+
+from gangproof import explain_pending
+from gangproof.analysis.verification import Question, verify
+from reference.manifests import load
+
+
+def gang(name, in_queue, timeout=900, created=None, **more):
+    pods = [yunikorn_pod(name, in_queue, 2, "Job", restartPolicy="Never", **more) for _ in range(2)]
+    for number, each in enumerate(pods):
+        each["metadata"] |= {"name": f"{name}-{number}", "creationTimestamp": created}
+        parameters = f"gangSchedulingStyle=Hard placeholderTimeoutInSeconds={timeout}"
+        each["metadata"]["annotations"]["yunikorn.apache.org/schedulingPolicyParameters"] = parameters
+    return pods
+
+
+def configuration(**guaranteed):
+    queues = [{"name": "a", "resources": {"guaranteed": guaranteed}}, {"name": "b"}]
+    text = yaml.safe_dump(
+        {"partitions": [{"name": "default", "queues": [{"name": "root", "submitacl": "*", "queues": queues}]}]}
+    )
+    return obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": text})
+
+
+def answers(path, question):
+    outlooks = [each.outlook.value for each in explain_pending(path).pending if each.gang == "new"]
+    return outlooks, verify(load(path).cluster, questions=[question]).results[0].verdict.name
+
+
+@pytest.mark.parametrize(
+    ("cpu", "timeout", "created", "expected"),
+    [
+        (3, 10, "12:01:00", (["unknown"], "UNKNOWN")),
+        (3, 31, "12:01:00", ([], "VIOLATED")),
+        (3, 10, "12:00:00", ([], "VIOLATED")),
+        (2, 10, "12:01:00", ([], "VIOLATED")),
+    ],
+    ids=["it times out first", "the delay is shorter", "its asks are old", "no placeholder fits before the evictions"],
+)
+def test_no_pod_preempts_after_the_timeout(tmp_path, cpu, timeout, created, expected):
+    old = gang("old", "b", created="2026-01-31T12:01:00Z", nodeName="n1")
+    objects = [node(cpu), configuration(vcore=2), old, gang("new", "a", timeout, f"2026-01-31T{created}Z")]
+    assert answers(written(tmp_path / "c.json", objects), Question.BELOW_MINIMUM) == expected
