@@ -19,6 +19,8 @@ class Index:
         """The NoSchedule taints whose keys may name extended resources."""
         self.provider = ""
         """GKE, EKS or AKS, if the labels of a node show it."""
+        self.schedulers: dict[str, list[tuple[Object, bool, str]]] = {}
+        """The result of each search for a system's scheduler, which looks at every pod."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:

@@ -6,7 +6,7 @@ import re
 
 from reference.manifests.core.images import scheduler_image
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE
+from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.templates import text_at
 from reference.parsing.document import ManifestError
 
@@ -19,7 +19,18 @@ def running_tag(index: Index, system: str) -> str:
 
     During an upgrade, the oldest pod still leads.
     """
-    found: list[tuple[int, int, str]] = []
+    found = [(0 if is_bound else 1, obj.created or 0, tag) for obj, is_bound, tag in _schedulers(index, system)]
+    for labels in (each.labels().raw for each in index.of(CORE, "ConfigMap") if system and system in each.name):
+        if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
+            found.append((2, 0, version))
+    return min(found)[2] if found else ""
+
+
+def _schedulers(index: Index, system: str) -> list[tuple[Object, bool, str]]:
+    """Return the scheduler's pods and workloads, each with whether it has a node and with the tag of its image."""
+    if system in index.schedulers:
+        return index.schedulers[system]
+    found = index.schedulers[system] = []
     for obj in (*index.of(CORE, "Pod"), *index.of("apps", "Deployment", "StatefulSet")):
         path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
         try:
@@ -27,13 +38,10 @@ def running_tag(index: Index, system: str) -> str:
             for each in containers if isinstance(containers, list) else ():
                 image = scheduler_image(each.get("image")) if isinstance(each, dict) else None
                 if image and image.system == system and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
-                    found.append((1 if obj.field.peek(*path, "nodeName") is None else 0, obj.created or 0, image.tag))
+                    found.append((obj, obj.field.peek(*path, "nodeName") is not None, image.tag))
         except ManifestError:
             continue  # the object's own reader reports it
-    for labels in (each.labels().raw for each in index.of(CORE, "ConfigMap") if system and system in each.name):
-        if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
-            found.append((2, 0, version))
-    return min(found)[2] if found else ""
+    return found
 
 
 def version_of(tag: str) -> Version:

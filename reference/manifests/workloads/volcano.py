@@ -13,6 +13,7 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from reference.manifests.core.priorities import number
+from reference.manifests.core.releases import running_tag, version_of
 from reference.manifests.core.requests import effective_request, stated_requests
 from reference.manifests.core.templates import (
     at,
@@ -33,6 +34,8 @@ from reference.parsing.document import Field
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
 _MAX_RETRY: Final = 3
+_PENDING_NAMES_TASK: Final = (1, 14)
+"""In earlier releases, the event PodPending has no task (commit 83a4868f8)."""
 _ON_EVICTION: Final = {
     **dict.fromkeys(("AbortJob", "TerminateJob", "CompleteJob"), PodLoss.ABORT),
     "RestartJob": PodLoss.RESTART,
@@ -74,7 +77,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         if on_host and name in section(spec, "plugins").mapping()
     )
     frameworks = [name for name in ("mpi", "pytorch", "tensorflow") if name in section(spec, "plugins").mapping()]
-    controller = _controller(obj, pod_sets)
+    controller = _controller(obj, pod_sets, index)
     if minimum > 1:  # also under a scheduler that ignores the PodGroup
         controller = replace(controller, may_need=Needs.MINIMUM)
     if minimum < size and (frameworks or any(each.starts_late for each in pod_sets)):
@@ -94,7 +97,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     yield replace(workload, finished=finished, leaves_failed_pods=not reacts)
 
 
-def _controller(obj: Object, pod_sets: Sequence[PodSet]) -> Controller:
+def _controller(obj: Object, pod_sets: Sequence[PodSet], index: Index) -> Controller:
     """Read the first policy for an event, of the task or else of the Job."""
     spec, rules, deadlines = obj.spec, list[tuple[str, PodLoss, str]](), dict[str, int]()
     # The controller counts a restart before it compares the count with maxRetry.
@@ -103,16 +106,19 @@ def _controller(obj: Object, pod_sets: Sequence[PodSet]) -> Controller:
         policies = [*task.list_of("policies"), *spec.list_of("policies")]
         reaction = either([_after_eviction(policies, pods, code) for code in EVICTION_CODES], "exitCode")
         rules += [(pods.name, *reaction)] * (reaction[0] is not PodLoss.REPLACE)
-        deadlines[pods.name] = _pending_seconds(policies, retries)
+        if any(map(_timeout, policies)) and () < version_of(running_tag(index, "volcano")) < _PENDING_NAMES_TASK:
+            deadlines[pods.name] = _pending_seconds(spec.list_of("policies"), None, retries)
+        else:
+            deadlines[pods.name] = _pending_seconds(policies, pods, retries)
     left = max(retries - 1, 0) if any(reaction in RESTARTS for _, reaction, _ in rules) else None
     timeouts = tuple(deadlines.items()) if any(deadlines.values()) else ()
     return Controller(by_task_group=tuple(rules), pending_timeouts=timeouts, restarts_left=left)
 
 
-def _pending_seconds(policies: Sequence[Field], retries: int) -> int:
+def _pending_seconds(policies: Sequence[Field], pods: PodSet | None, retries: int) -> int:
     """Only a policy with a timeout matches a pending pod. One that restarts fails the Job after its last retry."""
     policy = next((each for each in policies if {"PodPending", "*"} & _events(each) and _timeout(each)), None)
-    if policy is None or (reaction := _ON_EVICTION.get(text_at(policy, "action"))) is None:
+    if policy is None or (reaction := _reaction(policy, pods)) is None:
         return 0
     return _timeout(policy) * (max(retries, 1) if reaction in RESTARTS else 1)
 
@@ -122,10 +128,17 @@ def _after_eviction(policies: Sequence[Field], pods: PodSet, exit_code: int) -> 
     for event, code in (("PodFailed", exit_code), ("PodEvicted", None)):
         policy = next((p for p in policies if {event, "*"} & _events(p) or (code and _exit_code(p) == code)), None)
         # A delayed action is cancelled if the pod runs again in time.
-        if policy and (action := text_at(policy, "action")) in _ON_EVICTION and not _timeout(policy):
-            if action != "RestartPartition" or pods.partition_policy:
-                return _ON_EVICTION[action], f"{event}: {action}"
+        if policy and (reaction := _reaction(policy, pods)) and not _timeout(policy):
+            return reaction, f"{event}: {text_at(policy, 'action')}"
     return PodLoss.REPLACE, ""
+
+
+def _reaction(policy: Field, pods: PodSet | None) -> PodLoss | None:
+    """Return None for an action that deletes no pod. ``pods`` is the task that the event names."""
+    action = text_at(policy, "action")
+    if action == "RestartPartition" and not (pods and pods.partition_policy):
+        return None
+    return None if pods is None and action in ("RestartTask", "RestartPod") else _ON_EVICTION.get(action)
 
 
 def _exit_code(policy: Field) -> object:

@@ -46,6 +46,7 @@ def after_5m(action="AbortJob", event="PodPending"):
         ({"on_job": after_5m("RestartJob", "*")}, 900),
         ({"on_job": after_5m(), "on_worker": [{"event": "*", "action": "RestartJob"}]}, 300),
         ({"on_ps": after_5m()}, 0),
+        ({"on_job": after_5m("RestartPartition")}, 0),
     ],
 )
 def test_a_pending_pod_ends_a_job_that_has_its_minimum(tmp_path, policies, seconds):
@@ -58,6 +59,23 @@ def test_a_pending_pod_ends_a_job_that_has_its_minimum(tmp_path, policies, secon
     assert [each.gang for each in report.caveats if each.subject == "pod loss"] == ["default/elastic"] * bool(seconds)
     verdict = verify(load(path).cluster, questions=[Question.NEVER_STARTS]).results[0].verdict
     assert verdict.name == ("HOLDS" if seconds else "UNKNOWN")
+
+
+@pytest.mark.parametrize(
+    ("tag", "policies", "outlook"),
+    [
+        ("v1.13.3", {"on_worker": after_5m()}, "unknown"),
+        ("v1.13.3", {"on_job": after_5m("RestartTask")}, "unknown"),
+        ("v1.13.3", {"on_job": after_5m(), "on_worker": after_5m("RestartPartition")}, "wait"),
+        ("v1.14.0", {"on_job": after_5m(), "on_worker": after_5m("RestartPartition")}, "unknown"),
+        ("v1.14.0", {"on_worker": after_5m()}, "wait"),
+    ],
+)
+def test_a_pending_pod_has_no_task_before_1_14(tmp_path, tag, policies, outlook):
+    containers = [{"name": "c", "image": f"volcanosh/vc-scheduler:{tag}"}]
+    scheduler = obj("v1", "Pod", "scheduler", spec={"nodeName": "n1", "containers": containers})
+    objects = [node(2), queue("a"), scheduler, elastic(**policies), volcano_job("next", 2)]
+    assert outlooks(written(tmp_path / "c.json", objects))["next"].outlook.value == outlook
 
 
 def test_a_simulation_aborts_it(tmp_path):
