@@ -248,14 +248,15 @@ def cleanups(scope: Scope) -> Iterator[Setting]:
     for job in keeping.values():
         stated = job.spec.mapping()
         if job.kind == "RayJob" and not (stated.get("deletionStrategy") or stated.get("deletionPolicy")):
-            what, edit = "shutdownAfterJobFinishes", assign(job.spec, "shutdownAfterJobFinishes", True)
+            what, edits = "shutdownAfterJobFinishes", [assign(job.spec, "shutdownAfterJobFinishes", True)]
         elif job.group == "kubeflow.org":
-            keys = ("cleanPodPolicy",) if "cleanPodPolicy" in stated else ("runPolicy", "cleanPodPolicy")
-            what, edit = "cleanPodPolicy", assign(job.spec, keys, "Running")
+            what = "cleanPodPolicy"  # a v1 MPIJob may have it twice, and is invalid if the two differ
+            places = [keys for keys in ((what,), ("runPolicy", what)) if text_at(job.spec, *keys)]
+            edits = [assign(job.spec, keys, "Running") for keys in places or [("runPolicy", what)]]
         else:
             continue
         value = "true" if job.kind == "RayJob" else "Running"
-        yield switch(f"set {what} of {job.kind} {job.full_name} to {value}", Risk.WORKLOAD, edit)
+        yield switch(f"set {what} of {job.kind} {job.full_name} to {value}", Risk.WORKLOAD, *edits)
 
 
 def blockers(scope: Scope) -> Iterator[Setting]:

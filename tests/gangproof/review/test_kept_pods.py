@@ -29,9 +29,9 @@ def ray_job(status="", **more):
     return [obj("ray.io/v1", "RayJob", "r", STORED, spec=stated, status=state), made, *pods]
 
 
-def mpi_job():
+def mpi_job(version="v2beta1", **more):
     roles = {role: {"replicas": 1, "template": {"spec": spec()}} for role in ("Launcher", "Worker")}
-    return [obj("kubeflow.org/v2beta1", "MPIJob", "m", spec={"mpiReplicaSpecs": roles})]
+    return [obj(f"kubeflow.org/{version}", "MPIJob", "m", spec={"mpiReplicaSpecs": roles, **more})]
 
 
 @pytest.mark.parametrize(
@@ -41,6 +41,7 @@ def mpi_job():
         (ray_job("Running"), "shutdownAfterJobFinishes", "unknown"),
         (ray_job("Complete"), "shutdownAfterJobFinishes", "never"),
         (mpi_job(), "cleanPodPolicy", "unknown"),
+        (mpi_job("v1", cleanPodPolicy="None", runPolicy={"cleanPodPolicy": "None"}), "cleanPodPolicy", "unknown"),
     ],
 )
 def test_the_first_fix_removes_the_pods(tmp_path, objects, setting, outlook):
