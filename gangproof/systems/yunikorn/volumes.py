@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from reference.cluster import Caveat, Cluster, total
+from reference.cluster.settings.yunikorn import ZonalPods
 from reference.errors import sample
 
 
@@ -18,27 +19,34 @@ def reservation_caveats(cluster: Cluster) -> Iterator[Caveat]:
     settings = cluster.settings.yunikorn
     if settings is None or not settings.zonal_pods:
         return
-    from gangproof.analysis.verification.bounds import Room, Shape  # slow to import
+    from gangproof.analysis.verification.bounds import Claim, Room, Shape  # slow to import
     from gangproof.analysis.verification.inventory import Inventory
 
     room = Room(Inventory(cluster), busy=True)
     claims = {name: room.claim(name) for name in room.inventory.left}
     waiting = room.short_of_nodes(claims.values(), list(claims.values()))
-    zonal = [z for z in settings.zonal_pods if z.gang in waiting and room.eligible(z.reserves) - room.eligible(z.binds)]
+    unbound = {name for name, hold in cluster.on_hold().items() if hold.startswith("PersistentVolumeClaim ")}
+
+    def may_stray(pods: ZonalPods) -> bool:
+        if pods.binds is None:
+            return pods.gang in claims or pods.gang in unbound
+        return pods.gang in waiting and bool(room.eligible(pods.reserves) - room.eligible(pods.binds))
+
+    zonal = list(filter(may_stray, settings.zonal_pods))
     if not zonal:
         return
     everything = total(node.capacity for node in cluster.nodes)
     for each in zonal:
-        own = claims[each.gang]
+        own = claims.get(each.gang) or Claim(each.gang, [], (), ())
         claims[each.gang] = replace(own, held=(*own.held, (Shape(everything, each.reserves, None), each.count)))
     culprits: dict[str, set[str]] = {}
-    for name in room.short_of_nodes(claims.values(), list(claims.values())):
+    for name in room.short_of_nodes([claims[name] for name in room.inventory.left], list(claims.values())):
         for shape, _ in claims[name].asks:
             nodes = room.eligible(shape.constraints)
             for each in zonal:
                 is_own = each.gang == name and len(claims[name].asks) == 1
                 if not is_own and not nodes.isdisjoint(room.eligible(each.reserves)):
-                    for gang in (name, each.gang):  # without a useful reservation, it may lose its turn
+                    for gang in {name, each.gang} - unbound:  # without a useful reservation, it may lose its turn
                         culprits.setdefault(gang, set()).add(each.gang)
     for name, own_culprits in sorted(culprits.items()):
         text = f"YuniKorn may reserve a node for {sample(sorted(own_culprits), 3)} that its volume cannot reach"

@@ -52,7 +52,8 @@ class ZonalPods:
 
     gang: str
     count: int
-    binds: Constraints
+    binds: Constraints | None
+    """None if a volume is unbound or not in the input, so that it may reach no node."""
     reserves: Constraints
 
 

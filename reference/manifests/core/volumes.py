@@ -1,11 +1,14 @@
-"""Applies the PersistentVolumeClaims of a waiting pod, as kube-scheduler's VolumeBinding plugin does.
+"""Applies the PersistentVolumeClaims of a waiting pod, as kube-scheduler's VolumeBinding and VolumeZone plugins do.
 
-Volcano and YuniKorn run the same plugin. A claim that is not fully applied stays in the pod, and becomes a caveat.
+Volcano and YuniKorn run the same plugins. A claim that is not fully applied stays in the pod, and becomes a caveat.
 """
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from functools import reduce
 from typing import Final
 
 from reference.cluster import Caveat, Reason, ReasonCode
@@ -19,7 +22,14 @@ CLAIM: Final = (CORE, "PersistentVolumeClaim")
 VOLUME: Final = (CORE, "PersistentVolume")
 STORAGE_CLASS: Final = ("storage.k8s.io", "StorageClass")
 _SHARED: Final = frozenset({"ReadWriteMany", "ReadOnlyMany"})
+_MISSING, _DELETED = "does not exist", "is being deleted"
 _EXCLUSIVE: Final = "ReadWriteOncePod"
+ZONE_LABELS: Final = {
+    f"{prefix}.kubernetes.io/{name}": f"topology.kubernetes.io/{name}"
+    for prefix in ("topology", "failure-domain.beta")
+    for name in ("zone", "region")
+}
+"""The labels that limit a volume's nodes, each with the label that is compared on a node that lacks it."""
 _REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 
 
@@ -33,10 +43,10 @@ def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: b
         claim = index.find(*CLAIM, name, namespace)
         if claim is None or (volume := _volume(claim, index)) is None:
             continue
-        if terms := _node_terms(volume):
+        if rules := _node_rules(volume):
             if not restricts_nodes:
                 continue
-            spec = _restricted(spec, terms)
+            spec = reduce(_restricted, rules, spec)
         # The scheduler may also limit how many disks a node attaches, and how many pods use one.
         if any(mode.string() in _SHARED for mode in section(claim.field, "spec").list_of("accessModes")):
             applied.add(position)
@@ -55,23 +65,42 @@ def volume_ties(spec: Field, namespace: str, index: Index) -> tuple[Field | None
         claim = index.find(*CLAIM, name, namespace)
         if claim is None or (volume := _volume(claim, index)) is None:
             is_local = True
-        elif terms := _node_terms(volume):
-            near = _restricted(near or spec, terms)
+        elif rules := _node_rules(volume):
+            near = reduce(_restricted, rules, near or spec)
     return near, is_local
 
 
 def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
     """Return why the scheduler does not consider a pod of a live cluster."""
     for name in _claims(section(pod, "spec")).values() if is_stored(pod) else ():
-        if (claim := index.find(*CLAIM, name, namespace)) is not None:
-            problem = _problem(claim, index)
-        else:  # a claim counts as missing only if the input lists the claims of the namespace
-            is_listed = any(is_stored(each.field) for each in index.in_namespace(*CLAIM, namespace))
-            problem = "does not exist" if is_listed else ""
-        if problem:
+        if problem := _problem(name, namespace, index):
             full_name = f"{namespace}/{name}"
             return Reason(f"PersistentVolumeClaim {full_name} {problem}", ReasonCode.MISSING_OBJECT, name=full_name)
     return None
+
+
+def lacks_claim(pod: Pod, index: Index) -> bool:
+    """Return whether a claim of a live pod is missing or being deleted."""
+    names = _claims(pod.spec).values() if is_stored(pod.source) else ()
+    return any(_problem(name, pod.namespace, index) in (_MISSING, _DELETED) for name in names)
+
+
+def has_unlocated_volume(pod: Pod, index: Index) -> bool:
+    """Return whether the pod has a volume that may reach only some nodes or none, and the input does not say which."""
+    claims = [index.find(*CLAIM, name, pod.namespace) for name in _claims(pod.spec).values()]
+    unapplied = [each for each in claims if each is None or _volume(each, index) is None]
+    ephemeral = (f"{pod.name}-{each.get('name')}" for each in pod.spec.mappings_of("volumes") if "ephemeral" in each)
+    unapplied += (index.find(*CLAIM, name, pod.namespace) for name in ephemeral)
+    return not all(each and _follows_pod(each.field, index) for each in unapplied)
+
+
+def _follows_pod(claim: Field, index: Index) -> bool:
+    """Return whether a claim's volume will be created for whichever node the pod gets."""
+    found = index.find(*STORAGE_CLASS, text_at(claim, "spec", "storageClassName"))
+    if found is None or text_at(claim, "spec", "volumeName") or found.field.mapping().get("allowedTopologies"):
+        return False
+    is_static = text_at(found.field, "provisioner") == "kubernetes.io/no-provisioner"
+    return not is_static and text_at(found.field, "volumeBindingMode") == "WaitForFirstConsumer"
 
 
 class ExclusiveClaims:
@@ -113,15 +142,27 @@ def _volume(claim: Object, index: Index) -> Object | None:
     return index.find(*VOLUME, text_at(claim.field, "spec", "volumeName"))
 
 
-def _node_terms(volume: Object) -> list[Field]:
+def _node_rules(volume: Object) -> list[list[Field]]:
+    """Return the terms of its node affinity, and those of its zone labels. A node must match one term of each list."""
     terms = at(volume.field, "spec", "nodeAffinity", "required", "nodeSelectorTerms")
-    return terms.elements() if terms else []
+    labels, choices = volume.labels(), list[list[list[object]]]()
+    for key, newer in ZONE_LABELS.items():
+        if all(zones := [each.strip() for each in labels.raw.get(key, "").split("__")]):
+            own, other = ({"key": each, "operator": "In", "values": zones} for each in (key, newer))
+            choices.append([[own], [{"key": key, "operator": "DoesNotExist"}, other]] if key != newer else [[own]])
+    unlabelled = [{"key": key, "operator": "DoesNotExist"} for key in ZONE_LABELS]
+    matches = [unlabelled, *([*itertools.chain(*each)] for each in itertools.product(*choices))] if choices else []
+    zonal = [replace(volume.metadata, value={"matchExpressions": each}) for each in matches]
+    return [rule for rule in (terms.elements() if terms else [], zonal) if rule]
 
 
-def _problem(claim: Object, index: Index) -> str:
+def _problem(claim_name: str, namespace: str, index: Index) -> str:
+    if (claim := index.find(*CLAIM, claim_name, namespace)) is None:
+        # A claim counts as missing only if the input lists the claims of the namespace.
+        return _MISSING if any(is_stored(each.field) for each in index.in_namespace(*CLAIM, namespace)) else ""
     phase, name = text_at(claim.field, "status", "phase"), text_at(claim.field, "spec", "storageClassName")
     if at(claim.field, "metadata", "deletionTimestamp"):
-        return "is being deleted"
+        return _DELETED
     if phase == "Lost":
         return "has lost its volume"
     if phase != "Pending":

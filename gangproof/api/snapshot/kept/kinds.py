@@ -38,6 +38,7 @@ from gangproof.api.snapshot.rules import (
 )
 from reference.manifests.core.devices import SELECTOR as DEVICE_SELECTOR
 from reference.manifests.core.objects import CORE
+from reference.manifests.core.volumes import ZONE_LABELS
 from reference.parsing.pruning import REMOVED
 
 _HEADER: Final = only("kind", apiVersion=API_VERSION, metadata=UNLABELLED_METADATA)
@@ -112,8 +113,11 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     (CORE, "PersistentVolumeClaim"): _HEADER.plus(
         spec=only("accessModes", volumeName=NAME, storageClassName=NAME), status=only("phase")
     ),
-    (CORE, "PersistentVolume"): _HEADER.plus(spec=only(nodeAffinity=fields(required=NODE_SELECTOR))),
-    ("storage.k8s.io", "StorageClass"): _HEADER.plus("volumeBindingMode"),
+    (CORE, "PersistentVolume"): _HEADER.plus(
+        metadata=UNLABELLED_METADATA.plus(labels=only(**dict.fromkeys(ZONE_LABELS, NAME))),
+        spec=only(nodeAffinity=fields(required=NODE_SELECTOR)),
+    ),
+    ("storage.k8s.io", "StorageClass"): _HEADER.plus("volumeBindingMode", provisioner=KEY, allowedTopologies=PRESENCE),
     ("node.k8s.io", "RuntimeClass"): _HEADER.plus(
         overhead=fields(podFixed=AMOUNTS), scheduling=fields(nodeSelector=LABELS, tolerations=TOLERATION)
     ),
