@@ -34,6 +34,9 @@ class Run:
         self._kubelet, self._begin = cluster.kubelet, time.monotonic()
         self._works: dict[str, Work] = {}
         self._since: dict[tuple[str, str], float] = {}
+        self._submitted: dict[str, float] = {}
+        self._ages: dict[str, float] = {}
+        """By workload, its age when a paused YuniKorn first saw it. The core takes that off the timeout."""
         self._counts: dict[str, tuple[int, int, int]] = {}
         self._stage = "before"
         self._clock = QuietClock()
@@ -79,6 +82,8 @@ class Run:
         self._note("snapshot")
         if self.situation.is_paused:
             self.cluster.pause(paused=False)
+            last, now = max(work.wave for work in self.situation.works), time.monotonic()
+            self._ages = {name: now - at for name, at in self._submitted.items() if self._works[name].wave == last}
         if not any(work.is_scored for work in self._waiting()):
             raise UnusableError("no gang waits")
         return snapshot
@@ -157,7 +162,7 @@ class Run:
 
     def _submit(self, work: Work) -> None:
         self._note(f"{work.name} is submitted")
-        self._works[work.name] = work
+        self._works[work.name], self._submitted[work.name] = work, time.monotonic()
         self.cluster.submit(work)
         self._kubelet.changed = time.monotonic()
 
@@ -248,7 +253,9 @@ class Run:
             if sum((running[w.name] + reserved[w.name]) * w.gpu for w in works) > limit.gpus:
                 states.add(("over_quota", limit.name))
         now = time.monotonic()
-        self._since = {state: self._since.get(state, now) for state in states}
+        for kind, name in states - self._since.keys():
+            self._since[kind, name] = now - (self._ages.pop(name, 0) if kind == "timed_out" else 0)
+        self._since = {state: self._since[state] for state in states}
         is_at_rest = self._clock.since(self._kubelet.changed) > 1.5
         for (kind, name), since in self._since.items():
             if kind == "timed_out":
