@@ -56,6 +56,8 @@ def _prune_pod(spec: Any, status: Any) -> None:
         match container:
             case {"state": {"waiting": {"reason": reason}}}:
                 container["state"] = {"waiting": {"reason": reason}}
+            case {"state": {"running": _}}:
+                pass
             case {"state": _}:
                 del container["state"]
     _drop(status, _POD_STATUS)

@@ -1,4 +1,4 @@
-"""Finds the release of a scheduler that runs in the cluster."""
+"""Finds the release and the start time of a scheduler that runs in the cluster."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import re
 
 from reference.manifests.core.images import scheduler_image
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE, Object
-from reference.manifests.core.templates import text_at
+from reference.manifests.core.objects import CORE, Object, timestamp
+from reference.manifests.core.templates import at, text_at
 from reference.parsing.document import ManifestError
 
 Version = tuple[int, ...]
@@ -24,6 +24,14 @@ def running_tag(index: Index, system: str) -> str:
         if labels.get("app.kubernetes.io/name") == system and (version := labels.get("app.kubernetes.io/version")):
             found.append((2, 0, version))
     return min(found)[2] if found else ""
+
+
+def last_start(index: Index, system: str) -> int:
+    """Return when a container of the scheduler last started, in microseconds since 1970, or 0 if that is unknown."""
+    statuses = [obj.status for obj, is_bound, _ in _schedulers(index, system) if is_bound and obj.kind == "Pod"]
+    times = [each.get("startTime") for each in statuses]
+    times += (at(c, "state", "running", "startedAt") for each in statuses for c in each.list_of("containerStatuses"))
+    return max((timestamp(each) or 0 for each in times), default=0)
 
 
 def _schedulers(index: Index, system: str) -> list[tuple[Object, bool, str]]:

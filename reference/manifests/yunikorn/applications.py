@@ -32,9 +32,10 @@ from reference.manifests.core.amounts import largest
 from reference.manifests.core.constraints import NODE_NAME, read_constraints
 from reference.manifests.core.objects import CORE, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.releases import last_start
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.shapes import Shape
-from reference.manifests.core.templates import section, text_at
+from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
 from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.yunikorn.labels import (
@@ -251,10 +252,11 @@ class ApplicationReader:
         runs = any(pod.is_bound for pod in real)
         # Once a real pod has had a node, the shim creates no more placeholders.
         started = runs or (bool(active) and any(pod.state is PodState.SUCCEEDED for pod in real))
+        age = 0 if started else self._age_at_restart(active)
         header = replace(
             header,
             style=style,
-            placeholder_timeout_seconds=timeout,
+            placeholder_timeout_seconds=max(timeout - age, 1) if age else timeout,
             priority=builder.priorities.value(origin.spec),
             is_gang=runs or not started,
         )
@@ -290,6 +292,20 @@ class ApplicationReader:
                 self.without_placeholders.append(status.name)
         if any(pod.is_waiting and is_placeholder(pod) for pod in pods):
             self._note_namespace_quota(status.definition, origin)
+        if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:
+            text = f"{header.name} is {age} s older than the scheduler, so it times out with its first placeholder"
+            self._notices.caveats[Caveat("scheduler restart", text, header.name)] = None
+
+    def _age_at_restart(self, pods: list[Pod]) -> int:
+        """Return the seconds that the core took off the timeout (adjustTimeout), unless the timer was running."""
+        restart, created = (
+            last_start(self._builder.index, "yunikorn"),
+            min((pod.created or 0 for pod in pods), default=0),
+        )
+        bindings = (timestamp(at(pod.source, "status", "startTime")) or 0 for pod in pods if pod.is_bound)
+        if not 0 < created < restart or any(each < restart for each in bindings):
+            return 0
+        return (restart - created) // 1_000_000
 
     def _unmet_minimum(self, gang: str, pods: list[Pod], minimum: int) -> int | None:
         """Return the minimum of a started gang that has lost pods, unless YuniKorn still has something to place."""

@@ -47,3 +47,25 @@ def test_no_pod_preempts_after_the_timeout(tmp_path, cpu, timeout, created, expe
     old = gang("old", "b", created="2026-01-31T12:01:00Z", nodeName="n1")
     objects = [node(cpu), configuration(vcore=2), old, gang("new", "a", timeout, f"2026-01-31T{created}Z")]
     assert answers(written(tmp_path / "c.json", objects), Question.BELOW_MINIMUM) == expected
+
+
+def running_since(time):
+    return {"containerStatuses": [{"name": "c", "state": {"running": {"startedAt": f"2026-01-31T{time}Z"}}}]}
+
+
+@pytest.mark.parametrize(
+    ("status", "seconds", "expected"),
+    [
+        (running_since("11:00:00"), 900, (["wait"], "HOLDS")),
+        (running_since("12:10:00"), 300, (["wait"], "HOLDS")),
+        (running_since("13:00:00"), 1, (["unknown"], "UNKNOWN")),
+        ({"startTime": "2026-01-31T13:00:00Z"}, 1, (["unknown"], "UNKNOWN")),
+    ],
+)
+def test_a_restart_takes_the_age_off_the_timeout(tmp_path, status, seconds, expected):
+    containers = [{"name": "c", "image": "apache/yunikorn:scheduler-1.9.0"}]
+    scheduler = obj("v1", "Pod", "scheduler", spec={"nodeName": "n1", "containers": containers}, status=status)
+    gangs = [gang("old", "b", nodeName="n1"), gang("new", "a", created="2026-01-31T12:00:00Z")]
+    path = written(tmp_path / "c.json", [node(2), configuration(), scheduler, *gangs])
+    assert [each.placeholder_timeout_seconds for each in load(path).cluster.applications] == [seconds]
+    assert answers(path, Question.NEVER_STARTS) == expected
