@@ -197,6 +197,8 @@ class YuniKornRemedies(Remedies):
         restarts = any(step.phase is Phase.RESTART for each in changes for step in each.steps)
         if restarts and (running := _running_gangs(after)):
             return f"the restarted scheduler would create placeholders again for {sample(running)}"
+        if restarts and (overdue := sorted(_older_than_timeout(before) - stopped)):
+            return f"after the restart, {sample(overdue)} would time out with the first placeholder"
         gangs, holding = before.gangs(), {each.status.name for each in partly_placed(before) if each.placeholders}
         unseen = {name for name in YuniKornRemedies.reserving(before) - holding if gangs[name].definition.created}
         for name in sorted(holding | (set() if restarts else unseen - {pod.application for pod in before.running})):
@@ -441,6 +443,14 @@ class YuniKornRemedies(Remedies):
 def _running_gangs(cluster: Cluster) -> list[str]:
     gangs, names = cluster.gangs(), {pod.application for pod in cluster.running if not pod.is_placeholder}
     return sorted(name for name in names if name in gangs and gangs[name].definition.is_gang)
+
+
+def _older_than_timeout(cluster: Cluster) -> set[str]:
+    """Return the waiting gangs that a new core would leave no time, because it takes their age off the timeout."""
+    settings = cluster.settings.yunikorn
+    now = max(cluster.taken_at or 0, settings.snapshot_time if settings else 0)
+    timed = (app for app in cluster.applications if app.is_gang and app.created)
+    return {app.name for app in timed if now - app.created >= app.placeholder_timeout_seconds * 1_000_000}
 
 
 def _without_placeholders(source: Source) -> list[str]:

@@ -8,6 +8,9 @@ from review_objects import node, obj, written, yunikorn_pod
 
 from gangproof import explain_pending
 from gangproof.analysis.verification import Question, verify
+from gangproof.editing.steps import restart
+from gangproof.remedies.setting import Change, Risk
+from gangproof.systems.yunikorn.remedies import YuniKornRemedies
 from reference.manifests import load
 
 
@@ -69,3 +72,11 @@ def test_a_restart_takes_the_age_off_the_timeout(tmp_path, status, seconds, expe
     path = written(tmp_path / "c.json", [node(2), configuration(), scheduler, *gangs])
     assert [each.placeholder_timeout_seconds for each in load(path).cluster.applications] == [seconds]
     assert answers(path, Question.NEVER_STARTS) == expected
+
+
+@pytest.mark.parametrize(("created", "is_refused"), [("12:00:00", True), ("12:50:00", False)])
+def test_no_fix_restarts_the_scheduler_beside_a_gang_with_no_time_left(tmp_path, created, is_refused):
+    gangs = [gang("a", "a", created=f"2026-01-31T{created}Z"), gang("b", "a", created="2026-01-31T13:00:00Z")]
+    cluster = load(written(tmp_path / "c.json", [node(2), configuration(), *gangs])).cluster
+    change = Change("restart", Risk.CAUSE, steps=restart("yunikorn-scheduler", "default"))
+    assert bool(YuniKornRemedies.side_effect(cluster, cluster, [change])) is is_refused
