@@ -62,6 +62,7 @@ class Shapes:
         for each in index.of(CORE, "Namespace"):
             self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
         self._shapes: dict[Pod, Shape] = {}
+        self._keys: dict[Hashable, Shape] = {}
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
         self._constraints: dict[bytes, Constraints] = {}
         self._neighbours: dict[bytes, InterPodConstraints] = {}
@@ -86,11 +87,15 @@ class Shapes:
         labels = texts(template.get("metadata"), "labels").raw
         return self._read(template.need("spec", "the spec of the pods"), None, labels, namespace)
 
-    def key(self, pod: Pod) -> Hashable:
+    def key(self, pod: Pod) -> Shape:
         """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
         shape = self.of(pod)
         labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected) if self._selected else ()
-        return shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
+        if (
+            key := (shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours))
+        ) not in self._keys:
+            self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
+        return self._keys[key]
 
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
