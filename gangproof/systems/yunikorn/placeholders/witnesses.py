@@ -76,6 +76,14 @@ class Witnesses:
         found = {self._homes.get(pod.name, "") for name in owners for pod in self._now.pods.get(name, ())}
         return found | {state.gangs[name].workload for name in owners if name in state.gangs}
 
+    def _staying(self, state: State) -> set[str]:
+        return self._workloads(state, self._now.services) | self._foreign
+
+    @cached_property
+    def _foreign(self) -> set[str]:
+        """The workloads outside the queues that stay. ``now`` counts the others as running."""
+        return {self._homes.get(pod.name, "") for pod in self._now.cluster.foreign}
+
     def _follow(self, runs: Runs, state: State, event: Event, moves: Sequence[Move]) -> State:
         names = list(dict.fromkeys(move.gang for move in moves))
         if event is Event.FINISH:
@@ -94,7 +102,7 @@ class Witnesses:
 
     def endings(self, state: State) -> list[str]:
         """Return the workloads that can finish."""
-        staying = self._workloads(state, self._now.services)
+        staying = self._staying(state)
         return [each.subjects[0] for each in self._model.endings(state) if each.subjects[0] not in staying]
 
     def freed(self, state: State) -> State:
@@ -110,7 +118,7 @@ class Witnesses:
     def _is_at_rest(self, runs: Runs, state: State) -> bool:
         if (rest := runs.rest(state)) is None or rest.harmless:
             return False
-        return self._workloads(state, self._now.services) >= {each.subjects[0] for each in rest.optional}
+        return self._staying(state) >= {each.subjects[0] for each in rest.optional}
 
     # What a state at rest shows
 
@@ -144,9 +152,7 @@ class Witnesses:
         gone = {state.gangs[name].workload for name in _reserving(state)}
         for name in list(names) if gone else ():
             workload = state.gangs[name].workload
-            alone = runs.alone(
-                state.without_workloads(gone - {workload}), workload, self._workloads(state, self._now.services)
-            )
+            alone = runs.alone(state.without_workloads(gone - {workload}), workload, self._staying(state))
             if name not in alone.gangs or len(alone.pods_of(workload)) > len(state.pods_of(workload)):
                 names.remove(name)
         text = f"{listed(names)} can wait forever, even after all other work has finished"
