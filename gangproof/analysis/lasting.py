@@ -48,7 +48,7 @@ class _Prover:
 
     def answer(self, now: Result) -> Result:
         question = now.question
-        if now.by_design and not (question is Question.DEADLOCK and self._arrivals.may_run_in_part):
+        if now.by_design and not (question is Question.DEADLOCK and self._may_be_partial):
             return replace(now, caveats=())
         if not self._arrivals.shapes:
             return Result(question, Verdict.UNKNOWN, "the input has no batch gang whose shape could arrive again")
@@ -92,7 +92,7 @@ class _Prover:
         return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
 
     def _no_deadlock(self, lone_gangs_too: bool) -> str:
-        if not self._arrivals.may_run_in_part and self._verified(Question.DEADLOCK, self._pairs).by_design:
+        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs).by_design:
             return "no gang is ever partly placed"
         if not lone_gangs_too and self._arrivals.admits_one_at_a_time():
             return "no gang is admitted while another lacks pods"
@@ -101,6 +101,13 @@ class _Prover:
         if self._arrivals.blocked_gangs(1 if lone_gangs_too and is_mixed else 2) == {}:
             return "by counting, any number of partly placed gangs leave room for one of them to continue"
         return ""
+
+    @cached_property
+    def _may_be_partial(self) -> bool:
+        """Whether a gang can be placed in part, or lose a part."""
+        if self._arrivals.may_run_in_part or not self._arrivals.shapes:
+            return self._arrivals.may_run_in_part
+        return self._arrivals.may_evict() and self._rules.evicts()
 
     @cached_property
     def _pairs(self) -> dict[str, int]:

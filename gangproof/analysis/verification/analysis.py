@@ -47,6 +47,7 @@ class Analysis:
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
+        self.model.may_return = lambda name: self.rules is not None and self.victims.is_displaced(name)
         self.forecast = Forecast(self)
         self._races: dict[Rules, Races] = {}
         self._suspects: Suspects | None = None

@@ -11,8 +11,9 @@ from typing import TYPE_CHECKING, Final
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, may_stay
 from gangproof.analysis.verification.parts import Part, isolated, split
+from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, NOT_SUBMITTED, TOO_LARGE, Order, Runs
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Caveat, Reason, ReasonCode
 from reference.dynamics import State
 
 if TYPE_CHECKING:
@@ -90,13 +91,7 @@ class Forecast:
         has_timers = any(each.is_harmless for each in self._model.timers(analysis.start))
         if gap is None:
             self.proved.update(name for name in names if name not in suspects)
-        is_large = (
-            len(analysis.start.pods) + sum(sum(g.waiting.values()) for g in analysis.start.gangs.values())
-            > _SAMPLED_PODS
-        )
-        is_open = has_timers or gap is not None
-        if gap is not None and gap.subject == "evictions" and is_large and not has_timers:
-            is_open = self._is_evicted_for_good(budget)
+        is_open = has_timers or (gap is not None and self._affords_a_run(gap, budget))
         todo = [name for name in names if is_open or name in suspects]
         if new := [name for name in todo if name not in self.sampled]:
             self.outcomes.follow(runs, runs.play(self._first_sampled(runs)), new)
@@ -108,6 +103,17 @@ class Forecast:
                     analysis.alone(name, budget)  # adds the caveats of the release, if the gang needs those evictions
             self.sampled.update(new)
         return todo
+
+    def after_evictions(self, budget: Budget) -> Iterator[State]:
+        """Yield the idle states of the sample run, if evictions call for one. Raises Exhausted."""
+        if self._affords_a_run(EVICTIONS, budget):
+            runs = Runs(self._model, budget)
+            yield from runs.play(self._first_sampled(runs))
+
+    def _affords_a_run(self, gap: Caveat, budget: Budget) -> bool:
+        start = self._analysis.start
+        pods = len(start.pods) + sum(sum(gang.waiting.values()) for gang in start.gangs.values())
+        return gap.subject != EVICTIONS.subject or pods <= _SAMPLED_PODS or self._is_evicted_for_good(budget)
 
     def _first_sampled(self, runs: Runs) -> State:
         """If evictions go on for many rounds, the work that they have spared finishes meanwhile."""

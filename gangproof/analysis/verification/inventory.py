@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.verification.results import Violation
-from reference.cluster import Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
+from reference.cluster import Application, Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
 from reference.cluster.controller import Needs
 from reference.cluster.edits import leaves, stays, without_foreign
 from reference.cluster.status import Lifetime
@@ -127,6 +127,15 @@ class Inventory:
         if pod.application in self._serving and not stays(pod):  # YuniKorn puts unrelated pods into one application
             is_member = is_member and gang is not None
         return pod.application if is_member else f"pod {pod.name}"
+
+    def definition(self, owner: str) -> Application:
+        """Return the gang of this name, or else the pods of the owner as they return after an eviction."""
+        if owner in self.gangs:
+            return self.gangs[owner].definition
+        kinds = dict.fromkeys((pod.resources, pod.constraints) for pod in self.pods[owner])
+        groups = tuple(TaskGroup(str(i), 1, *kind) for i, kind in enumerate(kinds))
+        first = max(self.pods[owner], key=lambda pod: pod.priority)
+        return Application(owner, first.queue, groups, priority=first.priority, user=first.user, is_gang=False)
 
     def without(self, names: Iterable[str]) -> Cluster:
         """Return the cluster without these owners and gangs."""

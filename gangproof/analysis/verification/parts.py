@@ -8,9 +8,11 @@ from collections.abc import Collection, Hashable, Iterable
 from dataclasses import dataclass, field, replace
 
 from gangproof.analysis.verification.quotas import Quota, Quotas
-from reference.cluster import Constraints, Resources
+from reference.cluster import Constraints, InterPodConstraints, Resources
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State
+
+_Kind = tuple[Resources, Constraints, InterPodConstraints]
 
 
 @dataclass(slots=True)
@@ -25,6 +27,7 @@ class Part:
 
 def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part]:
     """Return the parts of a state. A running workload can be in several, because it ends regardless of them.
+    One that may be evicted returns, and so connects all the nodes that it can use.
 
     ``with_copies`` gives parts that stay apart however many copies of their gangs arrive, running ones included.
     """
@@ -33,25 +36,37 @@ def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part
     members = {**{name: own for name, (own, _) in state.members.items()}, **state.absent}
     running = []
     for name, gangs in members.items():
-        if not (waiting := [gang for gang in gangs if with_copies or gang.lacks_pods]):
-            running.append(name)
-            continue
-        part = Part({gang.name for gang in waiting}, {name}, footprints.held(name, gangs) | footprints.wanted(waiting))
-        touching = [each for each in parts if not each.places.isdisjoint(part.places)]
-        if touching:
-            parts = [each for each in parts if each is touching[0] or not any(each is other for other in touching)]
-            for each in (part, *touching[1:]):
-                touching[0].gangs |= each.gangs
-                touching[0].workloads |= each.workloads
-                touching[0].places |= each.places
+        if waiting := [gang for gang in gangs if with_copies or gang.lacks_pods]:
+            places = footprints.held(name, gangs) | footprints.wanted(_kinds(waiting))
+            parts = _merged(parts, Part({gang.name for gang in waiting}, {name}, places))
         else:
-            parts.append(part)
+            running.append(name)
+    for name in running if parts else ():
+        if model.may_return(name):
+            others = state.members[name][1]
+            kinds = (*_kinds(members[name]), *((pod.resources, pod.constraints, pod.neighbours) for pod in others))
+            parts = _merged(parts, Part(set(), {name}, footprints.held(name, members[name]) | footprints.wanted(kinds)))
     for name in running:
         places = footprints.held(name, members[name])
         for part in parts:
             if not part.places.isdisjoint(places):
                 part.workloads.add(name)
-    return parts
+    return [part for part in parts if part.gangs]
+
+
+def _merged(parts: list[Part], new: Part) -> list[Part]:
+    touching = [each for each in parts if not each.places.isdisjoint(new.places)]
+    if not touching:
+        return [*parts, new]
+    for each in (new, *touching[1:]):
+        touching[0].gangs |= each.gangs
+        touching[0].workloads |= each.workloads
+        touching[0].places |= each.places
+    return [each for each in parts if not any(each is other for other in touching[1:])]
+
+
+def _kinds(gangs: Iterable[Gang]) -> list[_Kind]:
+    return [(g.pod_resource, g.constraints, g.neighbours) for gang in gangs for g in gang.definition.task_groups]
 
 
 def isolated(model: Model, state: State, part: Part) -> State:
@@ -118,13 +133,12 @@ class _Footprints:
         found.update(("quota", self._pod_quotas[pod.name]) for pod in pods if pod.name in self._pod_quotas)
         return found
 
-    def wanted(self, gangs: Iterable[Gang]) -> set[Hashable]:
+    def wanted(self, kinds: Iterable[_Kind]) -> set[Hashable]:
         found: set[Hashable] = set()
-        for group in (group for gang in gangs for group in gang.definition.task_groups):
-            rules = group.neighbours
+        for request, constraints, rules in kinds:
             if rules.affinity or rules.spread:  # a pod on any node can count for these
                 return {node.name for node in self._state.base.nodes}
-            found |= (nodes := self._nodes(group.pod_resource, group.constraints))
+            found |= (nodes := self._nodes(request, constraints))
             for term in rules.anti_affinity:
                 found |= self._domains(nodes, term.topology_key)
         return found

@@ -165,13 +165,28 @@ class Progress:
         question, now, others = Question.DEADLOCK, self._rules.inventory, self._suspects.holders
         if not (victims := self._analysis.victims.stuck) or len({*victims, *others}) < 2:
             return Result(question, Verdict.HOLDS, "", by_design=True)
-        if others or now.coming:  # these can keep the room that the victims have lost
+        if others or self._analysis.victims.may_lose_room(victims) or self._are_present_victims_stuck():
             return self._first_deadlock(self._deadlock_runs(now.left, until_started=False))
+        if (
+            found := self._first_deadlock([self._analysis.forecast.after_evictions(self._budget)])
+        ).verdict is not Verdict.HOLDS:
+            return found
         with contextlib.suppress(Exhausted):
             every = self._all_runs(now.left, is_needed=False, until_started=False)
             return self._first_deadlock(states for _, states, _ in every)
         self._budget.check()
-        return Result(question, Verdict.HOLDS, "all work that can evict others ends", caveats=(EVICTIONS,))
+        return Result(
+            question, Verdict.HOLDS, "the gangs that are about to lose pods get them back", caveats=(EVICTIONS,)
+        )
+
+    def _are_present_victims_stuck(self) -> bool:
+        """Return whether the evictions that are due leave gangs deadlocked beside nothing but the services."""
+        present = self._analysis.present(self._budget)
+        if len(partial := holders(self._model, present)) < 2:
+            return False
+        batch = {name for name in present.members if self._model.workloads[name].lifetime is not Lifetime.SERVICE}
+        run = self._runs.play(present.without_workloads(batch.difference(partial)).changed())
+        return self._first_deadlock([run]).verdict is not Verdict.HOLDS
 
     def _deadlock_runs(self, gangs: Collection[str], *, until_started: bool = True) -> Iterator[Iterator[State]]:
         yield self._runs.play(self._runs.drained(self._analysis.start))

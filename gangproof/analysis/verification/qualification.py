@@ -125,6 +125,7 @@ def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: s
             yield Caveat("nodes", f"{listed(sick, 'has', 'have')} a node condition taint, assumed to stay")
     if result.verdict is not Verdict.HOLDS:
         return
+    yield from rules.assumptions(question)
     rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
     unclear = [name for name in (*now.running, *sorted(rivals)) if _looks_long_running(rules, name)]
     if unclear and not result.by_design and now.waiting.keys() & rules.contended:

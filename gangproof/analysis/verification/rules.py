@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections import deque
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
 from typing import Final, Protocol
 
@@ -103,6 +104,10 @@ class Rules:
             return EVICTIONS
         return None
 
+    def assumptions(self, question: Question) -> Iterator[Caveat]:
+        """Yield what a verdict that holds takes for granted about the system."""
+        return iter(())
+
     def not_admitted(self, names: Collection[str], blocked: Collection[str]) -> set[str]:
         """Return the gangs that may not pass admission while the ``blocked`` ones wait."""
         return set()
@@ -134,18 +139,43 @@ class Rules:
         return found
 
     def threats(self) -> Iterator[tuple[str, str]]:
-        """Yield each preemptor and victim for which an eviction below the minimum is not ruled out."""
+        """Yield each waiting gang with each gang that it may take below the minimum, perhaps through other victims."""
         now = self.inventory
         present = {name: gang for name, gang in now.gangs.items() if name in now.left or name in now.pods}
         victims = [name for name, gang in present.items() if gang.definition.is_gang and self.is_divisible(name)]
-        for app in now.left.values() if victims and self.evicts() else ():
-            if app.name in self.contended:
-                yield from ((app.name, victim) for victim in victims if self._is_threat(app, victim))
+        for first, app in self._preemptors() if victims else ():
+            yield from ((first, victim) for victim in victims if self._is_threat(app, victim))
 
     def is_threatened(self, victim: str) -> bool:
         """Return whether ``threats`` has this victim."""
-        apps = (app for name, app in self.inventory.left.items() if name in self.contended)
-        return self.is_divisible(victim) and any(self._is_threat(app, victim) for app in apps)
+        return self.is_divisible(victim) and any(self._is_threat(app, victim) for _, app in self._preemptors())
+
+    def may_displace(self, preemptor: Application, owner: str) -> bool:
+        """Return whether ``preemptor`` may evict pods of an owner that then evict others."""
+        return self.threatens(preemptor, owner)
+
+    def _preemptors(self) -> Iterator[tuple[str, Application]]:
+        """Yield the work that may evict, each with the waiting gang that starts the chain."""
+        if self.evicts():
+            yield from ((name, app) for name, app in self.inventory.left.items() if name in self.contended)
+            yield from ((first, self.inventory.definition(name)) for name, first in self.displaced.items())
+
+    @cached_property
+    def displaced(self) -> dict[str, str]:
+        """The owners of bound pods that may be evicted, each with a waiting gang that starts the chain."""
+        now, found, seen = self.inventory, dict[str, str](), set[Hashable]()
+        todo = deque((name, app) for name, app in now.left.items() if self.evicts() and name in self.contended)
+        others = list(now.pods)
+        while todo:
+            first, app = todo.popleft()
+            pods = frozenset((group.pod_resource, group.constraints) for group in app.task_groups)
+            if (key := (app.queue, app.user, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
+                seen.add(key)
+                new = [name for name in others if self.may_displace(app, name) and self._may_meet(app, name)]
+                found.update(dict.fromkeys(new, first))
+                todo += ((first, now.definition(name)) for name in new)
+                others = [name for name in others if name not in found] if new else others
+        return found
 
     def _is_threat(self, app: Application, victim: str) -> bool:
         return self.threatens(app, victim) and self._may_meet(app, victim)
@@ -157,7 +187,7 @@ class Rules:
     def _may_meet(self, preemptor: Application, victim: str) -> bool:
         """Return whether the victim holds a node or a quota that the preemptor could use."""
         room, now = self._room, self.inventory
-        app = now.gangs[victim].definition
+        app = now.definition(victim)
         if set(room.quotas.of(app.queue, app.user)) & set(room.quotas.of(preemptor.queue, preemptor.user)):
             return True
         wanted = [room.eligible(group.constraints) for group in preemptor.task_groups]
@@ -172,7 +202,7 @@ class Rules:
 
     def priorities(self, name: str) -> list[int]:
         """Return the priorities of a gang and of its pods."""
-        app = self.inventory.gangs[name].definition
+        app = self.inventory.definition(name)
         own = (group.priority for group in app.task_groups if group.priority is not None)
         return [app.priority, *own, *(pod.priority for pod in self.inventory.pods.get(name, ()))]
 

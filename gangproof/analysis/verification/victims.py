@@ -7,6 +7,7 @@ other work has finished. It gets that room back if its pods are equal and placed
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Iterable
 from functools import cache, cached_property
 
 from gangproof.analysis.verification.bounds import Room, slots_in
@@ -39,7 +40,15 @@ class Victims:
         victims = [name for name in victims if not self._finds_room(name)]
         # A workload that is not placed at once can take a victim's room and keep it.
         rivals = {*victims, *(name for name in divisible if name not in state.running)}
-        return victims if self._now.coming or not all(map(self._is_one_block, rivals)) else []
+        return victims if victims and (self.may_lose_room(victims) or not all(map(self._is_one_block, rivals))) else []
+
+    def may_lose_room(self, victims: Iterable[str]) -> bool:
+        """Return whether a waiting service may take the room of these victims, or they may not be let back in."""
+        if self._now.coming or any(self._rules.exceeded()):
+            return True
+        return any(
+            pod.node not in self._room.eligible(pod.constraints) for n in victims for pod in self._state.pods_of(n)
+        )
 
     @cached_property
     def may_fail(self) -> bool:
@@ -55,6 +64,14 @@ class Victims:
                 if (has_pods or (self._is_divisible(name) and not self._is_rigid(name))) and self._may_be_evicted(name):
                     return True
         return False
+
+    def is_displaced(self, name: str) -> bool:
+        """Return whether a bound pod of a workload may be evicted."""
+        return any(pod.name in self._displaced for pod in self._state.pods_of(name))
+
+    @cached_property
+    def _displaced(self) -> set[str]:
+        return {pod.name for owner in self._rules.displaced for pod in self._now.pods[owner]}
 
     def _is_divisible(self, name: str) -> bool:
         workload, (gangs, others) = self._model.workloads[name], self._state.members[name]

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import cached_property
 
 from gangproof.analysis.verification.bounds import UNLIMITED
-from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.inventory import Inventory, listed
+from gangproof.analysis.verification.results import Question
 from gangproof.analysis.verification.rules import Rules
 from reference.cluster import Application, Caveat, PodAffinityTerm
 from reference.cluster.edits import leaves, stays
@@ -48,6 +50,14 @@ class KubernetesRules(Rules):
         is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
         return super().gap() if is_open else None
 
+    def assumptions(self, question: Question) -> Iterator[Caveat]:
+        whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)
+        if names := [name for name in whole if self.may_evict_priority(min(self.priorities(name)))]:
+            text = (
+                f"if {listed(names, 'is', 'are')} evicted, the new pods are assumed to come after the old ones are gone"
+            )
+            yield Caveat("terminating pods", f"{text}; until then those count for minCount, so a part can be bound")
+
     def may_reserve(self, name: str) -> bool:
         """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""
         app = self.inventory.left[name]
@@ -68,6 +78,9 @@ class KubernetesRules(Rules):
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
         return preemptor.can_preempt and preemptor.priority > self._divisible.get(victim, preemptor.priority)
+
+    def may_displace(self, preemptor: Application, owner: str) -> bool:
+        return preemptor.can_preempt and preemptor.priority > self.inventory.pods[owner][0].priority
 
     def is_divisible(self, name: str) -> bool:
         return name in self._divisible and super().is_divisible(name)

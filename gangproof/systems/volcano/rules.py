@@ -48,7 +48,7 @@ class VolcanoRules(Rules):
         ]
 
     def _queue(self, gang: str) -> str:
-        return self._named(self.inventory.gangs[gang].definition.queue)
+        return self._named(self.inventory.definition(gang).queue)
 
     def _named(self, queue: str) -> str:
         return ROOT if queue == self.inventory.cluster.queues.root.name else queue
@@ -288,5 +288,10 @@ class VolcanoRules(Rules):
             return False
         if queue.name != self._queue(preemptor.name):
             return queue.reclaimable and bool(self._unsafe_tiers["reclaim"])
-        outranks = max(self.priorities(preemptor.name)) > self._lowest_priority[preemptor.queue]
-        return any(outranks or not any(isinstance(p, Priority) for p in tier) for tier in self._unsafe_tiers["preempt"])
+        own = max(self.priorities(preemptor.name))
+        for tier in self._unsafe_tiers["preempt"]:
+            # After an empty intersection, a third plugin may choose among the pods of any priority.
+            lowest = self._lowest_priority[preemptor.queue] if tier[2:] else min(self.priorities(victim))
+            if own > lowest or not any(isinstance(each, Priority) for each in tier):
+                return True
+        return False

@@ -59,7 +59,7 @@ class YuniKornRules(Rules):
         return reserves and all(pod.is_placeholder for pod in pods)
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
-        app = self.inventory.gangs[victim].definition
+        app = self.inventory.definition(victim)
         shared = set(self._quotas.of(app.queue, app.user)) & set(self._quotas.of(preemptor.queue, preemptor.user))
         if any(quota.applications == 1 for quota in shared - self._overrun):
             return False  # an application that may not start does not preempt
@@ -79,8 +79,8 @@ class YuniKornRules(Rules):
         leaf, priority, size = victim
         if preemptor.name in self._pinned:
             return True
-        own, other = self._paths[preemptor.queue], self._paths.get(leaf, ())
-        if not (self._settings.preemption and preemptor.can_preempt and other) or leaf == preemptor.queue:
+        own, other = self._paths.get(preemptor.queue, ()), self._paths.get(leaf, ())
+        if not (self._settings.preemption and preemptor.can_preempt and own and other) or leaf == preemptor.queue:
             return False
         if all(queue.guaranteed.is_zero() for queue in own) or self._policy(leaf) is PreemptionPolicy.DISABLED:
             return False

@@ -6,8 +6,9 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from small_clusters import bound_pod
+from small_clusters import TAINT, bound_pod
 
+from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from reference.cluster import (
@@ -27,6 +28,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.controller import Controller, Needs
+from reference.cluster.node import Toleration
 from reference.cluster.settings import Settings
 from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime
@@ -62,14 +64,28 @@ def verdicts(found: Cluster) -> str:
 
 def beside_two_gangs(lifetime: Lifetime, bystanders: int = 0) -> Cluster:
     """A pod of a higher priority needs a whole node, on which two gangs have one of their two pods."""
-    nodes, gangs = [2, 2, *[1] * bystanders], [gang(2), gang(2), *[gang(1)] * bystanders]
-    found = cluster("kubernetes", nodes, gang(1, 2, priority=9), *gangs)
-    first, *others = found.applications
-    pods = [bound_pod(each, each.task_groups[0], i, f"n{i}") for each in others[:2] for i in (0, 1)]
-    pods += [bound_pod(each, each.task_groups[0], 0, f"n{i}") for i, each in enumerate(others[2:], 2)]
-    statuses = [GangStatus(each, GangState.RUNNING, each.members) for each in others]
-    statuses.append(GangStatus(first, GangState.WAITING, 1, lifetime=lifetime))
-    return replace(found, applications=(first,), running=tuple(pods), statuses=tuple(statuses))
+    found = cluster(
+        "kubernetes", [2, 2, *[1] * bystanders], gang(1, 2, priority=9), gang(2), gang(2), *[gang(1)] * bystanders
+    )
+    nodes = {"g1": [0, 1], "g2": [0, 1]} | {f"g{3 + i}": [2 + i] for i in range(bystanders)}
+    return with_pods(found, nodes, "g0" * (lifetime is Lifetime.SERVICE))
+
+
+def test_victims_do_not_get_room_back_on_a_node_that_is_tainted_now() -> None:
+    found = beside_two_gangs(Lifetime.BATCH)
+    [first], tolerant = found.applications, Constraints(tolerations=(Toleration(TAINT.key, True),))
+    first = replace(first, task_groups=(replace(first.task_groups[0], constraints=tolerant),))
+    nodes = (replace(found.nodes[0], taints=(TAINT,)), found.nodes[1])
+    statuses = (replace(found.statuses[0], definition=first), *found.statuses[1:])
+    assert verdicts(replace(found, nodes=nodes, applications=(first,), statuses=statuses))[0] == "V"
+
+
+def test_a_deadlock_of_future_victims_is_not_ruled_out_by_design() -> None:
+    gangs = [gang(2), gang(1, 2, priority=5), gang(1, 3, priority=9)]
+    found = with_pods(cluster("kubernetes", [3, 2, 2, 3], *gangs), {"g0": [1, 2], "g1": [0], "g2": [3]}, "g1")
+    [now] = verify(found, questions=[Question.DEADLOCK]).results
+    assert now.verdict is Verdict.HOLDS
+    assert lasting(found, [now])[0].verdict is not Verdict.HOLDS
 
 
 def test_gangs_deadlock_if_a_service_evicts_a_part_of_each() -> None:
@@ -80,6 +96,41 @@ def test_victims_get_their_room_back_from_work_that_ends_on_a_cluster_of_any_siz
     [result] = verify(beside_two_gangs(Lifetime.BATCH, 60), questions=[Question.DEADLOCK]).results
     assert result.verdict is Verdict.HOLDS
     assert "evictions" not in {each.subject for each in result.caveats}
+
+
+def with_pods(found: Cluster, nodes: dict[str, list[int]], service: str = "") -> Cluster:
+    """Bind the pods of some gangs to the nodes with these numbers."""
+    lifetimes = {each.name: Lifetime.SERVICE if each.name == service else Lifetime.BATCH for each in found.applications}
+    pods, statuses = [], []
+    for each in found.applications:
+        own = [bound_pod(each, each.task_groups[0], i, f"n{n}") for i, n in enumerate(nodes.get(each.name, ()))]
+        pods += [replace(pod, lifetime=lifetimes[each.name]) for pod in own]
+        state = GangState.RUNNING if own else GangState.WAITING
+        statuses.append(GangStatus(each, state, each.members, lifetime=lifetimes[each.name]))
+    waiting = tuple(each for each in found.applications if each.name not in nodes)
+    return replace(found, applications=waiting, running=tuple(pods), statuses=tuple(statuses))
+
+
+def in_pools(found: Cluster, pools: str) -> Cluster:
+    nodes = (replace(node, labels={"pool": pool}) for node, pool in zip(found.nodes, pools, strict=True))
+    return replace(found, nodes=tuple(nodes))
+
+
+@pytest.mark.parametrize("bystanders", [0, 700])
+@pytest.mark.parametrize(("service", "expected"), [("", "HV"), ("g2", "VV")])
+def test_an_evicted_pod_returns_to_other_nodes_and_breaks_gangs_there(service, expected, bystanders) -> None:
+    gangs = [gang(2, pool="y"), gang(2, pool="y"), gang(1, 2, priority=5), gang(1, 2, pool="x", priority=9)]
+    gangs += [gang(bystanders, pool="z", priority=9)] * bool(bystanders)
+    found = in_pools(cluster("kubernetes", [2, 2, 2, bystanders], *gangs), "xyyz")
+    nodes = {"g0": [1, 2], "g1": [1, 2], "g2": [0]} | ({"g4": [3] * bystanders} if bystanders else {})
+    assert verdicts(with_pods(found, nodes, service))[:2] == expected
+
+
+def test_an_evicted_service_may_take_the_nodes_that_a_gang_waits_for() -> None:
+    running = [gang(1, 2, priority=5), gang(1, 2, priority=20), gang(1, 2, priority=20)]
+    waiting = [gang(1, 3, priority=9), gang(2, 2, pool="y", priority=6, can_preempt=False)]
+    found = in_pools(cluster("kubernetes", [3, 2, 2], *running, *waiting), "xyy")
+    assert verdicts(with_pods(found, {"g0": [0], "g1": [1], "g2": [2]}, "g0"))[3] == "V"
 
 
 @pytest.mark.parametrize(("cores", "is_proved"), [(4, False), (6, True)])
