@@ -29,6 +29,7 @@ from reference.parsing.files import find_files
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
+from reference.simulation.scheduler import SchedulerError
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.settings_file import read_settings
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
@@ -102,14 +103,18 @@ def simulate_cluster(
     else:
         workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
     scheduler: OnlineScheduler
+    start: SnapshotRun | None = None
     if in_model and (is_live or _adapter_differs(reduced, chosen, options, workload)):
-        analysis = Analysis(reduced if is_live else _without_waiting(reduced), *in_model)
+        present = reduced if is_live else _without_waiting(reduced)
+        analysis = Analysis(present, *in_model)
         if policy == default_policy(reduced) and not options:
             caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
         may_evict = analysis.rules is None or analysis.rules.evicts()
         start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
         if not start.jobs and not workload.jobs and trace is None:
-            raise InputError("no gang", "batch work in the cluster, or a trace", where="trace")
+            others = [*start.held, *(f"{name} never ends" for name in start.staying)]
+            what = f"no gang that can start and finish ({sample(others, 3)})" if others else "no gang"
+            raise InputError(what, "batch work in the cluster, or a trace", where="trace")
         empty, scheduler, workload = (
             start.cluster,
             start.scheduler,
@@ -132,7 +137,17 @@ def simulate_cluster(
     if scaling and any(near.required for job in workload.jobs for near in job.application.all_topology):
         warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
     started = time.monotonic()
-    run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
+    try:
+        run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
+    except SchedulerError:
+        fixed = (*empty.running, *empty.foreign)
+        if not (in_model and start and start.scheduler.has_lost(fixed)):
+            raise
+        # A job has taken the room of a service, so that room must count as capacity.
+        model = Analysis(present, *in_model).model
+        start = from_snapshot(model, given.generator.duration_ms, seed, may_evict=True)
+        autoscaler = RayAutoscaler(scaling) if scaling else None
+        run = simulate(start.cluster, workload, start.scheduler, given.settings, autoscaler)
     seconds = time.monotonic() - started
     if log is not None:
         head = {"policy": policy, "order": order, "strict": strict, "seed": seed}
@@ -197,6 +212,8 @@ def _assumptions(start: SnapshotRun, duration_ms: int) -> Iterator[Caveat]:
     if start.jobs:
         text = f"the input has no durations, so they are drawn with a mean of {duration_ms // 1000} s"
         yield Caveat("durations", f"{text} (generator.duration_ms in --settings)")
+    if start.held:
+        yield Caveat("on hold", f"not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:
         yield Caveat("services", f"assumed never to end, and not counted as jobs: {sample(list(start.staying))}")
 

@@ -10,6 +10,7 @@ from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph, percent, table
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
+from reference.simulation.jobs import TrackedJob
 from reference.simulation.metrics import Times
 
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
@@ -63,10 +64,16 @@ def _text(result: Simulated) -> str:
         ]
         parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
-    lost += [(job.name, "waits forever") for job in run.jobs if not job.state.is_over]
+    lost += [(job.name, _waits(job)) for job in run.jobs if not job.state.is_over]
     if lost:
         parts += ["", cut(["gang", "not finished because"], lost)]
     return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+
+
+def _waits(job: TrackedJob) -> str:
+    if bound := sum(not pod.placeholder for pod in job.pods.values()):
+        return f"runs {counted(bound, 'pod')}, and waits forever for {sum(job.missing().values()):,} more"
+    return "waits forever"
 
 
 def _times_text(m: Metrics) -> str:

@@ -29,6 +29,8 @@ class SnapshotRun:
     scheduler: DynamicsScheduler
     staying: tuple[str, ...]
     """The workloads that are taken never to end."""
+    held: tuple[str, ...] = ()
+    """The gangs that the scheduler does not consider, each with the cause."""
 
 
 def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool) -> SnapshotRun:
@@ -58,7 +60,8 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
     fixed |= {pod.name for pod in cluster.foreign if pod.name not in state.others}
     moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}
     cluster = replace(without_pods(cluster, moving), applications=(), statuses=())
-    return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends), tuple(staying))
+    held = tuple(f"{name}: {gang.status.hold}" for name, gang in state.gangs.items() if is_held(gang))
+    return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends), tuple(staying), held)
 
 
 def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[str, str]]:
