@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterator
 from gangproof.editing.edits import assign, remove
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Risk, Setting, number, one_of, quantity, switch
-from reference.cluster import ReasonCode
+from reference.cluster import PODS, ReasonCode
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.neighbours import NAMESPACE_NAME
 from reference.manifests.core.objects import CORE
@@ -50,9 +50,14 @@ def namespace_quotas(scope: Scope, has_placeholders: bool = False) -> Iterator[S
 
 
 def namespace_rules(scope: Scope) -> Iterator[Setting]:
-    """Yield the removal of each rule for which the API server rejects the pods."""
-    causes = [why.details for _, why in scope.with_cause(ReasonCode.REJECTED) if "resource" in why.details]
+    """Yield the changes to each rule for which the API server rejects the pods, or the workload."""
+    rejections = [why.details for _, why in scope.with_cause(ReasonCode.REJECTED)]
+    causes = [each for each in rejections if "resource" in each]
     for quota in scope.index.of(CORE, "ResourceQuota"):
+        hard, own = section(quota.spec, "hard"), [each for each in rejections if each.get("name") == quota.full_name]
+        for key, count in {str(each["key"]): int(each["objects"]) for each in own if "objects" in each}.items():
+            old, what = amount_of(hard.need(key, "a limit"), PODS), f"{key} in ResourceQuota {quota.full_name}"
+            yield from number(what, old, count, count, quantity(hard, key, PODS), PODS)
         for key in dict.fromkeys(str(each["resource"]) for each in causes if each.get("quota") == quota.full_name):
             text = f"remove {key} from ResourceQuota {quota.full_name}, as the pods do not state it"
             yield switch(text, Risk.LIMIT, remove(quota.spec, "hard", key))

@@ -11,6 +11,7 @@ from typing import Final
 
 from reference.cluster import Caveat
 from reference.cluster.controller import DRIVER_LABEL, RESTARTS, Needs, PodLoss
+from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
@@ -60,9 +61,13 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
     _mark_rollouts(pods)
     _name_client_drivers(pods)
     result = list(pods)
-    for workload in workloads:
+    refused = dict(refused_objects(index, workloads, pods))
+    for position, workload in enumerate(workloads):
+        existing = members[id(workload)]
+        if hold := refused.get(workload.source.number):
+            workload = workloads[position] = replace(workload, hold=hold)
         with _isolated(workload.source, index):
-            for pod in list(_expected(workload, members[id(workload)], index)):
+            for pod in list(_expected(workload, existing, index)):
                 pod.owners = owners.lineage(workload.source)
                 result.append(pod)
     return result, workloads

@@ -7,11 +7,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import PODS, Application, Caveat, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement, Resources
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import pod_count
+from reference.manifests.assembly.object_counts import short_of_objects
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.pods import Pod
@@ -25,9 +26,6 @@ DELETED_PLACEHOLDERS: Final = "deleted placeholders"
 """The subject of a caveat."""
 _CONTAINERS: Final = ("containers", "initContainers")
 _SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")
-_GROUPS: Final = ("podgroups", "workloads")
-_DEPENDENTS: Final = ("services", "configmaps", "secrets")
-_CREATE_JOBS: Final = ("CronJob", "JobSet", "MPIJob", "RayJob", "TrainJob")
 _MANDATORY: Final = ("cpu", "memory")
 """A quota on one of these rejects containers that do not state it."""
 
@@ -78,10 +76,12 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
             if _may_fail_to_submit(pod, refused):
                 text = "the Spark operator fails an application if a ResourceQuota refuses its driver at every attempt"
                 builder.notices.caveat(pod.source, Caveat("refused pods", text, gang))
-            _note_object_counts(builder, gang, pod.workload.source, is_refused=pod in refused)
     namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
     namespaces |= builder.contested_namespaces
     sources = list(builder.index.of(CORE, "ResourceQuota"))
+    templates = [(gang, pod) for gang, part in parts if (pod := part.pods[-1]).is_template] if sources else []
+    for source in sources:
+        _note_object_counts(builder, source, [each for each in templates if each[1].namespace == source.namespace])
     namespaces |= {each.namespace for each in sources if _is_exceeded(each)}  # it refuses the replacement of a pod
     jobs = {gang: job for gang, part in parts if (job := part.pods[-1].workload) and job.later}
     for source in (each for each in sources if jobs and "count/pods" in section(each.spec, "hard").mapping()):
@@ -122,21 +122,18 @@ def _note_later_pods(builder: ClusterBuilder, source: Object, jobs: Mapping[str,
             builder.notices.caveat(source.field, Caveat("spec.completions", text, gang))
 
 
-def _note_object_counts(builder: ClusterBuilder, gang: str, workload: Object, *, is_refused: bool) -> None:
+def _note_object_counts(builder: ClusterBuilder, quota: Object, templates: Sequence[tuple[str, Pod]]) -> None:
     """Add a caveat for a limit on the number of objects, which the end of other work does not free."""
-    for source in builder.index.in_namespace(CORE, "ResourceQuota", workload.namespace):
-        used = dict(section(source.status, "used").members())
-        for key, hard in section(source.spec, "hard").members():
-            kind, text = key.removeprefix("count/").partition(".")[0], ""
-            creates_job = key == "count/jobs.batch" and workload.kind in _CREATE_JOBS
-            if key == "count/pods" and is_refused:
-                text = "counts finished pods until they are deleted"
-            elif creates_job or kind in _GROUPS or (kind in _DEPENDENTS and workload.group not in ("batch", "apps")):
-                is_type = "." in key and not key.startswith("count/")  # such as services.nodeports
-                if not is_type and (amount_of(used[key], PODS) if key in used else 0) >= amount_of(hard, PODS):
-                    text = f"has no room in {key} for what its controller may create"
-            if text:
-                builder.notices.caveat(hard, Caveat("object count", f"ResourceQuota {source.full_name} {text}", gang))
+    workloads = {gang: pod.workload for gang, pod in templates if pod.workload and not pod.workload.hold}
+    for key, hard in section(quota.spec, "hard").members():
+        if key == "count/pods":
+            gangs = [gang for gang, pod in templates if is_over_quota(pod)]
+            text = "counts finished pods until they are deleted"
+        else:
+            gangs = [] if _resource(key) else short_of_objects(builder.index, quota, key, workloads)
+            text = f"has no room in {key} for what its controller may create"
+        for gang in gangs:
+            builder.notices.caveat(hard, Caveat("object count", f"ResourceQuota {quota.full_name} {text}", gang))
 
 
 def is_over_quota(pod: Pod) -> bool:
@@ -149,19 +146,26 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
 
     The shim then deletes the placeholders that it has created. If the core has seen the request of one and not placed
     it, the core goes on counting that placeholder, and skips the pods that would replace it (``canReplace``).
+    Late pods, such as Spark's executors, come after the others have replaced their placeholders.
     """
     refusals, admits_one = [], True
     first = next((group.pod_resource for group in gang.task_groups if group.min_member), Resources())
     for source in builder.index.in_namespace(CORE, "ResourceQuota", pods[0].namespace):
         quota, own = _Quota(builder, source), Counter[str]()
         is_later = all(map(is_over_quota, pods))  # its pods come when other work has left the quota
-        for pod in (pod for pod in pods if pod.is_template and quota.covers(pod)):
+        late = [pod for pod in pods if pod.is_template and _starts_late(pod) and quota.covers(pod)]
+        for pod in (pod for pod in pods if pod.is_template and pod not in late and quota.covers(pod)):
             own.update(quota.amounts(pod) * pod.count)
         for key, hard in quota.hard.items() if quota.covers(pods[0]) else ():
             resource, left = base_name(_resource(key)), hard - quota.used[key] - own[key]
             if gang.placeholder_ask.amount(resource) > max(left, 0):
                 refusals.append((source, key))
                 admits_one &= first.amount(resource) <= max(hard - own[key] if is_later else left, 0)
+            elif ask := gang.placeholder_ask.amount(resource):
+                replaced = sum(quota.usage(pod, key) * pod.count for pod in pods if pod not in late)
+                if any(quota.usage(pod, key) > left - ask + replaced for pod in late):
+                    text = f"ResourceQuota {quota.name} has no room for its later pods beside their placeholders"
+                    builder.notices.caveat(source.field, Caveat("late pods", text, gang.name))
     for source, key in refusals[:1]:
         cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
         text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
@@ -173,6 +177,35 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
             )
             builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, gang.name))
     return bool(refusals)
+
+
+def note_placeholder_races(
+    builder: ClusterBuilder, gangs: Sequence[tuple[Application, Sequence[Pod]]], every_pod: Sequence[Pod]
+) -> None:
+    """Add a caveat for each of these new YuniKorn gangs whose placeholders may lose a quota's room to other pods."""
+    for source in builder.index.of(CORE, "ResourceQuota"):
+        if not (local := [each for each in gangs if each[1][0].namespace == source.namespace]):
+            continue
+        quota, racing = _Quota(builder, source), dict[str, None]()
+        own = [(gang, pods) for gang, pods in local if quota.covers(pods[0])]
+        new = [pod for pod in every_pod if pod.is_template and _is_created(builder, pod) and quota.covers(pod)]
+        for key, hard in quota.hard.items():
+            asks = {gang.name: gang.placeholder_ask.amount(base_name(_resource(key))) for gang, _ in own}
+            most = quota.used[key] + sum(asks.values()) + sum(quota.usage(pod, key) * pod.count for pod in new)
+            for gang, pods in own if most > hard else ():
+                late = sum(quota.usage(pod, key) * pod.count for pod in pods if pod.is_template and _starts_late(pod))
+                if asks[gang.name] and most - late > hard:
+                    racing[gang.name] = None
+        for name in racing:
+            text = (
+                f"other new pods may leave ResourceQuota {quota.name} room for only some placeholders of {name}: "
+                "YuniKorn deletes them, and may then never schedule the pods that would have replaced them"
+            )
+            builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, name))
+
+
+def _starts_late(pod: Pod) -> bool:
+    return any(each.starts_late and each.name == pod.role for each in pod.workload.pod_sets) if pod.workload else False
 
 
 def note_executor_quota(builder: ClusterBuilder) -> None:

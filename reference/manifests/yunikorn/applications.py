@@ -36,7 +36,7 @@ from reference.manifests.core.releases import last_start
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import at, section, text_at
-from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota
+from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota, note_placeholder_races
 from reference.manifests.quantity import kubernetes_quantity
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
@@ -73,6 +73,7 @@ class ApplicationReader:
         self._narrower: dict[tuple[Constraints, Constraints], bool] = {}
         classes = builder.index.of("scheduling.k8s.io", "PriorityClass")
         self._opted_out = {each.name for each in classes if each.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
+        self._reserving: list[tuple[Application, list[Pod]]] = []
         self.names: set[str] = set()
         self.undersized: list[UndersizedGroup] = []
         self.without_placeholders: list[str] = []
@@ -96,6 +97,7 @@ class ApplicationReader:
         for name, own in sorted(members.items(), key=lambda item: min(map(_age, item[1]))):
             with self._builder.isolated(own[0], name, own):
                 self._application(name, sorted(_current_run(own), key=_age))
+        note_placeholder_races(self._builder, self._reserving, pods)
 
     def _application(self, name: str, pods: list[Pod]) -> None:
         builder, active = self._builder, [pod for pod in pods if pod.is_active]
@@ -290,6 +292,8 @@ class ApplicationReader:
             # The shim submits real pods only after the placeholders. These have timed out, or served evicted pods.
             if status.message.startswith(_CORE_REFUSAL) or note_placeholder_quota(builder, status.definition, active):
                 self.without_placeholders.append(status.name)
+            else:
+                self._reserving.append((status.definition, active))
         if any(pod.is_waiting and is_placeholder(pod) for pod in pods):
             self._note_namespace_quota(status.definition, origin)
         if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:

@@ -69,6 +69,7 @@ def with_private_types(objects: list[dict[str, Any]]) -> list[dict[str, Any]]:
         "count/acmetrainers.ml.acmecorp.com count/workloads.acmecorp.com count/podgroups.scheduling.volcano.sh "
         "count/workloads.kueue.x-k8s.io count/jobs.batch services services.nodeports count/configmaps secrets"
     )
+    del by_name["budget"]["spec"]["scopeSelector"]  # with a scope, it would count only pods
     by_name["budget"]["spec"]["hard"] |= dict.fromkeys(keys.split(), "1")
     by_name["budget"]["status"]["used"] |= dict.fromkeys(keys.split(), "1")
     for name, old, new in (
