@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
+from typing import Final
 
-from reference.cluster import Caveat, Cluster, total
-from reference.dynamics import Model, Scheduler
+from reference.cluster import Caveat, Cluster, Reason, ReasonCode, total
+from reference.dynamics import Model, Scheduler, State
+from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 from reference.framework import PolicyRun
+
+POD_LOSS: Final = "pod loss"
+"""The subject of a caveat about a gang that starts, but may then fail."""
 
 
 def quota_races(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
@@ -45,3 +50,41 @@ def partial_starts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> It
             yield Caveat(
                 "partial start", "it runs with the pods that are placed; only its other pods are pending", name
             )
+
+
+def failing_starts(model: Model, state: State, admitted: Collection[str]) -> Iterator[Caveat]:
+    """Name the admitted gangs whose controller gives them up if their other pods stay pending."""
+    for timer in model.timers(state):
+        if timer.name == DEADLINE and timer.gang in admitted:
+            text = f"{timer.gang} starts, but fails at its deadline unless its other pods start too ({timer.seconds} s)"
+            yield Caveat(POD_LOSS, text, timer.gang)
+
+
+def pending_timeouts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> Iterator[Caveat]:
+    """Return ``failing_starts`` for the placement of one run."""
+    limited = {each.name for each in cluster.statuses if each.controller and each.controller.pending_timeouts}
+    if admitted := limited.intersection(run.placement.admitted):
+        model = Model(cluster, scheduler, run)
+        yield from failing_starts(model, next(model.cycles(model.snapshot)), admitted)
+
+
+def early_deadlines(cluster: Cluster, run: PolicyRun, later: Mapping[str, tuple[str, ...]]) -> Iterator[Caveat]:
+    """Name the gangs whose controller gives them up before a placeholder timeout that the run has let pass.
+
+    ``later`` has the gangs that start after timeouts, each with the gangs that time out first.
+    """
+    pending = run.placement.pending.items()
+    expired = [name for name, why in pending if isinstance(why, Reason) and why.code is ReasonCode.PLACEHOLDER_TIMEOUT]
+    waits = {**{name: (name,) for names in (expired, *later.values()) for name in names}, **later}
+    gangs = cluster.gangs() if waits else {}
+
+    def deadline(name: str) -> int:
+        controller = gangs[name].controller
+        return controller.deadline_seconds if controller and not controller.keeps_failed_pods else 0
+
+    for name, earlier in sorted(waits.items()):
+        timeouts = ((each, gangs[each].definition.placeholder_timeout_seconds) for each in earlier)
+        seconds = max(n if each == name else min(n, deadline(each) or n) for each, n in timeouts)
+        if 0 < deadline(name) < seconds:
+            text = f"{name} fails at its deadline ({deadline(name)} s), before the timeout shown here ({seconds} s)"
+            yield Caveat(DEADLINE, text, name)

@@ -11,9 +11,10 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects
+from gangproof.analysis.diagnosis import ONE_BY_ONE, Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders, in_words
 from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.one_order import POD_LOSS, failing_starts
 from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.support import NODE_CONDITIONS, exceeds_limit, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
@@ -23,7 +24,7 @@ from gangproof.analysis.verification.progress import condition, holders
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE, Order, Runs, cause_of
 from gangproof.analysis.verification.stranded import after_bound_pods
 from gangproof.systems import stand_in_caveats
-from reference.cluster import Assignment, Caveat, Placement, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
@@ -37,6 +38,7 @@ _MAX_STATES: Final = 10**9
 _MAX_EVENTS: Final = 5
 _MAX_ORDER_LENGTH: Final = 160
 _ONLY_TRIED: Final = "it stays pending in every order that was tried"
+_PLACEHOLDER_TIMEOUT: Final = "placeholder timeout"
 _HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
 _PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", "volcano.sh/job-name"})
 _NEXT_STEP: Final = {
@@ -56,6 +58,7 @@ class _Answer:
     depends_on_order: bool = False
     after_timeouts: tuple[str, ...] = ()
     is_sampled: bool = False
+    own_timeout: str = ""
 
 
 class Outlooks:
@@ -96,13 +99,11 @@ class Outlooks:
         owners = analysis.cluster.owners()
         pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
         doomed = (
-            Caveat("pod loss", f"{name} starts, but is evicted soon after, and its controller then gives it up", name)
+            Caveat(POD_LOSS, f"{name} starts, but is evicted soon after, and its controller then gives it up", name)
             for name in sorted(admitted - present.gangs.keys())
         )
-        text = "starts, but fails at its deadline unless its other pods start too"
-        due = (each for each in self._timers if each.name == DEADLINE and each.gang in admitted)
-        caveats = (*doomed, *(Caveat("pod loss", f"{t.gang} {text} ({_duration(t)})", t.gang) for t in due))
-        placement, caveats = self._placement(admitted), (*analysis.caveats, *caveats)
+        placement = self._placement(admitted)
+        caveats = (*analysis.caveats, *doomed, *failing_starts(self._model, present, admitted))
         return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._limits.timed_out)
 
     def _starts_now(self, name: str) -> bool:
@@ -171,6 +172,7 @@ class Outlooks:
             answer.after_timeouts,
             tuple(found),
             answer.is_sampled,
+            own_timeout=answer.own_timeout,
         )
 
     @cached_property
@@ -211,12 +213,23 @@ class Outlooks:
         ):
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and name not in answer.after_timeouts:
-            for own in (each for each in self._timers if (each.gang, each.name) == (name, DEADLINE)):
-                answer = replace(answer, advice=f"{answer.advice} It fails at its deadline ({_duration(own)}).")
+            if ending := self._end_of_wait(name):
+                answer = replace(answer, advice=f"{answer.advice} {ending}", own_timeout=ending)
         for each in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
             if answer.outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return _Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
         return answer
+
+    def _end_of_wait(self, name: str) -> str:
+        """Say what its own timeout does to a gang that cannot start."""
+        for own in (each for each in self._timers if each.gang == name):
+            if own.name == DEADLINE:
+                return f"It fails at its deadline ({_duration(own)})."
+            if own.name == _PLACEHOLDER_TIMEOUT and not own.is_harmless:
+                if self._first[name].definition.style is GangStyle.SOFT:
+                    return f"After its {own.name} ({_duration(own)}), the pods that fit run below its minimum (Soft)."
+                return f"It fails at its {own.name} ({_duration(own)})."
+        return ""
 
     def _may_outlast(self, name: str, hold: Reason) -> bool:
         """Finished pods leave every ResourceQuota but ``count/pods``. A refused Spark driver does not wait for that."""
@@ -268,12 +281,12 @@ class Outlooks:
         advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
         if delayed := outcomes.delayed.get(name):
             timers = [each for each in self._model.timers(delayed) if each.is_harmless]
-            note = " No pod uses those placeholders." * (timers[0].name == "placeholder timeout")
+            note = " No pod uses those placeholders." * (timers[0].name == _PLACEHOLDER_TIMEOUT)
             advice = f"Yes, after {_timeouts(timers)}.{note}"
         elif rival := self._overtaken.get(name):
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
         elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):
-            advice = "Yes. Its pods start one by one as running pods finish."
+            advice = ONE_BY_ONE
         advice += self._own_timeout(name)
         if gap := self._analysis.gap(self._budget) if limit else None:
             advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
@@ -498,7 +511,7 @@ class Outlooks:
         gang, analysis = self._first[name], self._analysis
         grows = _Answer(Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone.")
         if is_independent := self._is_independent(gang):
-            grows = _Answer(Outlook.WAIT, "Yes. Its pods start one by one as running pods finish.")
+            grows = _Answer(Outlook.WAIT, ONE_BY_ONE)
         blocked = self._forecast.outcomes.bad.items()
         keeping = {g.workload for n, s in blocked if (g := s.gangs.get(n)) and g.pods} - {gang.workload}
         if not keeping and analysis.counting and gang.left and analysis.counting.can_grow(name):
@@ -561,6 +574,10 @@ def _not_proved(gap: Caveat | None) -> str:
 def _next_step(hold: Reason) -> str:
     if exceeds_limit(hold):
         return "No. The workload or its limit must be changed."
+    if "objects" in hold.details:
+        return "No. Finished objects count too: delete one or raise the limit, and apply it again."
+    if hold.code is ReasonCode.REJECTED and "quota" in hold.details:
+        return "No. Its pods or the ResourceQuota must be changed."
     if "check" in hold.details:
         return "Only if the controller of that admission check lets it pass."
     if "annotation" in hold.details:
@@ -576,30 +593,31 @@ def _next_step(hold: Reason) -> str:
 
 def _order(state: State, other: State) -> str:
     """Describe the choices in the run to ``state``. Bindings are named only if ``other`` has the same endings."""
-    events = _endings(state)
+    events, theirs = _events(state), _events(other)
     if any(step.event is Event.ARRIVE for step in state.steps):
         events = ["each gang makes all its requests before the next one", *events]
     elif any(step.event is Event.ARRIVE for step in other.steps):
         events = ["the gangs make their requests together", *events]
-    elif events[: len(_endings(other))] == _endings(other) or _endings(other)[: len(events)] == events:
-        mine, theirs = ([step for step in each.steps if step.event is Event.BIND] for each in (state, other))
-        moves = mine if mine and theirs else [step for step in state.steps if step.event in (Event.BIND, Event.CREATE)]
-        turns = itertools.groupby(moves, lambda step: (step.gangs[0], step.event))
-        counts = ((name, event, sum(len(step.nodes) or step.count for step in own)) for (name, event), own in turns)
-        events = [
-            f"{name} gets {count} pod{'s' * (count > 1)} {'placed' if event is Event.BIND else 'created'}"
-            for name, event, count in counts
-        ] + events
+    elif events[: len(theirs)] == theirs or theirs[: len(events)] == events:
+        both_bind = all(any(step.event is Event.BIND for step in each.steps) for each in (state, other))
+        events = _events(state, (Event.BIND,) if both_bind else (Event.BIND, Event.CREATE))
     lengths = itertools.accumulate(map(len, events[:_MAX_EVENTS]))
     count = max(sum(length <= _MAX_ORDER_LENGTH for length in lengths), 1)
     shown = ", then ".join(events[:count]) or "nothing else happens first"
     return f"{shown}, and so on" if events[count:] else shown
 
 
-def _endings(state: State) -> list[str]:
-    """Endings with no step of the scheduler between them have the effect of one."""
+def _events(state: State, moves: Collection[Event] = ()) -> list[str]:
+    """Describe the endings and these ``moves`` in order. Endings with no step between them have the effect of one."""
     texts: list[str] = []
-    for event, steps in itertools.groupby(state.steps, lambda step: step.event):
+    kept = (step for step in state.steps if not moves or step.event in (*moves, Event.FINISH, Event.POD_END))
+    for (event, mover), steps in itertools.groupby(kept, lambda s: (s.event, s.gangs[0] if s.event in moves else "")):
+        if mover:
+            count = sum(len(step.nodes) or step.count for step in steps)
+            texts.append(
+                f"{mover} gets {count} pod{'s' * (count > 1)} {'placed' if event is Event.BIND else 'created'}"
+            )
+            continue
         names = list(dict.fromkeys(name for step in steps for name in step.gangs))
         if event is Event.FINISH:
             texts.append(listed(names, "finishes", "finish together"))

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final, overload
 
 from gangproof._notebook import Viewed
-from gangproof.analysis.one_order import partial_starts, quota_races
+from gangproof.analysis.one_order import early_deadlines, partial_starts, pending_timeouts, quota_races
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath
 from gangproof.api.inputs import RAY, Input, RayInputError, paths_of, policy_name, reading
@@ -102,17 +102,20 @@ def schedule(
             return _autoscale(paths_of(cluster), options)
     scheduler = scheduler_of(run.policy, options)
     refusals = tuple(validate(run.cluster, run.placement))
-    notes = () if refusals else (*quota_races(loaded.cluster, run), *partial_starts(loaded.cluster, run, scheduler))
+    snapshot, later, notes = loaded.cluster, scheduler.timeouts_before(loaded.cluster, run), list[Caveat]()
+    if not refusals:
+        notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
+        notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, later))
     return Scheduled(
         run.policy,
         run.placement,
         run.log,
         (*run.caveats, *notes),
         cluster=run.cluster,
-        snapshot=loaded.cluster,
+        snapshot=snapshot,
         refusals=refusals,
         seconds=seconds,
-        after_timeouts=scheduler.timeouts_before(loaded.cluster, run),
+        after_timeouts=later,
         warnings=loaded.warnings_with(run.caveats),
     )
 

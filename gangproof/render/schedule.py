@@ -7,6 +7,7 @@ from gangproof.render.owners import showing_owners
 from gangproof.render.placement import placement_text, release_text, snapshot_text
 from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
+from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 
 
@@ -25,8 +26,10 @@ def _text(result: Scheduled, edition: object) -> str:
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
     text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
+    failing = {each.gang for each in result.caveats if each.subject == DEADLINE}
     for gang, earlier in result.after_timeouts.items():
-        text += "\n\n" + paragraph(f"{gang} starts only after the placeholder timeout of {sample(list(earlier))}.")
+        kinds = " or ".join(sorted({DEADLINE if each in failing else "placeholder timeout" for each in earlier}))
+        text += "\n\n" + paragraph(f"{gang} starts only after the {kinds} of {sample(list(earlier))}.")
     if result.policy == "volcano":
         shares = result.usage
         if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:

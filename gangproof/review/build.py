@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import ignores_released_argument
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.lasting import lasting
+from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
@@ -123,13 +124,13 @@ def build(
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
-        verified, diagnoses = _analysed(question, placed, budget, options)
+        verified, diagnoses, losses = _analysed(question, placed, budget, options)
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
         from gangproof.systems.ray.demand import RayAnalysis
         from gangproof.systems.ray.verdicts import verify_ray
 
-        ray = RayAnalysis(question, budget.check_seconds)
+        ray, losses = RayAnalysis(question, budget.check_seconds), []
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
@@ -138,6 +139,7 @@ def build(
         cautions += [each.text for each in cluster.caveats if not each.gang]
     if checks and (options or placed.policy != verified.policy):
         cautions.append(f"the checks use {verified.policy} as configured in the input, whatever the policy and options")
+    caveats = (each for check in checks for each in check.result.caveats)
     return Review(
         subject,
         checks,
@@ -146,11 +148,7 @@ def build(
         tuple(cautions),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
-        tuple(
-            dict.fromkeys(
-                (*(each for check in checks for each in check.result.caveats), *placed.caveats, *subject.caveats)
-            )
-        ),
+        tuple(dict.fromkeys((*caveats, *placed.caveats, *subject.caveats, *losses))),
         lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
         is_own=not (options or placed.refusals) and placed.policy == verified.policy,
     )
@@ -201,16 +199,19 @@ def with_fixes(
 
 def _analysed(
     cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None
-) -> tuple[Verification, dict[str, Diagnosis]]:
-    """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
+) -> tuple[Verification, dict[str, Diagnosis], list[Caveat]]:
+    """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed.
+
+    The caveats name the gangs that start, but may then fail.
+    """
     analysis, seconds = Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
     is_own = not options and placed.policy == default_policy(cluster)
     verified = verify(cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None)
-    found = () if placed.refusals else prospects(cluster, placed.policy, time_limit=seconds, analysis=analysis).pending
-    diagnoses = {each.gang: each for each in found}
+    found = None if placed.refusals else prospects(cluster, placed.policy, time_limit=seconds, analysis=analysis)
+    diagnoses = {each.gang: each for each in found.pending} if found else {}
     if is_own:
         verified = replace(verified, results=tuple(_with_outlooks(each, diagnoses) for each in verified.results))
-    return verified, diagnoses
+    return verified, diagnoses, [each for each in found.caveats if each.subject == POD_LOSS] if found else []
 
 
 def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result:

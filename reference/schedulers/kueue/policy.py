@@ -186,7 +186,9 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
         elif each.name in placed.pending:
             why = placed.pending[each.name]
             is_quota = Reason.of(why).code is ReasonCode.QUOTA and "queue" in Reason.of(why).details
-            yield each.name, Reason.of(why) if is_quota else reworded(why, f"has quota, but no nodes: {why}")
+            admitted, size = (sum(pods.count for pods in sets) for sets in (each.admission, each.spec.pod_sets))
+            quota = f"quota for {admitted} of {size} pods" if admitted < size else "quota"
+            yield each.name, Reason.of(why) if is_quota else reworded(why, f"has {quota}, but no nodes: {why}")
 
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
