@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import bisect
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -214,7 +214,10 @@ class Admission:
             yield (head := next_head(left, settings))
             del left[head]
 
-    def _still_fits(self, head: WorkloadState, found: Nomination, gone: Iterable[WorkloadState]) -> tuple[bool, bool]:
+    def _still_fits(self, head: WorkloadState, found: Nomination, gone: Collection[WorkloadState]) -> tuple[bool, bool]:
+        is_ruled_out = not found.is_viable or any(each in gone for each in found.victims)
+        if is_ruled_out and not any(each.domains for each in found.admission):
+            return False, True  # only lost domains would give it another attempt
         with self.state.without({*gone, *found.victims}):
             return head.queue.fits(found.usage), self.state.topologies.fits(head.spec, found.admission)
 

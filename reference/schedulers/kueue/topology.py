@@ -29,6 +29,9 @@ class _Leaves:
         self.of_host: dict[str, Path] = {}
         self._nodes: dict[Path, Node] = {}
         self._eligible: dict[Constraints, list[Path]] = {}
+        self._rooms: dict[tuple[Constraints, Resources, bool], tuple[dict[Path, int], int]] = {}
+        """The last room of each kind of pod, with the length of ``_changed`` at that time."""
+        self._changed: list[Path] = []
         self.lacking: defaultdict[tuple[str, ...], list[str]] = defaultdict(list)
         """The nodes of the flavor that are in no domain, by the levels that they have no label for."""
         free = cluster.free_by_node()
@@ -46,23 +49,49 @@ class _Leaves:
                     capacity.update({PODS: 2**31, **free[node.name]})
                     self.of_node[node.name], self._nodes[path] = path, node
 
-    def room(self, pod_set: PodSet, used: Sequence[Mapping[Path, Counter[str]]]) -> dict[Path, int]:
-        """Return how many pods each leaf holds. Taints and selectors count only if the leaves are nodes."""
+    def charge(self, path: Path, amounts: Iterable[tuple[str, int]], count: int) -> None:
+        """Add ``count`` pods to a leaf."""
+        used = self.used[path]
+        for name, amount in amounts:
+            used[name] = used.get(name, 0) + amount * count
+        if self._rooms:
+            self._changed.append(path)
+
+    def room(self, pod_set: PodSet, taken: Sequence[Mapping[Path, Counter[str]]], *, if_empty: bool) -> dict[Path, int]:
+        """Return how many pods each leaf holds beside ``taken``. A search for victims changes few leaves at a time."""
+        request = [(name, amount) for name, amount in _pod(pod_set.request) if amount > 0]
+
+        def fitting(path: Path, usages: Sequence[Mapping[Path, Counter[str]]]) -> int:
+            capacity, used = self.capacity[path], [each[path] for each in usages if path in each]
+            return max(min([(capacity[name] - sum([each[name] for each in used])) // n for name, n in request]), 0)
+
+        key, others = (pod_set.constraints, pod_set.request, if_empty), [] if if_empty else [self.used]
+        if key in self._rooms:
+            room, seen = self._rooms[key]
+            stale = room.keys() & (() if if_empty else self._changed[seen:])
+        else:
+            room = dict.fromkeys(self._usable(pod_set), 0)
+            stale = set(room)
+        room.update({path: fitting(path, others) for path in stale})
+        self._rooms[key] = room, len(self._changed)
+        return room | {path: fitting(path, [*others, *taken]) for each in taken for path in each if path in room}
+
+    def _usable(self, pod_set: PodSet) -> list[Path]:
+        """Taints and selectors count only if the leaves are nodes."""
         if pod_set.constraints not in self._eligible:
             rules = with_flavors(pod_set.constraints, pod_set, [self.flavor])
             paths = (p for p, node in self._nodes.items() if self.flavor.levels[-1] != HOSTNAME or node.admits(rules))
             self._eligible[pod_set.constraints] = sorted(paths)
-        request = [(name, amount) for name, amount in _pod(pod_set).items() if amount > 0]
-        room = {}
-        for path in self._eligible[pod_set.constraints]:
-            capacity, taken = self.capacity[path], [each[path] for each in used if path in each]
-            room[path] = max(min((capacity[name] - sum(t[name] for t in taken)) // n for name, n in request), 0)
-        return room
+        return self._eligible[pod_set.constraints]
 
     def domains(self, counts: Mapping[Path, int]) -> tuple[Domain, ...]:
         """Return ``counts`` in topology order, which keeps the pods of a slice together."""
         levels = self.flavor.levels
         return tuple(Domain(tuple(zip(levels, path, strict=True)), n) for path, n in sorted(counts.items()) if n)
+
+
+_Usage = tuple[_Leaves, Path, list[tuple[str, int]], int]
+"""A leaf, with the request and the number of the pods on it."""
 
 
 class Topologies:
@@ -72,6 +101,8 @@ class Topologies:
         self._cluster, self._flavors = cluster, flavors
         self._pods = cluster.pods_by_gang()
         self._leaves: dict[str, _Leaves] = {}
+        self._usages: dict[str, tuple[Admission, list[_Usage]]] = {}
+        """The last admission of each Workload. A search for victims removes and adds it many times."""
 
     def _of(self, assignment: PodSetAssignment) -> list[_Leaves]:
         names = sorted({name for _, name in assignment.flavors if self._flavors[name].levels})
@@ -97,22 +128,28 @@ class Topologies:
         self.charge(workload, tuple(admission))
         return tuple(admission)
 
-    def _usage(self, workload: Workload, admission: Admission) -> Iterator[tuple[_Leaves, Path, Resources]]:
+    def _usage(self, workload: Workload, admission: Admission) -> list[_Usage]:
+        if (known := self._usages.get(workload.name)) and known[0] is admission:
+            return known[1]
+        found: list[_Usage] = []
         for pod_set, assignment in zip(workload.pod_sets, admission, strict=False):
             for leaves in self._of(assignment)[:1] if assignment.domains else ():
-                yield from ((leaves, _path(each), _pod(pod_set) * each.count) for each in assignment.domains)
+                pod = _pod(pod_set.request)
+                found += ((leaves, _path(each), pod, each.count) for each in assignment.domains)
+        self._usages[workload.name] = admission, found
+        return found
 
     def charge(self, workload: Workload, admission: Admission, sign: int = 1) -> None:
         """Add the domains of ``admission``, or remove them if ``sign`` is -1."""
-        for leaves, path, amounts in self._usage(workload, admission) if self._leaves else ():
-            leaves.used[path].update(amounts * sign)
+        for leaves, path, pod, count in self._usage(workload, admission) if self._leaves else ():
+            leaves.charge(path, pod, count * sign)
 
     def fits(self, workload: Workload, admission: Admission) -> bool:
         """Return whether the domains of ``admission`` still have room."""
         return all(
-            amount <= max(leaves.capacity[path][name] - leaves.used[path][name], 0)
-            for leaves, path, amounts in self._usage(workload, admission)
-            for name, amount in amounts.items()
+            amount * count <= max(leaves.capacity[path][name] - leaves.used[path][name], 0)
+            for leaves, path, pod, count in self._usage(workload, admission)
+            for name, amount in pod
         )
 
     def covers(self, assignment: PodSetAssignment) -> bool:
@@ -131,32 +168,33 @@ class Topologies:
                 return Reason(text, ReasonCode.REJECTED, pod_set=group[0].name)
             for leaves in found:
                 own = assumed.setdefault(leaves, defaultdict(Counter))
-                placed = _place_group(leaves, sized, [own] if if_empty else [own, leaves.used])
+                placed = _place_group(leaves, sized, own, if_empty=if_empty)
                 if isinstance(placed, Reason):
                     return placed
                 for pod_set, counts in placed.items():
                     result[pod_set.name] = replace(result[pod_set.name], domains=leaves.domains(counts))
                     for path, count in counts.items():
-                        own[path].update(_pod(pod_set) * count)
+                        own[path].update(_pods(pod_set, count))
         return tuple(result.values())
 
 
 def _place_group(
-    leaves: _Leaves, group: list[PodSet], used: list[Mapping[Path, Counter[str]]]
+    leaves: _Leaves, group: list[PodSet], own: Mapping[Path, Counter[str]], *, if_empty: bool
 ) -> dict[PodSet, dict[Path, int]] | Reason:
     """Place a pod set, or workers with their leader in the tightest domain that holds both."""
     group = sorted(group, key=lambda each: -each.count)
-    workers = _Search(leaves.flavor, group[0], leaves.room(group[0], used))
+    workers = _Search(leaves.flavor, group[0], leaves.room(group[0], [own], if_empty=if_empty))
     if len(group) == 1:
         return {group[0]: counts} if (counts := workers.place()) else workers.reason(leaves)
     for domain in workers.candidates():
         for order in (group, group[::-1]):
             placed: dict[PodSet, dict[Path, int]] = {}
-            taken = list(used)
+            taken = [own]
             for each in order:
-                room = {path: n for path, n in leaves.room(each, taken).items() if path[: len(domain)] == domain}
+                every = leaves.room(each, taken, if_empty=if_empty)
+                room = {path: n for path, n in every.items() if path[: len(domain)] == domain}
                 placed[each] = _Search(leaves.flavor, each, room).place()
-                taken.append({path: Counter(_pod(each) * n) for path, n in placed[each].items()})
+                taken.append({path: _pods(each, n) for path, n in placed[each].items()})
             if all(placed.values()):
                 return placed
     names = " and ".join(each.name for each in group)
@@ -241,8 +279,12 @@ class _Search:
         return Reason(text, code, needed=count, available=most, **details)
 
 
-def _pod(pod_set: PodSet) -> Resources:
-    return pod_set.request + Resources({PODS: 1})
+def _pod(request: Resources) -> list[tuple[str, int]]:
+    return list({**request, PODS: request.amount(PODS) + 1}.items())
+
+
+def _pods(pod_set: PodSet, count: int) -> Counter[str]:
+    return Counter({name: amount * count for name, amount in _pod(pod_set.request)})
 
 
 def _path(domain: Domain) -> Path:
