@@ -51,8 +51,8 @@ class Model:
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
         """Called before the scheduler runs. It may raise an exception to stop a search."""
-        self.may_return: Callable[[str], bool] = lambda workload: False
-        """Whether a workload may be evicted, and then compete for nodes that it does not hold."""
+        self.evictable: Callable[[], Collection[str]] = frozenset
+        """Returns the bound pods that may be evicted, and then compete for nodes that they do not hold."""
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}

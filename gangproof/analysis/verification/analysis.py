@@ -47,10 +47,11 @@ class Analysis:
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
-        self.model.may_return = lambda name: self.rules is not None and self.victims.is_displaced(name)
+        self.model.evictable = lambda: self.victims.evictable if self.rules else ()
         self.forecast = Forecast(self)
         self._races: dict[Rules, Races] = {}
         self._suspects: Suspects | None = None
+        self._crowded_out: list[str] | None = None
         self._alone: dict[str, State] = {}
         self._present: State | None = None
         self._contradictions: tuple[Caveat, ...] | None = None
@@ -174,6 +175,12 @@ class Analysis:
         """What evictions may do to the workloads. It needs ``rules``."""
         assert self.rules is not None
         return Victims(self.model, self.rules)
+
+    def crowded_out(self, budget: Budget) -> list[str]:
+        """Return the gangs that counting clears only while the services keep their nodes."""
+        if self._crowded_out is None and self.rules and self.eviction_gap:
+            self._crowded_out = self.victims.crowded_out({each.victim for each in self.present(budget).evictions})
+        return self._crowded_out or []
 
     @cached_property
     def spare_cycles(self) -> int:

@@ -28,6 +28,7 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
+from reference.cluster.edits import without_foreign
 from reference.framework.neighbourhood import Neighbourhood, selects
 
 UNLIMITED: Final = 2**40
@@ -71,19 +72,30 @@ class Claim:
 
 
 class Room:
-    """The nodes and quotas of a snapshot. Unless ``busy``, only the services still run."""
+    """The nodes and quotas of a snapshot. Unless ``busy``, only the services still run.
 
-    def __init__(self, inventory: Inventory, *, busy: bool = False) -> None:
+    The pods of the ``moving`` services count as if they were on any node that they can use.
+    """
+
+    def __init__(self, inventory: Inventory, *, busy: bool = False, moving: Collection[str] = ()) -> None:
         cluster = inventory.cluster
         self.inventory, self._busy, self.quotas = inventory, busy, Quotas(cluster)
-        self._fixed = cluster.running if busy else tuple(p for n in inventory.staying for p in inventory.pods[n])
+        staying = (name for name in inventory.staying if name not in moving)
+        self._fixed = cluster.running if busy else tuple(pod for name in staying for pod in inventory.pods[name])
+        self._moving = [
+            TaskGroup(pod.name, 1, pod.resources.without_pods(), pod.constraints, neighbours=pod.neighbours)
+            for name in moving
+            for pod in inventory.pods_of(name)
+        ]
         self._used = self.quotas.usage(self._fixed)
         self.overrun = self.quotas.overrun()
         self._has_gates = any(q.max_applications or any(n.applications for n in q.limits) for q in cluster.queues)
-        free = replace(cluster, running=self._fixed).free_by_node()
+        fixed = without_foreign(cluster, {each.name for each in self._moving}) if moving else cluster
+        free = replace(fixed, running=self._fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
         competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
         competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
+        competing += [each.neighbours for each in self._moving]
         self._competing_terms = {term for each in competing for term in each.anti_affinity}
         self._shapes: dict[tuple[Resources, Constraints, InterPodConstraints | None], Shape] = {}
         self._eligible: dict[Constraints, frozenset[str]] = {}
@@ -111,7 +123,8 @@ class Room:
     @cached_property
     def _coming(self) -> list[Claim]:
         """The services that may start before any gang, and then keep all their pods."""
-        return [] if self._busy else [self.claim(name) for name in self.inventory.coming]
+        moving = [Claim("", [], (), (), [(self._shape(each), 1) for each in self._moving])] if self._moving else []
+        return [] if self._busy else [*map(self.claim, self.inventory.coming), *moving]
 
     def left_of(self, quota: Quota) -> dict[str, int]:
         """Return the part of a maximum that the fixed pods leave."""
@@ -298,7 +311,8 @@ class Room:
     def _sizes_near(self, constraints: Constraints) -> set[Resources]:
         """Return the size of each pod that is not fixed, and is or can be on a node that these constraints allow."""
         nodes, fixed = self.eligible(constraints), {pod.name for pod in self._fixed}
-        asked = {(g.constraints, g.pod_resource) for app in self.inventory.left.values() for g in app.task_groups}
+        groups = (group for app in self.inventory.left.values() for group in app.task_groups)
+        asked = {(group.constraints, group.pod_resource) for group in (*groups, *self._moving)}
         sizes = {size for own, size in asked if not self.eligible(own).isdisjoint(nodes)}
         return sizes.union(
             p.resources for p in self.inventory.cluster.running if p.node in nodes and p.name not in fixed

@@ -13,6 +13,7 @@ from gangproof.analysis.verification.inventory import listed, may_stay
 from gangproof.analysis.verification.parts import Part, isolated, split
 from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, NOT_SUBMITTED, TOO_LARGE, Order, Runs
+from gangproof.analysis.verification.victims import crowding
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.dynamics import State
 
@@ -52,8 +53,8 @@ class Outcomes:
                 waiting.append(name)
         if waiting and (rest := runs.rest(state)):
             found = self.delayed if rest.harmless else self.doubtful if rest.optional else self.bad
-            for name in waiting:
-                found.setdefault(name, state)
+            new = [name for name in waiting if name not in found]
+            found.update(dict.fromkeys(runs.stuck_after_arrivals(state, new) if found is self.bad else new, state))
         return waiting
 
     def follow(self, runs: Runs, states: Iterable[State], names: Collection[str]) -> None:
@@ -137,6 +138,7 @@ class Forecast:
         """Search for these gangs as far as the budget allows."""
         names = [name for name in names if name not in self.proved and name not in self.limits]
         unproved: set[str] = set()
+        self.endangered.update(dict.fromkeys(self._analysis.crowded_out(budget), crowding("it needs")))
         try:
             todo = set(self.sample(names, budget))
             parts = [part for part in split(self._model, self._analysis.start) if part.gangs & todo] if todo else []

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import cached_property
 
 from gangproof.analysis.verification.results import Violation
 from reference.cluster import Application, Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
@@ -128,14 +129,25 @@ class Inventory:
             is_member = is_member and gang is not None
         return pod.application if is_member else f"pod {pod.name}"
 
+    @cached_property
+    def outside(self) -> dict[str, list[RunningPod]]:
+        """The pods outside the queues, each as its own owner."""
+        return {f"pod {pod.name}": [pod] for pod in self.cluster.foreign}
+
+    def pods_of(self, owner: str) -> Sequence[RunningPod]:
+        """Return the bound pods of an owner, inside or outside the queues."""
+        return (self.pods if owner in self.pods or owner in self.gangs else self.outside).get(owner, [])
+
     def definition(self, owner: str) -> Application:
         """Return the gang of this name, or else the pods of the owner as they return after an eviction."""
         if owner in self.gangs:
             return self.gangs[owner].definition
-        kinds = dict.fromkeys((pod.resources, pod.constraints) for pod in self.pods[owner])
+        pods = self.pods_of(owner)
+        kinds = dict.fromkeys((pod.resources, pod.constraints) for pod in pods)
         groups = tuple(TaskGroup(str(i), 1, *kind) for i, kind in enumerate(kinds))
-        first = max(self.pods[owner], key=lambda pod: pod.priority)
-        return Application(owner, first.queue, groups, priority=first.priority, user=first.user, is_gang=False)
+        first = max(pods, key=lambda pod: pod.priority)
+        queue = first.queue or next(each.name for each in self.cluster.queues.leaves())
+        return Application(owner, queue, groups, priority=first.priority, user=first.user, is_gang=False)
 
     def without(self, names: Iterable[str]) -> Cluster:
         """Return the cluster without these owners and gangs."""

@@ -8,7 +8,7 @@ from collections.abc import Collection, Hashable, Iterable
 from dataclasses import dataclass, field, replace
 
 from gangproof.analysis.verification.quotas import Quota, Quotas
-from reference.cluster import Constraints, InterPodConstraints, Resources
+from reference.cluster import Constraints, InterPodConstraints, Resources, RunningPod
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State
 
@@ -41,11 +41,16 @@ def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part
             parts = _merged(parts, Part({gang.name for gang in waiting}, {name}, places))
         else:
             running.append(name)
-    for name in running if parts else ():
-        if model.may_return(name):
-            others = state.members[name][1]
-            kinds = (*_kinds(members[name]), *((pod.resources, pod.constraints, pod.neighbours) for pod in others))
+    evictable = model.evictable() if parts else ()
+    for name in running if evictable else ():
+        if any(pod.name in evictable for pod in state.pods_of(name)):
+            kinds = (*_kinds(members[name]), *map(_kind, state.members[name][1]))
             parts = _merged(parts, Part(set(), {name}, footprints.held(name, members[name]) | footprints.wanted(kinds)))
+    outside: dict[_Kind, set[Hashable]] = {}
+    for pod in (pod for pod in state.base.foreign if pod.name in evictable and not pod.is_pinned):
+        outside.setdefault(_kind(pod), set()).add(pod.node)
+    for kind, nodes in outside.items():
+        parts = _merged(parts, Part(set(), set(), nodes | footprints.wanted([kind])))
     for name in running:
         places = footprints.held(name, members[name])
         for part in parts:
@@ -63,6 +68,10 @@ def _merged(parts: list[Part], new: Part) -> list[Part]:
         touching[0].workloads |= each.workloads
         touching[0].places |= each.places
     return [each for each in parts if not any(each is other for other in touching[1:])]
+
+
+def _kind(pod: RunningPod) -> _Kind:
+    return pod.resources, pod.constraints, pod.neighbours
 
 
 def _kinds(gangs: Iterable[Gang]) -> list[_Kind]:

@@ -16,6 +16,7 @@ from gangproof.analysis.verification.parts import isolated, split
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs, cause_of, without_arrivals
+from gangproof.analysis.verification.victims import crowding
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, State
@@ -69,6 +70,9 @@ class Progress:
         for name, state in (doubtful := outcomes.doubtful | forecast.outcomes.doubtful).items():
             text = f"{name} starts only if {condition(self._runs, state)}"
             return Result(question, Verdict.UNKNOWN, text, doubtful=tuple(sorted(doubtful)))
+        if not is_complete and (crowded := analysis.crowded_out(self._budget)):
+            self._budget.check()
+            return Result(question, Verdict.UNKNOWN, crowding(listed(crowded, "needs", "need")))
         if is_complete and not self._is_covered:
             return replace(holds, summary=EVERY_ORDER)
         is_proved = is_complete and all(name in forecast.proved or name in forecast.outcomes.good for name in names)
@@ -76,9 +80,10 @@ class Progress:
 
     def _search(self, outcomes: Outcomes, names: Sequence[str]) -> bool:
         """Record all runs, or those up to the first bad one. Return whether the budget was enough."""
-        if self._is_covered:
+        needed = [*(() if self._is_covered else self._suspects.gangs), *self._analysis.crowded_out(self._budget)]
+        if self._is_covered and not needed:
             return True
-        for runs, states, own in self._all_runs(self._suspects.gangs or names, is_needed=bool(self._suspects.gangs)):
+        for runs, states, own in self._all_runs(needed or names, is_needed=bool(needed)):
             for state in states:
                 outcomes.add(runs, without_arrivals(state), [name for name in names if name in own])
                 if outcomes.bad:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.inventory import listed, may_stay, violation
+from gangproof.analysis.verification.inventory import listed, may_stay, needs_peers, violation
 from gangproof.analysis.verification.results import Question, Result, Verdict
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs
@@ -126,6 +126,9 @@ def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: s
     if result.verdict is not Verdict.HOLDS:
         return
     yield from rules.assumptions(question)
+    loose = (n for n, gang in now.gangs.items() if not gang.definition.is_gang and needs_peers(gang))
+    if question is Question.BELOW_MINIMUM and (names := [name for name in loose if name in rules.displaced]):
+        yield Caveat("no minimum", f"{listed(names, 'declares', 'declare')} no minimum, and may lose needed pods")
     rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
     unclear = [name for name in (*now.running, *sorted(rivals)) if _looks_long_running(rules, name)]
     if unclear and not result.by_design and now.waiting.keys() & rules.contended:

@@ -40,6 +40,7 @@ class Rules:
     is_atomic = True
     """Whether it binds a gang's minimum all at once."""
     picks_victims_at_random = False
+    evicts_outside_queues = False
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory
@@ -158,24 +159,34 @@ class Rules:
         """Yield the work that may evict, each with the waiting gang that starts the chain."""
         if self.evicts():
             yield from ((name, app) for name, app in self.inventory.left.items() if name in self.contended)
-            yield from ((first, self.inventory.definition(name)) for name, first in self.displaced.items())
+            yield from self._chains[1]
+
+    @property
+    def displaced(self) -> Collection[str]:
+        """The owners of bound pods that may be evicted."""
+        return self._chains[0]
 
     @cached_property
-    def displaced(self) -> dict[str, str]:
-        """The owners of bound pods that may be evicted, each with a waiting gang that starts the chain."""
-        now, found, seen = self.inventory, dict[str, str](), set[Hashable]()
+    def _chains(self) -> tuple[set[str], list[tuple[str, Application]]]:
+        """Return ``displaced``, and one owner of each kind among them with a waiting gang that starts its chain."""
+        now, found, seen = self.inventory, set[str](), set[Hashable]()
         todo = deque((name, app) for name, app in now.left.items() if self.evicts() and name in self.contended)
-        others = list(now.pods)
+        others, returning = [*now.pods, *(now.outside if todo and self.evicts_outside_queues else ())], []
         while todo:
             first, app = todo.popleft()
             pods = frozenset((group.pod_resource, group.constraints) for group in app.task_groups)
             if (key := (app.queue, app.user, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
                 seen.add(key)
+                returning += [(first, app)] * (app.name in found)
                 new = [name for name in others if self.may_displace(app, name) and self._may_meet(app, name)]
-                found.update(dict.fromkeys(new, first))
+                found.update(new)
                 todo += ((first, now.definition(name)) for name in new)
                 others = [name for name in others if name not in found] if new else others
-        return found
+        return found, returning
+
+    def moving(self) -> set[str]:
+        """Return the running services that may be evicted, and then return to other nodes."""
+        return {name for name in self.inventory.staying if name in self.displaced}
 
     def _is_threat(self, app: Application, victim: str) -> bool:
         return self.threatens(app, victim) and self._may_meet(app, victim)
@@ -191,7 +202,7 @@ class Rules:
         if set(room.quotas.of(app.queue, app.user)) & set(room.quotas.of(preemptor.queue, preemptor.user)):
             return True
         wanted = [room.eligible(group.constraints) for group in preemptor.task_groups]
-        held = [{pod.node for pod in now.pods.get(victim, ())}]
+        held = [{pod.node for pod in now.pods_of(victim)}]
         held += [set(room.eligible(group.constraints)) for group in app.task_groups if victim in now.left]
         return any(not own.isdisjoint(other) for own in wanted for other in held)
 
@@ -204,7 +215,7 @@ class Rules:
         """Return the priorities of a gang and of its pods."""
         app = self.inventory.definition(name)
         own = (group.priority for group in app.task_groups if group.priority is not None)
-        return [app.priority, *own, *(pod.priority for pod in self.inventory.pods.get(name, ()))]
+        return [app.priority, *own, *(pod.priority for pod in self.inventory.pods_of(name))]
 
 
 def full_size(app: Application) -> Resources:

@@ -177,6 +177,16 @@ class Runs:
             for state in self.play(self.step(state, due[0])):  # noqa: B020  # the run goes on from its last state
                 yield state, fired
 
+    def stuck_after_arrivals(self, state: State, names: list[str]) -> list[str]:
+        """Return those of the gangs that still do not start if the work that a run has left out arrives after it."""
+        late = [name for name, why in state.failed.items() if why is NOT_SUBMITTED]
+        if not late or not names:
+            return names
+        absent = {name: own for name, own in self.model.unsubmitted().absent.items() if own[0].name in late}
+        failed = {name: why for name, why in state.failed.items() if why is not NOT_SUBMITTED}
+        *_, last = self.play(self.submit(replace(state, absent=absent, failed=failed), late))
+        return [name for name in names if not last.has_started(name)]
+
     def is_small(self, state: State, focus: Collection[str]) -> bool:
         """Return whether every order of these workloads' events can be tried."""
         acting = [n for n in focus if n in state.absent or (n in state.members and self._can_act(state, n))]

@@ -71,7 +71,7 @@ def below_minimum(analysis: Analysis, budget: Budget, between_requests: Iterable
         if not rules.is_atomic and not rules.has_timer(n) and (n in rules.contended or gangs[n].uncreated)
     ]
     if not singly and not rules.evicts():
-        text = "this configuration never preempts a pod"
+        text = "this configuration never evicts a part of a gang"
         return Result(
             question,
             Verdict.HOLDS,

@@ -7,7 +7,7 @@ other work has finished. It gets that room back if its pods are equal and placed
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from functools import cache, cached_property
 
 from gangproof.analysis.verification.bounds import Room, slots_in
@@ -20,6 +20,11 @@ from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.dynamics.workloads import SPARK
 from reference.framework.neighbourhood import selects
+
+
+def crowding(need: str) -> str:
+    """Say why the gangs in ``Victims.crowded_out`` are not sure to start."""
+    return f"evicted services may return to the nodes that {need}, in an order that was not tried"
 
 
 class Victims:
@@ -65,13 +70,25 @@ class Victims:
                     return True
         return False
 
-    def is_displaced(self, name: str) -> bool:
-        """Return whether a bound pod of a workload may be evicted."""
-        return any(pod.name in self._displaced for pod in self._state.pods_of(name))
+    def crowded_out(self, evicted: Collection[str]) -> list[str]:
+        """Return the waiting gangs that may find no room after evicted services have returned to other nodes.
+
+        Of the many pods outside the queues, only those count that are ``evicted`` at once.
+        """
+        now = self._now
+        outside = {name for name, (pod,) in now.outside.items() if pod.name in evicted} if evicted else set()
+        if not (moving := self._rules.moving() | outside):
+            return []
+        room, pods = Room(now, moving=moving), [pod for name in moving for pod in now.pods_of(name)]
+        nodes = {node for each in {pod.constraints for pod in pods} for node in room.eligible(each)}
+        claims = map(room.claim, now.waiting)
+        near = [c for c in claims if any(not nodes.isdisjoint(room.eligible(s.constraints)) for s, _ in c.asks)]
+        return sorted(room.short_of_nodes(near))
 
     @cached_property
-    def _displaced(self) -> set[str]:
-        return {pod.name for owner in self._rules.displaced for pod in self._now.pods[owner]}
+    def evictable(self) -> set[str]:
+        """The bound pods that may be evicted."""
+        return {pod.name for owner in self._rules.displaced for pod in self._now.pods_of(owner)}
 
     def _is_divisible(self, name: str) -> bool:
         workload, (gangs, others) = self._model.workloads[name], self._state.members[name]

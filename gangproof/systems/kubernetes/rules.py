@@ -19,6 +19,8 @@ from reference.framework.neighbourhood import selects
 class KubernetesRules(Rules):
     """kube-scheduler evicts single pods of a lower priority, unless their group has ``disruptionMode: all``."""
 
+    evicts_outside_queues = True
+
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
         settings = inventory.cluster.settings.kubernetes or KubernetesSettings()
@@ -80,7 +82,7 @@ class KubernetesRules(Rules):
         return preemptor.can_preempt and preemptor.priority > self._divisible.get(victim, preemptor.priority)
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
-        return preemptor.can_preempt and preemptor.priority > self.inventory.pods[owner][0].priority
+        return preemptor.can_preempt and preemptor.priority > self.inventory.pods_of(owner)[0].priority
 
     def is_divisible(self, name: str) -> bool:
         return name in self._divisible and super().is_divisible(name)

@@ -18,13 +18,14 @@ from reference.cluster import Application, Caveat, Resources, RunningPod
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.edits import leaves, stays
 from reference.cluster.flavor_quota import charge_admitted, quota_tree, usage_of
-from reference.cluster.settings.kueue import PreemptionPolicy
+from reference.cluster.settings.kueue import PreemptionPolicy, QueueSpec
 
 
 class KueueRules(Rules):
     """Kueue evicts whole Workloads. kube-scheduler binds single pods, and evicts those of a lower pod priority."""
 
     is_atomic = False
+    evicts_outside_queues = True
 
     @cached_property
     def contest(self) -> Contest:
@@ -78,11 +79,8 @@ class KueueRules(Rules):
         now, contest = self.inventory, self.contest
         if not now.waiting:
             return None
-        queues = [q.spec for root in contest.crowded for q in root.walk()] if contest.settings.preempts else []
-        reclaims = any(each.reclaim_within_cohort is not PreemptionPolicy.NEVER for each in queues)
-        if reclaims and contest.settings.fair_sharing:
+        if self._reclaims and contest.settings.fair_sharing:
             return Caveat("preemption loops", "preemption under fair sharing was tried in sample runs only")
-        preempts = reclaims or any(each.within_cluster_queue is not PreemptionPolicy.NEVER for each in queues)
         pods = (*now.cluster.running, *now.cluster.foreign)
         staying = [
             p.priority
@@ -91,9 +89,25 @@ class KueueRules(Rules):
         ]
         staying += [min(self._pod_priorities(name)) for name in now.services if name in now.gangs]
         highest = max(max(self._pod_priorities(name)) for name in contest.entries)
-        if (preempts and now.services & contest.workloads.keys()) or min(staying, default=highest) < highest:
+        if (self._preempts and now.services & contest.workloads.keys()) or min(staying, default=highest) < highest:
             return Caveat("evictions", "the return of evicted services was tried in sample runs only")
         return None
+
+    def moving(self) -> set[str]:
+        return super().moving() | (self.contest.workloads.keys() & self.inventory.staying if self._preempts else set())
+
+    @cached_property
+    def _preempting(self) -> list[QueueSpec]:
+        contest = self.contest
+        return [queue.spec for root in contest.crowded for queue in root.walk()] if contest.settings.preempts else []
+
+    @property
+    def _reclaims(self) -> bool:
+        return any(each.reclaim_within_cohort is not PreemptionPolicy.NEVER for each in self._preempting)
+
+    @property
+    def _preempts(self) -> bool:
+        return self._reclaims or any(q.within_cluster_queue is not PreemptionPolicy.NEVER for q in self._preempting)
 
     @cached_property
     def contended(self) -> set[str]:

@@ -69,16 +69,23 @@ class VolcanoRules(Rules):
             stored.roles if stored else ()
         )
         named = [roles[group.name] for group in app.task_groups if roles[group.name]]
+        actions = {"backfill" if group.min_resource.is_zero() else "allocate" for group in app.task_groups}
         return (
-            "allocate" in self._actions
-            and not self.may_reserve(app.name)
+            len(actions) == 1
+            and actions.issubset(self._actions)
+            and not self._pipelines_first
             and len(set(named)) == len(named)  # the predicate error cache confuses unequal pods of one role
-            and not any(group.min_resource.is_zero() for group in app.task_groups)
             and queues[self._queue(app.name)].is_open
             and not app.all_topology
         )
 
     def may_reserve(self, name: str) -> bool:
+        """backfill keeps the nodes of a job that is not ready until the session ends."""
+        app = self.inventory.left[name]
+        return self._pipelines_first or (app.members > 1 and any(g.min_resource.is_zero() for g in app.task_groups))
+
+    @cached_property
+    def _pipelines_first(self) -> bool:
         """Before allocate, an evicting action can pipeline a job in every session, beside pods that never leave."""
         first = next((each for each in self._actions if each in ("allocate", "preempt", "reclaim")), "allocate")
         return first != "allocate" and bool(self.inventory.holders or self.inventory.services)

@@ -313,7 +313,7 @@ class Sessions:
             stuck = {job.name for job in after if not job.has_started or job.name in looping}
             stuck -= {job.name for job in self.first_jobs() if job.has_started}
             self.stuck |= stuck
-            self.found |= {START} if stuck else set()
+            self.found |= {START} if stuck and not coming else set()  # a later arrival may evict what blocks it
             holders = [job for job in after if job.pods and not job.runs]
             for job in holders if holders[1:] else ():
                 staying = (j for j in after if j is job or (j.pods and j.name in services(self.cluster)))

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from small_clusters import TAINT, bound_pod
 
+from gangproof.analysis.diagnosis import prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
@@ -26,6 +27,7 @@ from reference.cluster import (
     Resources,
     RunningPod,
     TaskGroup,
+    total,
 )
 from reference.cluster.controller import Controller, Needs
 from reference.cluster.node import Toleration
@@ -131,6 +133,54 @@ def test_an_evicted_service_may_take_the_nodes_that_a_gang_waits_for() -> None:
     waiting = [gang(1, 3, priority=9), gang(2, 2, pool="y", priority=6, can_preempt=False)]
     found = in_pools(cluster("kubernetes", [3, 2, 2], *running, *waiting), "xyy")
     assert verdicts(with_pods(found, {"g0": [0], "g1": [1], "g2": [2]}, "g0"))[3] == "V"
+
+
+def outside_queues(found: Cluster, name: str) -> Cluster:
+    """Make the pods of a gang those of a Deployment that no queue manages."""
+    own = [replace(pod, queue="", application="", task_group="") for pod in found.running if pod.application == name]
+    nodes = (replace(n, occupied=total(pod.resources for pod in own if pod.node == n.name)) for n in found.nodes)
+    return replace(
+        found,
+        nodes=tuple(nodes),
+        running=tuple(pod for pod in found.running if pod.application != name),
+        foreign=tuple(own),
+        statuses=tuple(each for each in found.statuses if each.name != name),
+    )
+
+
+def test_an_evicted_service_outside_the_queues_breaks_a_gang_elsewhere() -> None:
+    gangs = [gang(2, 2, pool="y"), gang(1, 2, priority=5), gang(1, 2, pool="x", priority=9)]
+    found = with_pods(in_pools(cluster("kubernetes", [2, 2, 2], *gangs), "xyy"), {"g0": [1, 2], "g1": [0]}, "g1")
+    assert verdicts(outside_queues(found, "g1"))[1] == "V"
+
+
+@pytest.mark.parametrize("is_outside", [False, True])
+@pytest.mark.parametrize(("bystanders", "verdict"), [(0, "V"), (15, "U")])
+def test_no_gang_is_cleared_that_an_evicted_service_may_crowd_out(is_outside, bystanders, verdict) -> None:
+    """The service finds no room until batch work ends, and then takes the node that is free first."""
+    crowd = 700 if bystanders else 1
+    running = [gang(1, 2, priority=5), gang(1, 3, priority=20), gang(1, 2, priority=20), gang(crowd, pool="z")]
+    waiting = [gang(1, 4, pool="x", priority=9), gang(1, 3, pool="y"), gang(1, pool="y")]
+    small = [gang(1, pool="y", priority=20)] * bystanders
+    found = cluster("kubernetes", [4, 3, 2, 700, *[1] * bystanders], *running, *waiting, *small)
+    nodes = {"g0": [0], "g1": [1], "g2": [2], "g3": [3] * crowd} | {f"g{7 + i}": [4 + i] for i in range(bystanders)}
+    found = with_pods(in_pools(found, "xyyz" + "y" * bystanders), nodes, "g0")
+    found = outside_queues(found, "g0") if is_outside else found
+    assert verdicts(found)[3] == verdict
+    outlooks = {each.gang: each.outlook.value for each in prospects(found, "kubernetes").pending}
+    assert outlooks == {"g5": "unknown", "g6": "wait"}
+
+
+def test_a_gang_starts_if_another_one_evicts_what_blocks_it() -> None:
+    gangs = [gang(1, 3, priority=5), gang(2, 4, priority=9), gang(2, 4)]
+    found = with_pods(cluster("kubernetes", [4, 4, 3], *gangs), {"g0": [0]}, "g0")
+    assert verdicts(found)[3] == "H"
+
+
+def test_counting_clears_a_volcano_job_without_requests_beside_any_services() -> None:
+    found = cluster("volcano", [20], gang(2, 0), *[gang(1)] * 15)
+    statuses = (GangStatus(each, GangState.WAITING, 1, lifetime=Lifetime.SERVICE) for each in found.applications[1:])
+    assert verdicts(replace(found, statuses=tuple(statuses))) == "HHHH"
 
 
 @pytest.mark.parametrize(("cores", "is_proved"), [(4, False), (6, True)])
