@@ -1,12 +1,14 @@
 """Compiles the methods of our dataclasses on first use.
 
 Before Python 3.13, ``dataclass`` calls ``exec`` once for each of up to six methods, and a run uses few of them.
+This replaces a private function, so it applies only to Python 3.11 and 3.12, which get nothing but security fixes.
 """
 
 from __future__ import annotations
 
 import dataclasses
 import functools
+import sys
 from collections.abc import Callable
 from types import FunctionType, MethodType
 from typing import Any
@@ -16,7 +18,7 @@ _PACKAGES = ("gangproof.", "model.", "reference.", "solver_placement.")
 
 def install() -> None:
     """Affect the modules that are imported next. Only the command line calls this, in a process of its own."""
-    if create := vars(dataclasses).get("_create_fn"):
+    if sys.version_info < (3, 13) and (create := vars(dataclasses).get("_create_fn")):
         vars(dataclasses)["_create_fn"] = functools.partial(_method, create)
 
 

@@ -110,9 +110,9 @@ def _fragmentation(
     fragmentation = Fragmentation(pod_classes(groups.values()), gpu)
     idle = 0
     for node in cluster.nodes:
-        devices = _devices(node, gpu, asked.get(node.name, []))
-        idle += sum(devices)
-        fragmentation.update(node, node.available - node.counted(total(held.get(node.name, ()))), devices)
+        if any(devices := _devices(node, gpu, asked.get(node.name, []))):
+            idle += sum(devices)
+            fragmentation.update(node, node.available - node.counted(total(held.get(node.name, ()))), devices)
     return (Fraction(fragmentation.sum, fragmentation.pods) if fragmentation.pods else None), idle
 
 

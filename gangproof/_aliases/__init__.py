@@ -64,6 +64,8 @@ def _missing(module: ModuleType, name: str, homes: Mapping[str, str] = MappingPr
     """Resolve a name that one of our modules does not define."""
     if home := homes.get(name):
         return import_module(home) if home.endswith(f".{name}") else getattr(import_module(home), name)
+    if name == "__path__":  # every `from ... import` asks for it
+        raise AttributeError(name)
     old, caller = f"{module.__name__}.{name}", sys._getframe(1)
     moved = {} if name.startswith("__") else table().get(module.__name__, {})
     current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)

@@ -96,8 +96,9 @@ class Arrivals:
         copies = []
         for position, (name, model) in enumerate(names.items(), len(self.cluster.statuses)):
             old = self.shapes[model]
-            gang = replace(self.as_submitted(old), name=name, submitted=position, created=0, application_id="")
-            gang = replace(gang, task_groups=tuple(_marked(g, name.removeprefix(model)) for g in gang.task_groups))
+            gang = self.as_submitted(old)
+            groups = tuple(_marked(g, name.removeprefix(model)) for g in gang.task_groups)
+            gang = replace(gang, name=name, task_groups=groups, submitted=position, created=0, application_id="")
             fresh = {"state": GangState.WAITING, "succeeded": 0, "holds_quota": False, "message": ""}
             copies.append(replace(old, definition=gang, minimum=required_pods(gang), **fresh))  # type: ignore[arg-type]
         own = (replace(c, gang=name) for name, model in names.items() for c in self.cluster.caveats if c.gang == model)

@@ -47,7 +47,7 @@ class Holders:
         self._state = state
         self._owners = {pod.name: name for name in state.members for pod in state.pods_of(name)}
         self._ranked = functools.cache(self._rank)
-        self._nodes = functools.cache(self._admitting)
+        self._nodes, self._loads = functools.cache(self._admitting), functools.cache(self._load)
 
     def of(self, gang: Gang, reason: Reason) -> list[Holder]:
         """Return the other workloads that hold the resource in ``reason``, largest first."""
@@ -61,13 +61,9 @@ class Holders:
             return []
         elif not self._state.base.queues.find(queue):
             queue = app.queue
-        asked = (
-            app.placeholder_ask
-            if any(app.placeholder_ask.values())
-            else app.task_groups[0].pod_resource
-            if app.task_groups
-            else {}
-        )
+        asked = app.placeholder_ask
+        if not any(asked.values()) and app.task_groups:
+            asked = app.task_groups[0].pod_resource
         if resource not in asked:
             resource = PODS if reason.code is ReasonCode.MAX_APPLICATIONS else self._scarcest(dict(asked), constraints)
         user = app.user if reason.code is ReasonCode.USER_LIMIT and "user" in reason.details else None
@@ -77,13 +73,16 @@ class Holders:
         return frozenset(n.name for n in self._state.base.nodes if not constraints or any(map(n.admits, constraints)))
 
     def _scarcest(self, asked: dict[str, int], constraints: frozenset[Constraints]) -> str:
-        nodes = [node for node in self._state.base.nodes if node.name in self._nodes(constraints)]
-
         def pressure(name: str) -> Fraction:
-            used = sum(each.amount for each in self._ranked(name, "", None, constraints))
-            return Fraction(used + asked[name], max(sum(node.capacity.amount(name) for node in nodes), 1))
+            used, capacity = self._loads(name, constraints)
+            return Fraction(used + asked[name], max(capacity, 1))
 
         return max((name for name in asked if name != PODS and asked[name]), key=pressure, default=PODS)
+
+    def _load(self, resource: str, constraints: frozenset[Constraints]) -> tuple[int, int]:
+        names, used = self._nodes(constraints), self._ranked(resource, "", None, constraints)
+        nodes = (node for node in self._state.base.nodes if node.name in names)
+        return sum(each.amount for each in used), sum(node.capacity.amount(resource) for node in nodes)
 
     def _rank(self, resource: str, queue: str, user: User | None, constraints: frozenset[Constraints]) -> list[Holder]:
         state, amounts, nodes = self._state, Counter[str](), self._nodes(constraints)

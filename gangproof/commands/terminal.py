@@ -8,6 +8,7 @@ import signal
 import sys
 import time
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from types import FrameType, TracebackType
 from typing import TYPE_CHECKING, Any
 
@@ -96,7 +97,15 @@ def print_answer(result: object, shown: str | None = None) -> None:
     """Print the JSON of a result. If standard output is not UTF-8, escape everything but ASCII."""
     answer = to_json(result, property=shown)
     utf8 = codecs.lookup(sys.stdout.encoding or "utf-8").name == "utf-8"
-    click.echo(json.dumps(answer, indent=2, ensure_ascii=not utf8))
+    click.echo(_indented(answer, ensure_ascii=not utf8))
+
+
+def _indented(answer: object, *, ensure_ascii: bool) -> str:
+    """msgspec indents several times faster. Only the large answers about clusters gain more than its import takes."""
+    if msgspec := sys.modules.get("msgspec"):
+        with suppress(msgspec.DecodeError, UnicodeError):  # such as a file name that is not valid UTF-8
+            return str(msgspec.json.format(json.dumps(answer, ensure_ascii=ensure_ascii), indent=2))
+    return json.dumps(answer, indent=2, ensure_ascii=ensure_ascii)
 
 
 def warn(warnings: Sequence[object], caveats: Iterable[Caveat] = ()) -> None:

@@ -27,7 +27,6 @@ from model.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.features import RULES, features
 from reference.manifests import System
-from solver_placement import explain
 
 if TYPE_CHECKING:
     from gangproof.systems.ray.demand import RayAnalysis
@@ -234,11 +233,7 @@ def _waiting(cluster: Cluster, placed: Placed, budget: Budget, diagnoses: Mappin
     gangs.sort(key=lambda app: (app.name not in greedy, app.submitted, app.name))
     stuck = {name for name, each in diagnoses.items() if each.bound and each.outlook is Outlook.STUCK}
     explained = []
-    if (
-        len(cluster.nodes) <= MAX_DETAILED_NODES
-        and not placed.refusals
-        and features(placed.cluster) & RULES <= explain.SUPPORTED_FEATURES
-    ):
+    if len(cluster.nodes) <= MAX_DETAILED_NODES and not placed.refusals and _can_explain(placed.cluster):
         explained = [app.name for app in gangs if app.name in greedy and app.name in left - stuck][:MAX_EXPLAINED]
     for app in gangs:
         corrections = _corrections(placed, app.name, budget.place_seconds / 20) if app.name in explained else ()
@@ -260,7 +255,15 @@ def _waiting_in_ray(ray: RayAnalysis, placed: Placed, budget: Budget) -> Iterato
         yield Waiting(gang, diagnoses[name].reason, "not covered by the optimum", (), diagnoses[name])
 
 
+def _can_explain(cluster: Cluster) -> bool:
+    from solver_placement import explain  # a review of a large cluster does not need it
+
+    return features(cluster) & RULES <= explain.SUPPORTED_FEATURES
+
+
 def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
+    from solver_placement import explain
+
     found = explain.explain_pending(explain.settled(placed.cluster, placed.greedy, gang), gang, time_limit=seconds)
     if found.status is explain.Status.FITS:
         return ("there is room within all limits: only the scheduler's rules block it",)

@@ -5,6 +5,7 @@ Nodes with the same contents share one picture, so that a thousand nodes fit on 
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -14,12 +15,13 @@ from gangproof.review.inventory import queue_usage
 from model.display.charts import COLOURS
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
 from reference.cluster.amounts import APART, show
+from reference.records import record
 from reference.validate.evictions import after_evictions
 
 _GI = 1 << 30
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Segment:
     """Part of a bar. ``style`` is a CSS class; ``share`` a percentage of the node's capacity."""
 
@@ -29,7 +31,7 @@ class Segment:
     amount: str
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Bar:
     """One resource of a node."""
 
@@ -85,7 +87,7 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
                 (f"{app}/{group} × {count}", colours[app], groups[app, group].pod_resource.amount(resource) * count)
                 for app, group, count in pods_here
             ]
-            bars.append(_bar(resource, capacity.amount(resource), parts))
+            bars.append(_bar(resource, capacity.amount(resource), *parts))
         pods = tuple(f"{app}/{group} × {count}" for app, group, count in pods_here)
         note = "" if schedulable else "cordoned"
         pictures.append(NodePicture(tuple(n.name for n in nodes), pods, tuple(bars), note))
@@ -94,6 +96,8 @@ def node_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, 
 
 def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str, str]) -> list[NodePicture]:
     """Return a picture of each queue that has a maximum and gangs. Often the quota is full, not the nodes."""
+    if not any(queue.maximum for queue in cluster.queues):
+        return []
     cluster = after_evictions(cluster, placement)
     groups = {(a.name, g.name): g for a in cluster.applications for g in a.task_groups}
     held: dict[str, list[Resources]] = {}
@@ -106,7 +110,7 @@ def quota_pictures(cluster: Cluster, placement: Placement, colours: Mapping[str,
         gangs = [(name, colours[name], total(held[name])) for name in below if name in held]
         parts = [("other pods", "other", usage.get(queue.name, NOTHING)), *gangs]
         bars = tuple(
-            _bar(r, queue.maximum[r], [(label, style, used.amount(r)) for label, style, used in parts])
+            _bar(r, queue.maximum[r], *((label, style, used.amount(r)) for label, style, used in parts))
             for r in shown
             if queue.maximum.amount(r) > 0
         )
@@ -133,7 +137,8 @@ def gang_colours(*clusters: Cluster) -> dict[str, str]:
     return {name: f"g{i % COLOURS}" for i, name in enumerate(dict.fromkeys(names))}
 
 
-def _bar(resource: str, capacity: int, parts: list[tuple[str, str, int]]) -> Bar:
+@functools.lru_cache(maxsize=4096)  # many nodes are the same in both placements
+def _bar(resource: str, capacity: int, *parts: tuple[str, str, int]) -> Bar:
     segments = tuple(
         Segment(label, style, round(100 * amount / capacity, 2), show_amount(resource, amount))
         for label, style, amount in parts

@@ -114,7 +114,7 @@ class Cluster(Viewed, has_full_repr=True):
 
         Waiting gangs come from ``applications``, so ``replace(cluster, applications=...)`` takes effect.
         """
-        known = {each.name: each for each in self.statuses}
+        known = {each.definition.name: each for each in self.statuses}
         found = {name: each for name, each in known.items() if each.hold or each.state is not GangState.WAITING}
         for app in self.applications:
             if app.name not in found:
@@ -223,9 +223,11 @@ class Cluster(Viewed, has_full_repr=True):
                 for what, amounts in (("capacity", node.capacity), ("occupied", node.occupied)):
                     if amounts.amount(name) % DEVICE:
                         yield f"node {node.name!r}: {what} {name} {amounts.amount(name)} is not whole devices"
+        if not by_device:
+            return
         asked = [(f"application {a.name!r}: task group {g.name!r}", g.pod_resource) for a, g in self._groups()]
         asked += [(f"pod {pod.name!r}", pod.resources) for pod in self.running]
-        for where, amounts in asked if by_device else ():
+        for where, amounts in asked:
             for name in sorted(by_device):
                 if (amount := amounts.amount(name)) > DEVICE and amount % DEVICE:
                     yield f"{where}: {name} {amount} is neither a share of one device nor whole devices"
@@ -235,7 +237,7 @@ class Cluster(Viewed, has_full_repr=True):
 
 
 def _repeated(names: list[str]) -> list[str]:
-    return [name for name, count in sorted(Counter(names).items()) if count > 1]
+    return [name for name, count in sorted(Counter(names).items()) if count > 1] if len(set(names)) < len(names) else []
 
 
 def _gang_problems(app: Application) -> Iterator[str]:

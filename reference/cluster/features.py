@@ -123,17 +123,17 @@ def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cl
     the gang stricter, so that a placement of the result is valid for the original. An elastic group keeps its minimum,
     a composite keeps its first sufficient children, and a gang's own minimum raises the minima of its first groups.
     """
-    lost = _lost(cluster, known)
+    lost = _lost(features(cluster), known)
     return _without(cluster, lost), tuple(_note(feature, who) for feature in Feature if feature in lost)
 
 
-def _lost(cluster: Cluster, known: frozenset[Feature]) -> frozenset[Feature]:
-    lost = features(cluster) - known
+def _lost(used: frozenset[Feature], known: frozenset[Feature]) -> frozenset[Feature]:
+    lost = used - known
     # A gang's own minimum needs elastic groups, and optional children need that minimum.
     if Feature.ELASTIC in lost and Feature.MIN_MEMBERS in known:
-        return _lost(cluster, known - {Feature.MIN_MEMBERS})
+        return _lost(used, known - {Feature.MIN_MEMBERS})
     if Feature.MIN_MEMBERS in lost and Feature.COMPOSITE in known:
-        return _lost(cluster, known - {Feature.COMPOSITE})
+        return _lost(used, known - {Feature.COMPOSITE})
     return lost
 
 
@@ -160,7 +160,7 @@ def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
 
 def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[Caveat, ...]]:
     """Like ``reduce_to``, with a caveat for each gang that uses a dropped feature, or one for the whole cluster."""
-    lost = _lost(cluster, known)
+    lost = _lost(features(cluster), known)
     users: dict[Feature, list[str]] = {feature: [] for feature in Feature if feature in lost}
     for app in cluster.applications if lost else ():
         for feature in lost.intersection(gang_features(app)):

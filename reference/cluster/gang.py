@@ -38,7 +38,8 @@ NOBODY: Final = User("nobody", ("nobody",))
 
 
 @functools.lru_cache(maxsize=4096)  # called often, with few distinct requests
-def _with_one_pod(request: Resources) -> Resources:
+def with_one_pod(request: Resources) -> Resources:
+    """Return a pod's request with one of ``pods``."""
     return request + Resources({PODS: 1})
 
 
@@ -76,7 +77,7 @@ class TaskGroup:
     @property
     def pod_resource(self) -> Resources:
         """The request of one member, including one of ``pods``."""
-        return _with_one_pod(self.min_resource)
+        return with_one_pod(self.min_resource)
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,9 +135,10 @@ class Application:
     """The YuniKorn application of a single pod. Pods of one application count once against maxapplications."""
 
     def __post_init__(self) -> None:
-        most = sum(group.max_pods for group in self.task_groups)
-        if self.min_members is not None and not 1 <= self.min_members <= most:
-            raise ValueError(f"application {self.name!r}: min_members {self.min_members} of {most} pods")
+        if self.min_members is not None:
+            most = sum(group.max_pods for group in self.task_groups)
+            if not 1 <= self.min_members <= most:
+                raise ValueError(f"application {self.name!r}: min_members {self.min_members} of {most} pods")
 
     @property
     def counts_as(self) -> str:
@@ -151,8 +153,12 @@ class Application:
     @property
     def all_topology(self) -> tuple[TopologyConstraint, ...]:
         """The topology constraints of the gang, of its task groups and of its composite groups."""
-        of_groups = (near for group in self.task_groups for near in group.topology)
-        return (*self.topology, *of_groups, *(near for each in self.composites for near in each.topology))
+        found = tuple(self.topology)
+        for group in self.task_groups:
+            found = (*found, *group.topology)
+        for composite in self.composites:
+            found = (*found, *composite.topology)
+        return found
 
     @property
     def placeholder_ask(self) -> Resources:

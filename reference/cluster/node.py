@@ -139,8 +139,15 @@ CORDON: Final = Taint("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCH
 """A pod that tolerates this taint may run on a cordoned node."""
 
 
+class _Available:
+    """A slot like that of ``_Hashed``."""
+
+    __slots__ = ("_available",)
+    _available: Resources
+
+
 @dataclass(frozen=True, slots=True)
-class Node:
+class Node(_Available):
     """A node. ``capacity`` is its ``status.allocatable``, and ``occupied`` the request of pods outside the queues.
 
     ``node_type`` names the ``NodeType`` that it was launched from, if any. ``devices`` are the resources that are
@@ -170,7 +177,9 @@ class Node:
     @property
     def available(self) -> Resources:
         """The capacity that is left for the pods of the queues."""
-        return self.capacity - self.counted(self.occupied)
+        if not hasattr(self, "_available"):
+            object.__setattr__(self, "_available", self.capacity - self.counted(self.occupied))
+        return self._available
 
     def why_not(self, constraints: Constraints) -> str | None:
         """Return the first rule that excludes this node for a pod, if any. Resources are not checked."""
@@ -198,4 +207,7 @@ class Node:
 
     def admits(self, constraints: Constraints) -> bool:
         """Return whether the constraints allow this node. Resources are not checked."""
+        for key, value in constraints.node_selector:  # the usual reason, which needs no text here
+            if self.labels.get(key) != value:
+                return False
         return self.why_not(constraints) is None

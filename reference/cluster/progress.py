@@ -55,6 +55,8 @@ def below_minimum(cluster: Cluster, placement: Placement) -> list[BelowMinimum]:
     bound, admitted = cluster.pods_by_gang(), set(placement.admitted)
     found: list[BelowMinimum] = []
     for name, status in cluster.gangs().items():
+        if name not in bound and name not in new:
+            continue
         pods = [pod for pod in bound.get(name, ()) if pod.task_group and not pod.is_terminating]
         evicted = sum(pod.name in victims and not pod.is_placeholder for pod in pods)
         is_complete = name in admitted or status.state in (GangState.RUNNING, GangState.FINISHED)

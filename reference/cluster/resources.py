@@ -14,7 +14,7 @@ everything else (``pods``, ...)                       a plain count
 
 from __future__ import annotations
 
-from collections.abc import ItemsView, Iterable, Iterator, Mapping, Sequence, ValuesView
+from collections.abc import ItemsView, Iterable, Iterator, KeysView, Mapping, Sequence, ValuesView
 from fractions import Fraction
 from typing import Final
 
@@ -52,6 +52,9 @@ class Resources(Mapping[str, int]):
     def items(self) -> ItemsView[str, int]:
         """Return the dictionary's own view, which is several times faster than that of Mapping."""
         return self._amounts.items()
+
+    def keys(self) -> KeysView[str]:
+        return self._amounts.keys()
 
     def values(self) -> ValuesView[int]:
         return self._amounts.values()
@@ -147,8 +150,11 @@ def _unchecked(amounts: dict[str, int]) -> Resources:
 
 def total(amounts: Iterable[Resources]) -> Resources:
     """Return the sum of the amounts."""
+    listed = list(amounts)
+    if len(listed) == 1 and type(listed[0]) is Resources:
+        return listed[0]
     result: dict[str, int] = {}
-    for each in amounts:
+    for each in listed:
         for name, amount in each.items():
             result[name] = result.get(name, 0) + amount
     return _unchecked(dict(sorted(result.items()))) if result else NOTHING

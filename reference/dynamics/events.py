@@ -7,6 +7,7 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from reference.errors import sample
+from reference.records import record
 
 
 class Event(enum.Enum):
@@ -27,7 +28,7 @@ class Event(enum.Enum):
     NODE_LEAVE = "node_leave"
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Action:
     """An event that can happen. ``subjects`` are workloads, or the gang of a CREATE or a TIMEOUT."""
 

@@ -14,6 +14,7 @@ from reference.cluster import Cluster, GangState, GangStatus, InterPodConstraint
 from reference.cluster.controller import COPY_LABEL, DRIVER_LABEL, JOB_LABELS, SUBMITTERS, Controller, Needs
 from reference.cluster.edits import leaves
 from reference.cluster.status import Lifetime, submitters
+from reference.records import record
 
 SPARK: Final = "Spark driver"
 _LAUNCHERS: Final = {**dict.fromkeys(SUBMITTERS, "RayJob"), "launcher": "MPIJob"}
@@ -23,7 +24,7 @@ _JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job
 _ORDER: Final = list(Needs)
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Workload:
     """Gangs and other bound pods that end together. It cannot finish without ``needs``, and can with ``may_need``."""
 
@@ -180,8 +181,10 @@ def _job_of(pod: InterPodConstraints, namespace: str) -> tuple[str, str] | None:
         return "spark", f"{namespace}/{name}{copy}"
     if name := labels.get("spark-app-selector"):
         return "spark", name + copy
-    names = ("-".join(labels[key] for key in keys) for keys in JOB_LABELS if all(key in labels for key in keys))
-    return next((("label", f"{namespace}/{name}{copy}") for name in names), None)
+    for keys in JOB_LABELS:
+        if keys[0] in labels and all(key in labels for key in keys):
+            return "label", f"{namespace}/{'-'.join(labels[key] for key in keys)}{copy}"
+    return None
 
 
 def _plain_job(members: _Members, bound: Mapping[str, Sequence[RunningPod]]) -> str:
@@ -247,7 +250,6 @@ def _with_needs(
     if pods and any(gang.hold for gang in gangs) and any(not pod.is_placeholder for pod in pods):
         if all(gang.hold is None or gang.hold.code is not ReasonCode.QUOTA for gang in gangs):
             needs = Needs.ANY_POD  # it may have run before, and may end without the pods that it lacks
-    workload = replace(workload, needs=needs, may_need=may_need)
     drivers = frozenset(pod.name for pod in members.pods).intersection(clients)
     roles = {*map(spark_role, pods), *(spark_role(group) for _, group in groups)}
     if members.is_spark and (drivers or "driver" in roles):
@@ -264,7 +266,8 @@ def _with_needs(
     is_unknown = len(gangs) == 1 and not pods and not gangs[0].holds_quota
     hold = gangs[0].hold if is_unknown else None
     awaits = hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
-    return replace(workload, late=late if len(late) < len(groups) or pods else frozenset(), awaits_admission=awaits)
+    late = late if len(late) < len(groups) or pods else frozenset()
+    return replace(workload, needs=needs, may_need=may_need, late=late, awaits_admission=awaits)
 
 
 def _is_late(workload: Workload, gang: GangStatus, group: TaskGroup, *, has_pods: bool) -> bool:

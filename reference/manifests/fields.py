@@ -260,7 +260,7 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     spec = section(obj, "spec").mapping()
     for rule, consequence in row.not_modelled.items():
         path, steps, value = _parsed(rule)
-        if steps[0] in spec and _is_set(spec, steps, value):
+        if spec.get(steps[0]) and _is_set(spec, steps, value):
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
             yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}")
     for key in sorted(spec.keys() - row.names()):

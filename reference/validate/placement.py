@@ -191,6 +191,8 @@ class _Validator:
         for a in self.known:
             nodes.setdefault((a.application, a.task_group), set()).add(a.node)
         for app in self.cluster.applications:
+            if not app.all_topology:
+                continue
             parts = [(app.name, app.topology, [group.name for group in app.task_groups])]
             parts += [(f"{app.name}/{group.name}", group.topology, [group.name]) for group in app.task_groups]
             parts += [(f"{app.name}/{each.name}", each.topology, groups_below(app, each)) for each in app.composites]
@@ -202,7 +204,7 @@ class _Validator:
 
     def nodes(self) -> Iterator[Violation]:
         """No node holds more than its capacity, and none holds a pod that may not run there."""
-        running: dict[str, dict[str, int]] = {name: dict(node.occupied) for name, node in self.node_of.items()}
+        running: dict[str, dict[str, int]] = {name: dict(node.occupied.items()) for name, node in self.node_of.items()}
         for pod in self.cluster.running:
             _add(running.setdefault(pod.node, {}), pod.resources, 1)
         added: dict[str, dict[str, int]] = {name: {} for name in self.node_of}
@@ -353,7 +355,7 @@ def _taken(queue: Queue, use: Mapping[str, Mapping[str, int]], kept: bool) -> di
 
 def _pod(group: TaskGroup) -> dict[str, int]:
     """Return a member's request, with one of ``pods``."""
-    amounts = dict(group.min_resource)
+    amounts = dict(group.min_resource.items())
     amounts[PODS] = amounts.get(PODS, 0) + 1
     return amounts
 

@@ -9,10 +9,10 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
 from typing import TypeVar
 
 from reference.cluster import Application, TaskGroup, Topology, TopologyConstraint
+from reference.records import record
 from solver_placement.classes.problem import ProblemTooLarge
 
 T = TypeVar("T")
@@ -24,7 +24,7 @@ MAX_WAYS = 20_000
 """The most ways that one gang may have."""
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Part:
     """``count`` pods of ``group`` on nodes that are in all of ``within``."""
 
@@ -33,7 +33,7 @@ class Part:
     within: frozenset[Domain]
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Way:
     """``missed`` is the total number of levels by which the domains are wider than preferred."""
 
@@ -77,6 +77,9 @@ def ways(
 
     ``grow`` adds ways with more groups than needed. Raises ProblemTooLarge above ``MAX_WAYS``.
     """
+    if not (grow or app.composites or app.all_topology) and app.min_members is None:
+        only = tuple(Part(g, g.min_member, frozenset()) for g in app.task_groups if g.min_member)
+        return [Way(only, 0)] if all(map(has_room, only)) else []
     found: dict[Way, None] = {}
     every = (
         (counts, *chosen)

@@ -12,7 +12,6 @@ from typing import TypeVar
 
 from reference.cluster import Application, Cluster, Queue, QueueTree, RunningPod, TaskGroup
 from solver_placement.comparison.resize import resizable, with_groups
-from solver_placement.explain.edits import without_guarantee, without_max_applications, without_maximum
 
 Judge = Callable[[Cluster], bool]
 """Whether a smaller cluster still shows the difference."""
@@ -175,6 +174,8 @@ def fewer_running_pods(cluster: Cluster, judge: Judge) -> Cluster:
 
 def fewer_limits(cluster: Cluster, judge: Judge) -> Cluster:
     """Remove maxima, guarantees and application limits, one at a time."""
+    from solver_placement.explain.edits import without_guarantee, without_max_applications, without_maximum
+
     if cluster.settings.kueue:  # the tree must keep matching the quota of the flavors
         return cluster
     for queue in list(cluster.queues):

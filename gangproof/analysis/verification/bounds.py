@@ -36,8 +36,8 @@ UNLIMITED: Final = 2**40
 
 def slots_in(free: Mapping[str, int], request: Resources) -> int:
     """Return how many pods of this size fit on a node."""
-    counts = (free.get(name, 0) // n for name, n in request.items() if n > 0 and (name != PODS or PODS in free))
-    return max(min(counts, default=UNLIMITED), 0)
+    counts = [free.get(name, 0) // n for name, n in request.items() if n > 0 and (name != PODS or PODS in free)]
+    return max(min(counts), 0) if counts else UNLIMITED
 
 
 @dataclass(eq=False)

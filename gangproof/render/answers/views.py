@@ -9,10 +9,11 @@ from functools import cache
 from numbers import Rational
 from operator import attrgetter
 from types import EllipsisType
-from typing import Any, TypeAlias
+from typing import Any, Final, TypeAlias
 
 Writer: TypeAlias = Callable[[Any], Any]
 """A `View`, or a function with an annotated return type."""
+_SCALARS: Final = frozenset({str, int, float, bool, type(None)})
 
 
 class At:
@@ -85,12 +86,12 @@ def texts(items: Iterable[object]) -> list[str]:
 
 def plain(value: object) -> Any:
     """Convert dataclasses, enums and containers. Fractions are rounded to six digits: they decide nothing here."""
-    if value is None or type(value) in (str, int, float, bool):
+    if type(value) in _SCALARS:
         return value
-    if isinstance(value, list | tuple):
+    if isinstance(value, (list, tuple)):
         return list(map(plain, value))
     if type(value) is dict or isinstance(value, Mapping):
-        return {plain(key): plain(item) for key, item in value.items()}
+        return {key if type(key) is str else plain(key): plain(item) for key, item in value.items()}
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, Rational):

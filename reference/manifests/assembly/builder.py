@@ -6,12 +6,11 @@ import contextlib
 import functools
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
     NOBODY,
-    PODS,
     Application,
     Caveat,
     Cluster,
@@ -30,6 +29,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.controller import JOB_LABELS, Controller, Needs, PodLoss, ResourceQuota, either
+from reference.cluster.gang import with_one_pod
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
@@ -46,19 +46,19 @@ from reference.manifests.core.volumes import ExclusiveClaims, volume_ties
 from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
+from reference.records import record
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
 
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
-_ONE_POD: Final = Resources({PODS: 1})
 _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class _Entry:
     created: int | None
     number: int
@@ -401,7 +401,7 @@ class ClusterBuilder:
             pod.full_name,
             pod.node,
             queue,
-            shape.request + _ONE_POD,
+            with_one_pod(shape.request),
             gang.name if gang else "",
             group,
             inherited if shape.priority is None else shape.priority,

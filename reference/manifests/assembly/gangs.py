@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster import (
@@ -22,13 +22,14 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shape, Shapes
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
+from reference.records import record
 
 WEIGHT: Final = "gangproof.dev/weight"
 """Annotation: the value of admitting the gang, a whole number of at least 1."""
 MAX_WEIGHT: Final = 10**9
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Part:
     """``size`` identical pods of a gang, of which ``least`` must run."""
 
@@ -52,9 +53,9 @@ def split_by_shape(name: str, pods: Sequence[Pod], least: int | None, shapes: Sh
 
     The minimum is charged first to pods that are placed, and last to pods that are on hold.
     """
-    classes: dict[tuple[object, bool], list[Pod]] = {}
+    classes: dict[tuple[int, bool], list[Pod]] = {}
     for pod in pods:
-        classes.setdefault((shapes.key(pod), pod.hold is not None), []).append(pod)
+        classes.setdefault((id(shapes.key(pod)), pod.hold is not None), []).append(pod)
     members = list(classes.values())
     minima = [0] * len(members)
     left = pod_count(pods) if least is None else least

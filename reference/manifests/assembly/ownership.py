@@ -276,11 +276,12 @@ class _Owners:
 
 
 def _controller(obj: Field) -> _Owner | None:
-    match obj.peek("metadata", "ownerReferences"):
-        case [{"kind": str(kind), "name": str(name)}] if kind and name:
+    stated = obj.peek("metadata", "ownerReferences")
+    if stated in (None, []):
+        return None
+    if type(stated) is list and len(stated) == 1 and type(only := stated[0]) is dict:  # faster than `match`
+        if type(kind := only.get("kind")) is str and type(name := only.get("name")) is str and kind and name:
             return kind, name
-        case None | []:
-            return None
     references = section(obj, "metadata").list_of("ownerReferences")
     owner = next((each for each in references if each.mapping().get("controller")), references[0])
     return owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()

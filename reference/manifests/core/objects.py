@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final
@@ -11,6 +11,7 @@ from typing import Final
 from reference.manifests.core.templates import text_at
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
+from reference.records import record
 
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
@@ -99,7 +100,7 @@ def is_stored(obj: Field) -> bool:
     return isinstance(metadata, dict) and bool(metadata.get("uid") or metadata.get("resourceVersion"))
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Object:
     """One object. ``group`` is its API group, and ``number`` its position in reading order."""
 

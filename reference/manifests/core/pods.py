@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-import itertools
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
@@ -154,12 +153,8 @@ class Pod:
     @property
     def _never_exits(self) -> bool:
         """Idle workers are removed when another role ends, so all roles must be idle."""
-        others = (section(each.template, "spec") for each in (self.workload.pod_sets if self.workload else ()))
-        return all(
-            any(Command.ENDLESS in recognised(each) for each in spec.mappings_of("containers"))
-            and spec.get("activeDeadlineSeconds") is None
-            for spec in itertools.chain([self.spec], others)
-        )
+        pod_sets = self.workload.pod_sets if self.workload else ()
+        return _is_endless(self.spec) and all(_is_endless(section(each.template, "spec")) for each in pod_sets)
 
     @property
     def is_scheduler_final(self) -> bool:
@@ -198,6 +193,13 @@ class Pod:
         """Return the first of these annotations on the pod, or else on its workload."""
         own = self.annotations.first(*keys)
         return own or (self.workload.source.annotations().first(*keys) if self.workload else None)
+
+
+def _is_endless(spec: Field) -> bool:
+    for each in spec.mappings_of("containers"):
+        if Command.ENDLESS in recognised(each):
+            return spec.get("activeDeadlineSeconds") is None
+    return False
 
 
 def read_pod(obj: Field, number: int) -> Pod:

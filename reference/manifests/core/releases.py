@@ -36,20 +36,21 @@ def last_start(index: Index, system: str) -> int:
 
 def _schedulers(index: Index, system: str) -> list[tuple[Object, bool, str]]:
     """Return the scheduler's pods and workloads, each with whether it has a node and with the tag of its image."""
-    if system in index.schedulers:
-        return index.schedulers[system]
-    found = index.schedulers[system] = []
+    if index.schedulers is not None:
+        return index.schedulers.get(system, [])
+    found = index.schedulers = {}
     for obj in (*index.of(CORE, "Pod"), *index.of("apps", "Deployment", "StatefulSet")):
         path = ("spec",) if obj.kind == "Pod" else ("spec", "template", "spec")
         try:
             containers = obj.field.peek(*path, "containers")
             for each in containers if isinstance(containers, list) else ():
                 image = scheduler_image(each.get("image")) if isinstance(each, dict) else None
-                if image and image.system == system and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
-                    found.append((obj, obj.field.peek(*path, "nodeName") is not None, image.tag))
+                if image and text_at(obj.status, "phase") not in ("Succeeded", "Failed"):
+                    is_bound = obj.field.peek(*path, "nodeName") is not None
+                    found.setdefault(image.system, []).append((obj, is_bound, image.tag))
         except ManifestError:
             continue  # the object's own reader reports it
-    return found
+    return found.get(system, [])
 
 
 def version_of(tag: str) -> Version:

@@ -81,4 +81,4 @@ def _requests(resources: Field | None) -> Resources:
     if resources is None:
         return NOTHING
     limits, requests = kubernetes_resources(resources.get("limits")), kubernetes_resources(resources.get("requests"))
-    return requests if all(name in requests for name in limits) else Resources({**limits, **requests})
+    return requests if limits.keys() <= requests.keys() else Resources({**limits, **requests})

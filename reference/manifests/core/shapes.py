@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Hashable, Sequence
-from dataclasses import dataclass, fields, replace
+from dataclasses import fields, replace
 from functools import cached_property
 from operator import attrgetter
 from typing import Final
@@ -29,13 +29,14 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
 from reference.parsing.document import Field, ManifestError
+from reference.records import record
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
 _rules_of: Final = attrgetter(*(each.name for each in fields(InterPodConstraints) if each.name != "labels"))
 _RULES: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Shape:
     """One pod's request, without the pod count, and where it may run. ``priority`` is None if it states none."""
 
@@ -88,14 +89,13 @@ class Shapes:
         return self._read(template.need("spec", "the spec of the pods"), None, labels, namespace)
 
     def key(self, pod: Pod) -> Shape:
-        """Return a pod's shape without the labels that no selector reads. Equal keys mean interchangeable pods."""
+        """Return a pod's shape without the labels that no selector reads. Interchangeable pods get the same object."""
         shape = self.of(pod)
         labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected) if self._selected else ()
-        if (
-            key := (shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours))
-        ) not in self._keys:
-            self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
-        return self._keys[key]
+        key = shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
+        if (found := self._keys.get(key)) is None:
+            found = self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
+        return found
 
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
@@ -141,7 +141,7 @@ def _request_key(spec: Field, status: Field | None) -> bytes:
     values: list[object] = [raw.get("resources"), raw.get("overhead"), raw.get("hostNetwork")]
     for key in ("containers", "initContainers"):
         values.append(key)
-        for each in spec.mappings_of(key):
+        for each in spec.mappings_of(key) if key in raw else ():
             values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
     if status is not None:
         for key in CONTAINER_STATUSES:

@@ -41,14 +41,14 @@ def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: b
     spec, applied = section(pod, "spec"), set[int]()
     for position, name in _claims(spec).items():
         claim = index.find(*CLAIM, name, namespace)
-        if claim is None or (volume := _volume(claim, index)) is None:
+        if claim is None or (rules := _claim_rules(name, namespace, index)) is None:
             continue
-        if rules := _node_rules(volume):
+        if rules:
             if not restricts_nodes:
                 continue
             spec = reduce(_restricted, rules, spec)
         # The scheduler may also limit how many disks a node attaches, and how many pods use one.
-        if any(mode.string() in _SHARED for mode in section(claim.field, "spec").list_of("accessModes")):
+        if any(mode.string() in _SHARED for mode in claim.spec.list_of("accessModes")):
             applied.add(position)
     if applied:
         spec = patched(spec, volumes=[each for i, each in enumerate(spec.mappings_of("volumes")) if i not in applied])
@@ -62,10 +62,9 @@ def volume_ties(spec: Field, namespace: str, index: Index) -> tuple[Field | None
     """
     near, is_local = None, any("hostPath" in each for each in spec.mappings_of("volumes"))
     for name in _claims(spec).values():
-        claim = index.find(*CLAIM, name, namespace)
-        if claim is None or (volume := _volume(claim, index)) is None:
+        if (rules := _claim_rules(name, namespace, index)) is None:
             is_local = True
-        elif rules := _node_rules(volume):
+        elif rules:
             near = reduce(_restricted, rules, near or spec)
     return near, is_local
 
@@ -131,15 +130,26 @@ class ExclusiveClaims:
 
 def _claims(spec: Field) -> dict[int, str]:
     """Return the names of the claims, by their position in ``volumes``."""
-    return {
-        i: text_at(Field(spec.document, (*spec.path, "volumes", i), each), "persistentVolumeClaim", "claimName")
-        for i, each in enumerate(spec.mappings_of("volumes"))
-        if "persistentVolumeClaim" in each
-    }
+    names: dict[int, str] = {}
+    for i, each in enumerate(spec.mappings_of("volumes")):
+        if "persistentVolumeClaim" in each:
+            claim = each["persistentVolumeClaim"]
+            if not (type(claim) is dict and type(name := claim.get("claimName")) is str):
+                name = text_at(spec.list_of("volumes")[i], "persistentVolumeClaim", "claimName")
+            names[i] = name
+    return names
 
 
 def _volume(claim: Object, index: Index) -> Object | None:
     return index.find(*VOLUME, text_at(claim.field, "spec", "volumeName"))
+
+
+def _claim_rules(name: str, namespace: str, index: Index) -> list[list[Field]] | None:
+    """Return the ``_node_rules`` of a claim's volume, or None if the input lacks either."""
+    if (namespace, name) not in index.volume_rules:
+        volume = (claim := index.find(*CLAIM, name, namespace)) and _volume(claim, index)
+        index.volume_rules[namespace, name] = _node_rules(volume) if volume else None
+    return index.volume_rules[namespace, name]
 
 
 def _node_rules(volume: Object) -> list[list[Field]]:

@@ -42,12 +42,13 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
-    from reference.manifests.kubernetes.elastic_quotas import read_quotas
     from reference.manifests.kubernetes.pod_groups import read_gangs
 
     index = builder.index
     quotas: Mapping[str, str] = {}
     if objects := index.of(COSCHEDULING, "ElasticQuota"):
+        from reference.manifests.kubernetes.elastic_quotas import read_quotas
+
         builder.queues, quotas = read_quotas(objects, builder.notices, pods)
         text = "ElasticQuotas are applied as limits only: their rules for preemption and reclaim are not modelled"
         builder.notices.caveats[Caveat("CapacityScheduling", text)] = None

@@ -51,11 +51,13 @@ class Management:
 
     def unit(self, pod: Pod) -> Unit | None:
         """Return what Kueue queues for this pod, or None if it ignores the pod."""
-        job = pod.workload
-        if pod.labels.raw.get(_MANAGED) or f"{pod.namespace}/{pod_group(pod)}" in self._groups.objects:
+        job, groups = pod.workload, self._groups.objects
+        if pod.labels.raw.get(_MANAGED) or (groups and f"{pod.namespace}/{pod_group(pod)}" in groups):
             return Unit.POD
         if self._groups.owning(pod) or WORKLOAD in pod.annotations:
             return Unit.JOB if job else Unit.POD
+        if not (self._defaulted or self._config.manages_unlabelled or pod.label(QUEUE_NAME)):
+            return None
         if job is not None and self._is_enabled(job.source.kind):
             is_new = job.suspended or not is_stored(job.source.field)
             if QUEUE_NAME in job.labels:

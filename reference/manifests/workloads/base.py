@@ -13,6 +13,7 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, Texts
 from reference.manifests.core.requests import effective_request
 from reference.parsing.document import Field
+from reference.records import record
 
 MAX_GROUPS: Final = 100_000
 """The most groups or child Jobs that one object may have."""
@@ -20,7 +21,7 @@ EVICTION_CODES: Final = (137, 143)
 """An evicted container ends with SIGKILL or SIGTERM."""
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class PodSet:
     """``count`` pods made from one template."""
 
@@ -51,7 +52,7 @@ class PodSet:
         return self.count if self.minimum is None else self.minimum
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class GangRequest:
     """The PodGroup, or YuniKorn task groups, that the workload's controller creates."""
 

@@ -181,7 +181,7 @@ def min_resources(
     order = sorted(pod_sets, key=priority, reverse=True)
     if minimum < sum(each.required for each in order):
         return requests_of(((each, each.count) for each in order), minimum, request)
-    extra = [(each, each.count - each.required) for each in order]
+    extra = [(each, each.count - each.required) for each in order if each.count != each.required]
     return requests_of([*((each, each.required) for each in order), *extra], minimum, request)
 
 

@@ -15,11 +15,8 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.volumes import has_unlocated_volume, lacks_claim
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.yunikorn.admission import AdmissionController
-from reference.manifests.yunikorn.applications import ApplicationReader
 from reference.manifests.yunikorn.dump import read_dump_queues
-from reference.manifests.yunikorn.dump_applications import DumpReader
 from reference.manifests.yunikorn.labels import TASK_GROUPS, application_id, queue_label
-from reference.manifests.yunikorn.placement import PlacementManager
 from reference.manifests.yunikorn.queue_source import find_queues, shim_options
 from reference.manifests.yunikorn.queues import QueueConfig
 
@@ -56,6 +53,10 @@ def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
 
 
 def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    from reference.manifests.yunikorn.applications import ApplicationReader
+    from reference.manifests.yunikorn.dump_applications import DumpReader
+    from reference.manifests.yunikorn.placement import PlacementManager
+
     config = _configuration(builder, pods)
     queues = PlacementManager(config)
     from_pods = ApplicationReader(builder, queues, shim_options(builder.index))

@@ -15,6 +15,7 @@ from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
+from reference.records import record
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import find_node, why_unschedulable
 from reference.schedulers.kubernetes.groups import Group
@@ -38,7 +39,7 @@ Assignment = tuple[Pod, str]
 """A pod and the node that was found for it."""
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Result:
     """The assignments of a group in placement order, and its feasible PodGroups.
 

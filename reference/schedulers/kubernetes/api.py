@@ -15,6 +15,7 @@ from gangproof._aliases import renamed_attribute
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
 from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
 from reference.framework.node_state import non_zero
+from reference.records import record
 
 DEFAULT_SCHEDULER = "default-scheduler"
 MAX_LEVELS = 4
@@ -164,7 +165,7 @@ class PodSpec:
         return non_zero(self.request)
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Pod:
     """A pod. ``pod_group`` is ``spec.schedulingGroup.podGroupName``, or empty for a standalone pod."""
 

@@ -176,8 +176,10 @@ class _Run:
 
     def _plan(self, app: Application, bound: Sequence[RunningPod]) -> Plan:
         """Plan a partly placed gang whole, so that bound pods count for minCount only until they are preempted."""
-        if not app.is_gang and not app.composites and not any(keys_of(app)):
+        if not app.is_gang and not app.composites and not (app.all_topology and any(keys_of(app))):
             return self._kept.get(("pods", app.name), app, lambda: plain_pods(app))
+        if not bound and not _has_two_minima(app):
+            return self._plan_of(app)
         whole, counts = self.statuses[app.name].definition, Counter(pod.task_group for pod in bound)
         missing = {group.name: group.max_pods - counts[group.name] for group in whole.task_groups}
         is_remainder = all(missing.get(group.name) == group.max_pods for group in app.task_groups)

@@ -149,7 +149,8 @@ class Registry:
         self._lower(unit.priority)
 
     def _lower(self, priority: int) -> None:
-        self.lowest = priority if self.lowest is None else min(self.lowest, priority)
+        if self.lowest is None or priority < self.lowest:
+            self.lowest = priority
 
     def would_contain_itself(self, group: PodGroup | CompositePodGroup) -> bool:
         """Return whether adding ``group`` would create a cycle."""

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
 
 from reference.cluster import (
     Application,
@@ -19,6 +18,7 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
+from reference.records import record
 from reference.schedulers.domains import Keys, label_of, together
 from reference.schedulers.kubernetes.api import (
     CompositePodGroup,
@@ -37,7 +37,7 @@ Member = tuple[Pod, TaskGroup]
 Members = tuple[Member, ...]
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Plan:
     """The objects of a gang, roots first.
 

@@ -9,11 +9,11 @@ from __future__ import annotations
 import functools
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
-from dataclasses import dataclass
 from typing import Final
 
 from reference.framework.neighbourhood import company, selects
 from reference.framework.node_state import short_of
+from reference.records import record
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import Filters
@@ -27,7 +27,7 @@ MIN_CANDIDATE_NODES: Final = 100
 NO_CANDIDATES: Final = "no pods of lower priority"
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Preemption:
     """The pods that have to leave, and the nodes that the preemptor is nominated for."""
 
