@@ -298,9 +298,10 @@ class Placeholders:
         return _BLOCKING if self._analysis.exposed(budget) or self._reserved.stuck else None
 
     def endangered(self, budget: Budget) -> list[str]:
-        """Return the gangs that node reservations may keep from their nodes."""
+        """Return the gangs that may be stuck once node reservations keep any gang from its nodes."""
         self._alone(budget)
-        return self._reserved.victims(Question.NEVER_STARTS, budget)
+        stuck = self._reserved.stuck if self._reserved.victims(Question.NEVER_STARTS, budget) else ()
+        return [claim.name for claim in stuck if claim.name in self._now.waiting]
 
     def _caveats(self, question: Question) -> Iterator[Caveat]:
         if question is Question.NEVER_STARTS:
