@@ -44,6 +44,7 @@ class Rules:
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory
+        self._holdings: dict[str, tuple[set[Hashable], set[str]]] = {}
 
     def evicts(self) -> bool:
         """Return whether the configuration lets an eviction take a gang below its minimum."""
@@ -198,13 +199,15 @@ class Rules:
     def _may_meet(self, preemptor: Application, victim: str) -> bool:
         """Return whether the victim holds a node or a quota that the preemptor could use."""
         room, now = self._room, self.inventory
-        app = now.definition(victim)
-        if set(room.quotas.of(app.queue, app.user)) & set(room.quotas.of(preemptor.queue, preemptor.user)):
-            return True
-        wanted = [room.eligible(group.constraints) for group in preemptor.task_groups]
-        held = [{pod.node for pod in now.pods_of(victim)}]
-        held += [set(room.eligible(group.constraints)) for group in app.task_groups if victim in now.left]
-        return any(not own.isdisjoint(other) for own in wanted for other in held)
+        if victim not in self._holdings:
+            app, nodes = now.definition(victim), {pod.node for pod in now.pods_of(victim)}
+            nodes.update(*(room.eligible(group.constraints) for group in app.task_groups if victim in now.left))
+            self._holdings[victim] = set(room.quotas.of(app.queue, app.user)), nodes
+        quotas, nodes = self._holdings[victim]
+        for group in preemptor.task_groups:
+            if not room.eligible(group.constraints).isdisjoint(nodes):
+                return True
+        return bool(quotas) and not quotas.isdisjoint(room.quotas.of(preemptor.queue, preemptor.user))
 
     def is_divisible(self, name: str) -> bool:
         """Return whether an eviction can leave the gang with some of its pods, but not with its minimum."""

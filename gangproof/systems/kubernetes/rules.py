@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from functools import cached_property
+from collections.abc import Callable, Iterator
+from functools import cache, cached_property
 
 from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.inventory import Inventory, listed
@@ -25,6 +25,7 @@ class KubernetesRules(Rules):
         super().__init__(inventory)
         settings = inventory.cluster.settings.kubernetes or KubernetesSettings()
         self._profile = settings.profile
+        self._priority_of: Callable[[str], int] = cache(lambda owner: inventory.pods_of(owner)[0].priority)
         self._together = {each.gang: set(each.task_groups) for each in settings.disruption_groups}
 
     def evicts(self) -> bool:
@@ -82,7 +83,7 @@ class KubernetesRules(Rules):
         return preemptor.can_preempt and preemptor.priority > self._divisible.get(victim, preemptor.priority)
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
-        return preemptor.can_preempt and preemptor.priority > self.inventory.pods_of(owner)[0].priority
+        return preemptor.can_preempt and preemptor.priority > self._priority_of(owner)
 
     def is_divisible(self, name: str) -> bool:
         return name in self._divisible and super().is_divisible(name)
