@@ -62,5 +62,5 @@ class Impasse:
             # A gang that has been admitted keeps its quota, even without a bound pod.
             others = (g for name in stalled - {workload} for g in present.members[name][0] if g.status.holds_quota)
             state = replace(state.with_gangs(others), memory=self._runs.model.scheduler.no_memory)
-            self._finishes[workload, stalled] = state, self._runs.settle(state)
+            self._finishes[workload, stalled] = state, self._runs.past_stages(state, workload)
         return self._finishes[workload, stalled]

@@ -86,6 +86,8 @@ class Outlooks:
         self._forecast.examine([n for n in waiting if analysis.has_races or not present.has_started(n)], self._budget)
         self._support = analysis.support  # the runs add caveats
         starting -= {n for n in waiting if n in outcomes.bad and n in outcomes.good and present.has_started(n)}
+        staged = {n for n in waiting if n in present.gangs and present.gangs[n].awaits_stage}
+        starting -= {n for n in staged if not self._passes_stages(n)}
         pending = []
         for name in names:
             if name not in starting:
@@ -114,7 +116,12 @@ class Outlooks:
         if name in present.looping:
             return False
         workload = model.workloads[gang.workload]
-        return gang.was_admitted and (gang.has_started or model.controllers.has(present, workload, workload.needs))
+        is_running = gang.has_started or gang.awaits_stage or model.controllers.has(present, workload, workload.needs)
+        return gang.was_admitted and is_running
+
+    def _passes_stages(self, name: str) -> bool:
+        """Return whether a gang whose first stage starts is sure to get its later ones too."""
+        return self._answer(name, True).outlook is Outlook.WAIT
 
     @cached_property
     def _overtaken(self) -> dict[str, str]:
@@ -283,6 +290,8 @@ class Outlooks:
             timers = [each for each in self._model.timers(delayed) if each.is_harmless]
             note = " No pod uses those placeholders." * (timers[0].name == _PLACEHOLDER_TIMEOUT)
             advice = f"Yes, after {_timeouts(timers)}.{note}"
+        elif "after" in cause.details:
+            advice = "Yes. It starts after the earlier jobs of its JobSet, and when there is room."
         elif rival := self._overtaken.get(name):
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
         elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):

@@ -174,6 +174,9 @@ class Support:
         for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
             if "check" in hold.details and self._gangs[other].holds_quota:
                 return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
+        for other, hold in self._cluster.on_hold().items() if "after" in reason.details else ():
+            if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
+                return f"its pods are created only after those of {other}, which is on hold: {hold}"
         for each in (each for own in self._caveats.values() for each in own):
             may_not_evict = each.subject == "release blocks" and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (each.subject in _FREEING and (each.gang == name or not is_hopeless)):
@@ -225,6 +228,10 @@ class Support:
 
 
 _HIDING: Final = frozenset({"REST dump", "missing pods", "sidecar injection", "unreadable object"})
+
+
+def _are_jobs_of_one_set(*gangs: GangStatus) -> bool:
+    return len({each.controller and each.controller.job_set for each in gangs}) == 1
 
 
 def _is_unknown_plugin(caveat: Caveat) -> bool:

@@ -15,6 +15,7 @@ JOB_LABELS: Final = (
     ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
 )
 """Labels whose values together name a job of several pods, even if the input does not have its object."""
+REPLICATED_JOB: Final = "jobset.sigs.k8s.io/replicatedjob-name"
 SUBMITTERS: Final = ("submitter", "submittergroup")
 """The names of a RayJob's submitter as a pod set, and as a task group of YuniKorn."""
 COPY_LABEL: Final = "gangproof.dev/copy"
@@ -66,6 +67,15 @@ def either(reactions: Sequence[Reaction], cause: str) -> Reaction:
 
 
 @dataclass(frozen=True, slots=True)
+class Dependency:
+    """The pods of a JobSet's replicated ``job`` are created after those of ``earlier`` are ready, or have completed."""
+
+    job: str
+    earlier: str
+    is_completion: bool = False
+
+
+@dataclass(frozen=True, slots=True)
 class Controller:
     """How the controller of a gang's workload behaves.
 
@@ -97,6 +107,17 @@ class Controller:
     """If not 0, it gives up the workload this long after its start, even if it runs."""
     pending_timeouts: tuple[tuple[str, int], ...] = ()
     """By role, how long a pod may exist without a node before it gives up the workload. 0 is for ever."""
+    depends_on: tuple[Dependency, ...] = ()
+    """If there are any, these say when the ``late`` pods are created."""
+    jobs: tuple[tuple[str, str], ...] = ()
+    """With ``depends_on``, each task group and each replicated job that it has pods of, in the order of the jobs."""
+    job_set: str = ""
+    """With ``depends_on``, the JobSet as ``namespace/name``. Placeholders do not have its label."""
+
+    @property
+    def has_stages(self) -> bool:
+        """Whether some pods are created only when others have ended, so that they never run all at once."""
+        return any(each.is_completion for each in self.depends_on)
 
     @property
     def may_abort(self) -> bool:

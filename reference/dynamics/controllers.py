@@ -26,6 +26,7 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.events import Event, Step
 from reference.dynamics.pods import Labels, is_held, refreshed
 from reference.dynamics.scheduler import Scheduler
+from reference.dynamics.stages import Stage, Stages, follows_completion, not_due
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import SPARK, Workload, is_spare, spark_role
 
@@ -49,6 +50,7 @@ class Controllers:
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
+        self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
         for each in (each for each in workloads.values() if each.job):
             self._jobs.setdefault(each.job, []).append(each.name)
@@ -63,6 +65,8 @@ class Controllers:
         if not (short := [gang for gang in gangs if gang.lacks_pods]):
             return True
         real = [pod for pod in state.pods_of(workload.name) if not pod.is_placeholder]
+        if workload.has_stages and not real:  # the pods of earlier stages count towards a minimum, but do no more work
+            return False
         if workload.kind == SPARK:
             is_reserved = all(g.definition.is_gang and g.status.minimum > 1 and g.has_minimum for g in gangs)
             return is_reserved or {True, False} <= set(map(workload.is_essential, real))
@@ -91,6 +95,11 @@ class Controllers:
         has_executor = any(pod.is_placeholder or workload.is_essential(pod) for pod in pods)
         return has_executor or not pods or _has_room_for_another(state, pods[0])
 
+    def stage(self, state: State, workload: str) -> Stage | None:
+        """Return the pods of a workload that can end next, if later ones wait for that."""
+        has_stages = self._workloads[workload].has_stages and workload in state.members
+        return Stages(state, workload).ending() if has_stages else None
+
     def noted_progress(self, state: State, names: Iterable[str]) -> State:
         """Record which of these workloads, and which of their gangs, have started."""
         running, started = set(), list[Gang]()
@@ -115,18 +124,40 @@ class Controllers:
         changed = replace(gang, waiting=Counter(gang.waiting) - counts, uncreated=Counter(gang.uncreated) + counts)
         return refreshed(changed, self._labels, _NOT_DUE)
 
+    def _awaited(self, state: State, gang: Gang) -> Reason | None:
+        workload = self._workloads[gang.workload]
+        if not (gang.uncreated and workload.is_ordered):
+            return None
+        stages = Stages(state, workload.name)
+        unmet = [stages.unmet(gang, name) for name in gang.uncreated if (gang.name, name) in workload.late]
+        return not_due(unmet[0]) if len(unmet) == len(gang.uncreated) and all(unmet) else None
+
     def due(self, state: State) -> list[tuple[Gang, str, int]]:
         """Return the gang, task group and number of the pods that controllers try to create, oldest gang first."""
         found: list[tuple[Gang, str, int]] = []
         for gang in sorted((g for g in state.gangs.values() if g.uncreated), key=lambda g: g.definition.submitted):
             if not self._may_create(state, gang):
                 continue
-            late, peers = self._workloads[gang.workload].late, state.members[gang.workload][0]
-            is_early = any((g.name, group) not in late for g in peers for group in (*g.waiting, *g.uncreated))
-            found += [
-                (gang, name, n) for name, n in gang.uncreated.items() if not is_early or (gang.name, name) not in late
-            ]
+            early = self._too_early(state, gang)
+            found += [(gang, name, n) for name, n in gang.uncreated.items() if name not in early]
         return found
+
+    def _too_early(self, state: State, gang: Gang) -> list[str]:
+        """Return the task groups whose pods wait for others of their workload."""
+        workload, peers = self._workloads[gang.workload], state.members[gang.workload][0]
+        late = [name for name in gang.uncreated if (gang.name, name) in workload.late]
+        if workload.is_ordered:
+            stages = Stages(state, workload.name)
+            return [name for name in late if stages.unmet(gang, name)]
+        is_early = any((g.name, group) not in workload.late for g in peers for group in (*g.waiting, *g.uncreated))
+        return late if is_early else []
+
+    def is_between_stages(self, state: State) -> bool:
+        """Return whether a stage has ended, and the pods of the next one have yet to be created."""
+        if not self._has_stages:
+            return False
+        due = (each for each in self.due(state) if follows_completion(*each[:2]))
+        return any(self._admission.take(self._admission.room(state), gang.name, group, 1) for gang, group, _ in due)
 
     def competing(self, state: State) -> list[str]:
         """Return the gangs that race for the room of a ResourceQuota. It is empty if the order does not matter."""
@@ -167,7 +198,10 @@ class Controllers:
         return replace(state, steps=(*state.steps, *steps), is_idle=False)
 
     def refusals(self, state: State) -> Iterator[tuple[str, Reason]]:
-        """Yield the gangs whose due pods a ResourceQuota refuses."""
+        """Yield the gangs whose due pods a ResourceQuota refuses, or whose pods wait for other replicated jobs."""
+        for gang in (each for each in state.gangs.values() if each.uncreated and not each.waiting):
+            if self._may_create(state, gang) and not is_held(gang) and (reason := self._awaited(state, gang)):
+                yield gang.name, reason
         due = self.due(state)
         room = self._admission.room(state) if due else {}
         for gang, *_ in due:

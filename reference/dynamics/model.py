@@ -28,6 +28,7 @@ from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, in_node_order, is_held, refreshed, with_bound
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
+from reference.dynamics.stages import after_stage
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
@@ -111,12 +112,13 @@ class Model:
         if state.ending:
             return [*found, Action(Event.POD_END)]
         if not state.is_idle:
+            found += [Action(Event.CREATE)] * self.controllers.is_between_stages(state)
             found += [Action(Event.ENQUEUE)] * self.scheduler.has_admission
             found += [Action(Event.BIND, (name,)) for name in self.interleaved(state)]
         found += [Action(Event.ARRIVE, (name,)) for name in state.absent]
         for each in (ends := self.endings(state)):
             found.append(each)
-            if len(state.pods_of(each.subjects[0])) > 1:
+            if len(state.pods_of(each.subjects[0])) > 1 and not self.controllers.stage(state, each.subjects[0]):
                 found.append(replace(each, event=Event.POD_END))
         if state.is_idle and not state.absent and not any(each.is_certain for each in ends):
             timers = sorted(self.timers(state), key=lambda timer: (timer.remaining, timer.gang))
@@ -124,12 +126,15 @@ class Model:
         return found
 
     def endings(self, state: State) -> list[Action]:
-        """Return a FINISH action for each workload that can finish."""
+        """Return a FINISH action for each workload that can finish, or complete a stage."""
         found, looping = [], {state.gangs[name].workload for name in state.looping & state.gangs.keys()}
         for name in state.members:
             workload = self.workloads[name]
             if workload.lifetime is not Lifetime.SERVICE and name not in looping:
-                if name in state.running or self.controllers.has(state, workload, workload.needs):
+                if stage := self.controllers.stage(state, name):
+                    is_certain = stage.is_whole and workload.lifetime is Lifetime.BATCH
+                    found.append(Action(Event.FINISH, (name,), is_certain=is_certain))
+                elif name in state.running or self.controllers.has(state, workload, workload.needs):
                     is_certain = self.controllers.is_sure_to_finish(state, workload)
                     found.append(Action(Event.FINISH, (name,), is_certain=is_certain))
         return found
@@ -158,7 +163,7 @@ class Model:
             case Event.ARRIVE:
                 return self._submit(state, action.subjects)
             case Event.CREATE:
-                return self.controllers.create(state, action.subjects[0]).changed()
+                return self.controllers.create(state, *action.subjects[:1]).changed()
             case Event.ENQUEUE:
                 self.before_cycle()
                 return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
@@ -174,8 +179,7 @@ class Model:
             case Event.BIND:
                 return self._bind_some(state, action.subjects, action.count, action.node)
             case Event.FINISH:
-                steps = finishing(self._names(state, action.subjects))
-                return state.without_workloads(action.subjects).changed(*steps)
+                return self._finish(state, action.subjects)
             case Event.POD_END:
                 return self._end_pods(state, action.subjects, action.node)
             case _:
@@ -271,8 +275,9 @@ class Model:
         """Yield the state after each run of the scheduler and the controllers' reaction to it. The last one is idle."""
         seen: dict[Hashable, int] = {}
         history: list[Collection[str]] = []
-        if not any(gang.is_resumed and gang.uncreated and not gang.pods for gang in state.gangs.values()):
-            state = self.controllers.create(state)  # after a timeout, the other gangs see the free room first
+        is_resuming = any(gang.is_resumed and gang.uncreated and not gang.pods for gang in state.gangs.values())
+        if not is_resuming and not self.controllers.is_between_stages(state):
+            state = self.controllers.create(state)  # after a timeout or a stage, the others see the free room first
         while True:
             seen[self.key(state)] = len(history)
             cycle = self.cycle(state)
@@ -412,8 +417,27 @@ class Model:
         state = replace(state, absent={name: own for name, own in state.absent.items() if name not in arrived})
         return state.with_gangs(gangs).changed(*arriving([gang.name for gang in new]))
 
+    def _finish(self, state: State, workloads: Collection[str]) -> State:
+        stages = {name: stage for name in workloads if (stage := self.controllers.stage(state, name))}
+        whole = [name for name in workloads if name not in stages]
+        state = state.without_workloads(whole).changed(*finishing(self._names(state, whole)))
+        for name, stage in stages.items():
+            gangs = tuple(sorted({gang for gang, _ in stage.groups})) or (name,)
+            text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
+            before, state = state, after_stage(state, name, stage, self.labels)
+            kept = [each for each in gangs if each in state.gangs]
+            settings = self.scheduler.settings_after(before, state, Cycle(_NOTHING_PLACED), kept)
+            state = self.scheduler.after_stage(
+                replace(state, base=replace(state.base, settings=settings)), stage.groups
+            )
+            nodes = tuple(pod.node for pod in stage.pods) if kept else ()
+            state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
+        return state
+
     def _end_pods(self, state: State, workloads: tuple[str, ...], node: str = "") -> State:
         """End the next pods of the workload that is ending, or the first pods of another. ``node`` goes first."""
+        if workloads and self.controllers.stage(state, workloads[0]):
+            return self._finish(state, workloads)
         if workloads:
             pods = state.pods_of(workloads[0])
             size = -(-len(pods) // MAX_ENDING_STEPS)
@@ -488,7 +512,7 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
         gang, old = after.gangs[name], before.gangs.get(name)
         if old is None or old.pods == gang.pods or not gang.definition.is_gang or gang.has_minimum:
             continue
-        if not gang.runs_pods:
+        if not gang.runs_pods or gang.awaits_stage:
             continue
         size = f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs"
         if len(gang.pods) >= gang.status.minimum:

@@ -135,6 +135,10 @@ class Scheduler:
         """Return a gang whose controller has deleted all its pods to start again."""
         return gang
 
+    def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
+        """Release what it has kept for these gangs' task groups, whose pods have succeeded."""
+        return state
+
     def shared(self, state: State, gang: Gang) -> Collection[Hashable]:
         """Return what connects the gang with others, apart from nodes and the maxima of queues."""
         return ()

@@ -48,6 +48,14 @@ class Gang:
         return bool(self.waiting or self.uncreated) or self.status.hold is not None
 
     @property
+    def awaits_stage(self) -> bool:
+        """Whether it lacks only the pods of later stages."""
+        controller = self.status.controller
+        if self.waiting or not (self.uncreated and controller and controller.has_stages):
+            return False
+        return self.uncreated.keys() <= {*controller.late}
+
+    @property
     def has_minimum(self) -> bool:
         """Whether its bound pods and placeholders make it whole."""
         return has_minimum(self.status, self.definition, self.pods)

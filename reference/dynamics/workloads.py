@@ -45,6 +45,10 @@ class Workload:
     """Whether its pods are unknown. They are taken to come, run and end once it is admitted."""
     job: str = ""
     """The Job of pods that are placed one by one. They finish apart, but fail together with that Job."""
+    is_ordered: bool = False
+    """Whether its late pods wait for particular replicated jobs, and not for all other pods."""
+    has_stages: bool = False
+    """Whether some of its late pods wait until others have ended."""
 
     @property
     def essential_pod(self) -> str:
@@ -136,6 +140,8 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
         app = gang.definition
         labels = next((each.neighbours for each in (*app.task_groups, *bound.get(name, ()))), None)
         key = _job_of(labels, app.namespace) if labels else None
+        if key is None and labels and gang.controller and gang.controller.job_set:
+            key = "label", gang.controller.job_set + labels.label_map.get(COPY_LABEL, "")
         if key is None and gang.state is GangState.RUNNING:  # a task group may have only its placeholders' labels
             key = next(filter(None, (_job_of(pod.neighbours, app.namespace) for pod in bound[name][:1])), None)
         if key is None and app.application_id and gang.controller and gang.controller.may_need is not Needs.ANY_POD:
@@ -242,7 +248,8 @@ def _with_needs(
     pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
     if is_gang or workload.lifetime is Lifetime.SERVICE or len(pod_sets) > len(gangs):
         may_need = max(may_need, Needs.MINIMUM, key=_ORDER.index)
-    if (is_gang and not controller.is_elastic) or workload.lifetime is Lifetime.SERVICE:
+    is_split = len(gangs) > 1 and bool(controller.depends_on)  # one of its gangs may finish without the others
+    if (is_gang and not controller.is_elastic and not is_split) or workload.lifetime is Lifetime.SERVICE:
         needs = max(needs, Needs.MINIMUM, key=_ORDER.index)
     # A pod outside the minimum, such as a driver in no task group, may be needed all the same.
     if any(not group.min_member and len(groups) > 1 and not _fits_a_node(cluster, group) for _, group in groups):
@@ -261,8 +268,11 @@ def _with_needs(
     late = frozenset(
         (gang.name, group.name)
         for gang, group in groups
-        if _is_late(workload, gang, group, has_pods=bool(pods)) and not _is_reserved(gang, group)
+        if _is_late(workload, gang, group, has_pods=bool(pods))
+        and (not _is_reserved(gang, group) or _is_created_later(gang) or runs_in_stages(cluster, gang))
     )
+    if late and controller.depends_on and (len(late) < len(groups) or pods):
+        workload = replace(workload, is_ordered=True, has_stages=controller.has_stages)
     is_unknown = len(gangs) == 1 and not pods and not gangs[0].holds_quota
     hold = gangs[0].hold if is_unknown else None
     awaits = hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
@@ -281,6 +291,20 @@ def _is_reserved(gang: GangStatus, group: TaskGroup) -> bool:
     app = gang.definition
     others = sum(each.max_pods for each in app.task_groups if each is not group)
     return app.is_gang and others > 0 and (group.min_member > 0 or gang.minimum > others)
+
+
+def _is_created_later(gang: GangStatus) -> bool:
+    """Return whether all its pods wait for those of another gang."""
+    controller, groups = gang.controller or Controller(), gang.definition.task_groups
+    return bool(controller.depends_on) and all(each.name in controller.late for each in groups)
+
+
+def runs_in_stages(cluster: Cluster, gang: GangStatus) -> bool:
+    """Kueue reserves quota for all stages at once, but nodes only with topology-aware scheduling."""
+    kueue, controller = cluster.settings.kueue, gang.controller
+    if not (kueue and controller and controller.late and controller.has_stages) or gang.definition.all_topology:
+        return False
+    return any(each.name == gang.name for each in kueue.workloads)
 
 
 def _fits_a_node(cluster: Cluster, group: TaskGroup) -> bool:

@@ -6,11 +6,12 @@ from collections import Counter
 from dataclasses import dataclass, replace
 
 from reference.cluster import Application, Cluster, Resources, RunningPod, TaskGroup
-from reference.cluster.controller import Needs
+from reference.cluster.controller import REPLICATED_JOB, Needs
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, Workload
 from reference.dynamics.pods import is_held
+from reference.dynamics.stages import Stages
 from reference.dynamics.workloads import SPARK, group_name, is_spare, with_minimum
 from reference.simulation.chance import exponential_ms, stream
 from reference.simulation.schedulers.dynamics import DynamicsScheduler
@@ -40,6 +41,7 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
     """
     state, work = model.initial, stream(seed, "durations")
     jobs, members, ends, staying = list[Job](), {}, dict[str, int](), list[str]()
+    stages = dict[str, int]()
     leaves = {queue.name for queue in model.cluster.queues.leaves()}
     for name, (gangs, _) in state.members.items():
         workload, pods = model.workloads[name], state.pods_of(name)
@@ -47,6 +49,8 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
             staying.append(name)
             continue
         duration = exponential_ms(work, duration_ms)
+        if workload.has_stages:
+            stages[name] = duration
         app, groups = _as_job(model, workload)
         is_free = not any(map(is_held, gangs))
         if app is not None and app.queue in leaves and is_free and not any(pod.is_terminating for pod in pods):
@@ -61,7 +65,7 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
     moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}
     cluster = replace(without_pods(cluster, moving), applications=(), statuses=())
     held = tuple(f"{name}: {gang.status.hold}" for name, gang in state.gangs.items() if is_held(gang))
-    return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends), tuple(staying), held)
+    return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends, stages), tuple(staying), held)
 
 
 def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[str, str]]:
@@ -69,6 +73,7 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
     state, names, groups = model.initial, dict[str, str](), list[TaskGroup]()
     gangs, others = state.members[workload.name]
     runs, loose = workload.name in state.running, [pod for pod in others if not is_spare(pod)]
+    awaited, early = Stages(state, workload.name).awaited() if workload.has_stages else set(), set[str]()
     for gang in gangs:
         defined = {group.name: group for group in gang.definition.task_groups}
         loose += [pod for pod in gang.pods if pod.task_group not in defined]
@@ -77,12 +82,16 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
             if size := bound[name] + gang.waiting.get(name, 0) + gang.uncreated.get(name, 0):
                 least = size if workload.may_need is Needs.ALL_PODS else group.min_member
                 own = with_minimum(group, min(least, bound[name]) if runs else least, size)
-                groups.append(replace(own, name=group_name(len(gangs), gang.name, name)))
-    alike: dict[Resources, list[RunningPod]] = {}
+                groups.append(replace(own, name=group_name(len(workload.gangs), gang.name, name)))
+                if gang.status.controller and any((name, job) in gang.status.controller.jobs for job in awaited):
+                    early.add(groups[-1].name)
+    alike: dict[tuple[Resources, bool], list[RunningPod]] = {}
     for pod in loose:
-        alike.setdefault(pod.resources.without_pods(), []).append(pod)
-    for i, (request, pods) in enumerate(alike.items()):
+        is_early = pod.neighbours.label_map.get(REPLICATED_JOB) in awaited
+        alike.setdefault((pod.resources.without_pods(), is_early), []).append(pod)
+    for i, ((request, is_early), pods) in enumerate(alike.items()):
         groups.append(TaskGroup(f"running-{i}", len(pods), request))
+        early.update([groups[-1].name] * is_early)
         names.update(dict.fromkeys((pod.name for pod in pods), groups[-1].name))
     if not groups:
         return None, names
@@ -100,5 +109,7 @@ def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[
             minimum = 1
         elif workload.kind and first.min_members:  # the essential pod is outside the gang's minimum
             minimum = min(first.min_members + 1, sum(group.max_pods for group in groups))
+    if early:  # its work starts with the last stage
+        groups, minimum = [with_minimum(g, 0, g.max_pods) if g.name in early else g for g in groups], 1
     extra = minimum if minimum > sum(group.min_member for group in groups) else None
     return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names

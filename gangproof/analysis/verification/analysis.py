@@ -130,8 +130,9 @@ class Analysis:
 
         @functools.cache
         def starts_alone(name: str) -> bool:
-            state = self._run_alone(name, self._budget, unsure) if unsure else self.alone(name, self._budget)
-            return state.has_started(name)
+            if unsure or model.workloads[model.initial.gangs[name].workload].has_stages:
+                return self._run_alone(name, self._budget, unsure, only_certain=True).has_started(name)
+            return self.alone(name, self._budget).has_started(name)
 
         assert self.profile is not None
         counting: Proof = pkgutil.resolve_name(self.profile.counting)(self.rules, model, starts_alone)
@@ -199,6 +200,8 @@ class Analysis:
         """
         model = self.model
         staged = {g.workload for n, g in model.initial.gangs.items() if g is not model.snapshot.gangs[n]}
+        if any(model.workloads[name].has_stages for name in staged):
+            return model.initial
         gangs = (gang for name in staged for gang in model.snapshot.members[name][0])
         if any(gang.pods and not gang.has_minimum for gang in gangs):
             return model.initial  # a late pod could take the room that its own gang needs first
@@ -257,11 +260,14 @@ class Analysis:
             self._alone[workload] = self._run_alone(gang, budget)
         return self._alone[workload]
 
-    def _run_alone(self, gang: str, budget: Budget, staying: Collection[str] = ()) -> State:
+    def _run_alone(
+        self, gang: str, budget: Budget, staying: Collection[str] = (), *, only_certain: bool = False
+    ) -> State:
         """A gang that must evict even then depends on how the running release evicts, which the first cycle hides."""
         model, runs = self.model, Runs(self.model, budget)
-        before = runs.beside_services(model.initial, model.initial.gangs[gang].workload, staying)
-        after = runs.settle(before)
+        workload = model.initial.gangs[gang].workload
+        before = runs.beside_services(model.initial, workload, staying)
+        after = runs.past_stages(before, workload, only_certain=only_certain)
         if self.cluster.release and after.evictions:
             state = model.controllers.create(before)
             found = installation_caveats(model.cluster_of(state), self.policy, lambda: model.cycle(state).placement)

@@ -284,7 +284,10 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
     """Return the holders of a state at rest, if there are several and one would get further without the others."""
 
     def pods(state: State, name: str) -> tuple[int, int]:
-        uncreated = sum(sum(gang.uncreated.values()) for gang in state.members.get(name, ((), ()))[0])
+        gangs = state.members.get(name, ((), ()))[0]
+        uncreated = sum(sum(gang.uncreated.values()) for gang in gangs)
+        if runs.model.workloads[name].has_stages:  # a later stage may have fewer pods
+            return -uncreated - sum(sum(gang.waiting.values()) for gang in gangs), -uncreated
         return len(state.pods_of(name)), -uncreated
 
     names = holders(runs.model, state)

@@ -282,7 +282,16 @@ class Runs:
 
     def alone(self, state: State, workload: str, staying: Collection[str] = ()) -> State:
         """Schedule one workload beside nothing but the bound pods of services, and those of ``staying``."""
-        return self.settle(self.beside_services(state, workload, staying))
+        return self.past_stages(self.beside_services(state, workload, staying), workload)
+
+    def past_stages(self, state: State, workload: str, *, only_certain: bool = False) -> State:
+        """Settle a state, and let the workload complete its stages until no later one waits for that."""
+        state = self.settle(state)
+        while stage := self.model.controllers.stage(state, workload):
+            if only_certain and not (stage.is_whole and self.model.workloads[workload].lifetime is Lifetime.BATCH):
+                break
+            state = self.settle(self.step(state, Action(Event.FINISH, (workload,))))
+        return state
 
     def beside_services(self, state: State, workload: str, staying: Collection[str] = ()) -> State:
         """Return the state in which ``alone`` starts."""

@@ -98,6 +98,7 @@ class Counting(Proof):
             rivals = [each.holding for each in entries if each.holding and each.workload in holders]
             claims, unsure = [each.claim for each in entries], set(forced)
             unsure.update(each.name for each in claims if not rules.is_regular(self._now.left[each.name]))
+            unsure.update(each.claim.name for each in entries if self._may_stall(each.workload))
             blocked = rules.short_of_quota(room, claims, rivals) | set(forced)
             for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - blocked):
                 is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
@@ -118,6 +119,14 @@ class Counting(Proof):
                 holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
                 return Suspects(tuple(order), tuple(n for n in order if n in blocked), tuple(sorted(holders)))
             entries, holders = kept, remaining
+
+    def _may_stall(self, name: str) -> bool:
+        """Return whether its late pods may never be created, although there is room for all its pods."""
+        workload = self._model.workloads[name]
+        if not workload.is_ordered:
+            return False
+        is_blocked = any(map(is_held, self._state.members[name][0]))
+        return is_blocked or (workload.has_stages and may_stay(self._model, name))
 
     def _may_hold_before_admission(self, name: str) -> bool:
         """A workload with one gang gets no pod until that gang is admitted."""
@@ -200,7 +209,7 @@ class Counting(Proof):
 
     def _second_stage(self, workload: Workload, gangs: list[Gang]) -> Callable[[TaskGroup], bool] | None:
         """Return a test for the only pods that the workload can lack, because its others are placed at once."""
-        if any(self._rules.may_reserve(gang.name) for gang in gangs):
+        if workload.has_stages or any(self._rules.may_reserve(gang.name) for gang in gangs):
             return None
         gang, late = gangs[0], {name for _, name in workload.late}
         is_second = workload.is_essential if workload.kind else lambda group: group.name in late

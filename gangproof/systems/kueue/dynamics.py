@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from gangproof.systems.kubernetes.ties import tied_nodes
 from reference.cluster import (
+    NOTHING,
     Application,
     Caveat,
     Cluster,
@@ -24,6 +25,7 @@ from reference.cluster.settings.kueue import KueueSettings, WaitForPodsReady, Wo
 from reference.cluster.status import Lifetime, required_pods, without_groups
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
 from reference.dynamics.pods import is_transient, refreshed
+from reference.dynamics.workloads import runs_in_stages
 from reference.framework import PolicyRun
 from reference.framework.options import check_names
 from reference.framework.policy import with_gangs_on_hold
@@ -99,9 +101,19 @@ class KueueScheduler(Scheduler):
         return gang.status.holds_quota or gang.name not in _workloads(state)
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
-        """kube-scheduler binds the pods that a ResourceQuota admits, however few."""
+        """kube-scheduler binds the pods that a ResourceQuota admits, however few, and those of each stage."""
         limited = {each.gang for quota in cluster.resource_quotas for each in quota.charges}
+        limited.update(gang.name for gang in cluster.statuses if runs_in_stages(cluster, gang))
         return limited.intersection(each.name for each in _settings(cluster).workloads)
+
+    def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
+        """The pods of a completed Job are reclaimable, and count against no quota."""
+        if (kueue := state.base.settings.kueue) is None:
+            return state
+        names = {name for name, _ in groups}
+        workloads = tuple(_reclaimed(each, groups) if each.name in names else each for each in kueue.workloads)
+        settings = replace(state.base.settings, kueue=replace(kueue, workloads=workloads))
+        return replace(state, base=replace(state.base, settings=settings))
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
         settings, flavors = _settings(state.base), Flavors(_settings(state.base))
@@ -208,6 +220,13 @@ def _settings(cluster: Cluster) -> KueueSettings:
 
 def _workloads(state: State) -> dict[str, Workload]:
     return {each.name: each for each in _settings(state.base).workloads}
+
+
+def _reclaimed(workload: Workload, groups: Collection[tuple[str, str]]) -> Workload:
+    done = {each.name for each in workload.pod_sets if all((workload.name, g) in groups for g in each.task_groups)}
+    pod_sets = (replace(each, count=0, min_count=0) if each.name in done else each for each in workload.pod_sets)
+    held = (replace(a, count=0, usage=NOTHING, domains=()) if a.name in done else a for a in workload.admission)
+    return replace(workload, pod_sets=tuple(pod_sets), admission=tuple(held))
 
 
 def _is_managed(gang: Gang) -> bool:

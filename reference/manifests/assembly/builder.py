@@ -28,7 +28,7 @@ from reference.cluster import (
     Topology,
     total,
 )
-from reference.cluster.controller import JOB_LABELS, Controller, Needs, PodLoss, ResourceQuota, either
+from reference.cluster.controller import JOB_LABELS, REPLICATED_JOB, Controller, Needs, PodLoss, ResourceQuota, either
 from reference.cluster.gang import with_one_pod
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
@@ -317,6 +317,8 @@ class ClusterBuilder:
             blocked = {part.name for part in parts if any(pod.hold for pod in part.pods)}
             available = {part.name: part.size for part in parts if part.name not in blocked}
             may_start = is_whole(gang, available) or (hold.code is ReasonCode.QUOTA and _needs_any_pod(gang, pods))
+            if hold.code is ReasonCode.QUOTA and pods[0].workload and pods[0].workload.controller.depends_on:
+                may_start = False  # without its later jobs, it would seem to finish with the first
             if all(pod.hold for pod in pods if pod.is_waiting) or not may_start:
                 return None, hold
             gang = without_groups(gang, blocked)
@@ -448,6 +450,11 @@ def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None
         if not rules.keys().isdisjoint(own):
             reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
             by_group.append((part.name, *either(reactions, "the role of the pod")))
+    if controller.depends_on:
+        names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
+        order = {job: position for position, job in enumerate(names.values())}
+        jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
+        controller = replace(controller, jobs=tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0]))))
     is_same = not (late or controller.late or rules)
     return controller if is_same else replace(controller, late=late, by_task_group=tuple(by_group))
 

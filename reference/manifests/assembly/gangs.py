@@ -17,10 +17,12 @@ from reference.cluster import (
     Topology,
     TopologyConstraint,
 )
+from reference.cluster.controller import REPLICATED_JOB
 from reference.cluster.status import required_pods
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.shapes import Shape, Shapes
 from reference.manifests.notices import Notices
+from reference.manifests.workloads.base import PodSet, Workload
 from reference.parsing.document import Field
 from reference.records import record
 
@@ -111,18 +113,31 @@ def startup_deadlock(pods: Sequence[Pod], minimum: int) -> Reason | None:
     if any(each.completed and each.count for each in workload.pod_sets):
         return None
     existing = [pod for pod in pods if not pod.is_template]
-    size = sum(each.count for each in workload.pod_sets)
-    if any(each.in_order for each in workload.pod_sets) and len(existing) <= 1 < minimum <= size:
+    roles = {pod.role for pod in pods}
+    own = [each for each in workload.pod_sets if each.name in roles]  # the others are in other gangs
+    size = sum(each.count for each in own)
+    if any(each.in_order for each in own) and len(existing) <= 1 < minimum <= size:
         text = f"it needs {minimum} pods to start, but podManagementPolicy OrderedReady creates one at a time"
         return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=1, limit=1)
-    late = [each.name for each in workload.pod_sets if each.starts_late]
-    early = sum(each.count for each in workload.pod_sets if not each.starts_late)
+    late = _waiting_for_own(workload, own)
+    early = size - sum(each.count for each in own if each.name in late)
     if not 0 < early < minimum <= size or any(pod.role in late for pod in existing):
         return None
     text = (
         f"it needs {minimum} pods to start, but {', '.join(late)} is created only after the first {early} have started"
     )
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=minimum, available=early, limit=early)
+
+
+def _waiting_for_own(workload: Workload, pod_sets: Sequence[PodSet]) -> list[str]:
+    """Return those of a gang's pod sets that are created only after others of them have started."""
+    if not workload.controller.depends_on:
+        return [each.name for each in pod_sets if each.starts_late]
+    own, later = {each.selector[REPLICATED_JOB] for each in pod_sets}, set[str]()
+    for each in workload.controller.depends_on:  # a job can depend only on earlier ones
+        if each.earlier in own or each.earlier in later:
+            later.add(each.job)
+    return [each.name for each in pod_sets if each.selector[REPLICATED_JOB] in later]
 
 
 def task_groups(

@@ -15,7 +15,7 @@ from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
-from reference.manifests.core.pods import Pod, PodState, template_pod
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod, PodState, template_pod
 from reference.manifests.core.templates import at, merged, patched, section, text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS, with_schedule
@@ -121,7 +121,7 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
         workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text)))
     for pod_set in workload.pod_sets:
         is_late = bool(present) and pod_set.starts_late
-        if (is_late and not _is_to_come(pod_set, pods)) or (pod_set.completed and not workload.finished):
+        if (is_late and not _is_to_come(workload, pod_set, pods)) or (pod_set.completed and not workload.finished):
             continue
         # The next pods of an ordered StatefulSet follow as soon as the waiting one is ready.
         is_next = pod_set.in_order and any(pod.is_waiting for pod in pods)
@@ -177,9 +177,10 @@ def _replacement(pods: Sequence[Pod], count: int) -> Pod:
     return replace(new, is_template=True, count=count, has_predecessor=True)
 
 
-def _is_to_come(late: PodSet, pods: Sequence[Pod]) -> bool:
+def _is_to_come(workload: Workload, late: PodSet, pods: Sequence[Pod]) -> bool:
     """Return whether a late pod set must be added to a workload's pods. YuniKorn's placeholders stand in for it."""
-    if any(pod.role == late.name or "yunikorn.apache.org/task-groups" in pod.annotations for pod in pods):
+    peers = (pod for pod in pods if _shares_group(workload, late.name, pod))
+    if any(pod.role == late.name or "yunikorn.apache.org/task-groups" in pod.annotations for pod in peers):
         return False
     return not late.may_have_ended or all(pod.is_waiting for pod in pods)
 
@@ -188,11 +189,24 @@ def _follow(pod: Pod, earlier: Sequence[Pod]) -> None:
     """Make a template the newest pod of its workload, in the scheduler and the group that the others were given."""
     last = max(earlier, key=lambda each: (each.created or 0, each.number))
     pod.created, pod.number = last.created, last.number
+    if pod.workload and not _shares_group(pod.workload, pod.role, last):
+        return
     pod.scheduler, pod.has_predecessor = last.scheduler or pod.scheduler, bool(last.scheduler)
     marks = {"labels": last.labels.raw, "annotations": last.annotations.raw}
     shared = {kind: {key: own[key] for key in _GROUP_KEYS if key in own} for kind, own in marks.items()}
     metadata = merged(pod.source, {"metadata": shared}).get("metadata")
     pod.labels, pod.annotations = texts(metadata, "labels"), texts(metadata, "annotations")
+
+
+def _shares_group(workload: Workload, role: str, pod: Pod) -> bool:
+    """Return whether a late pod set joins the scheduler and the group of a pod. A JobSet's may name its own."""
+    own = (each.template for each in workload.pod_sets if each.name in (role, pod.role))
+    return not workload.controller.depends_on or len({*map(_group_of, own)}) < 2
+
+
+def _group_of(template: Field) -> tuple[str, ...]:
+    marks = (text_at(template, "metadata", kind, key) for kind in ("labels", "annotations") for key in _GROUP_KEYS)
+    return text_at(template, "spec", "schedulerName") or DEFAULT_SCHEDULER, *marks
 
 
 def _may_be_refused(workload: Workload, pod_set: PodSet, index: Index) -> bool:

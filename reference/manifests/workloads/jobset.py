@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster.controller import Controller, Needs, PodLoss, either
+from reference.cluster.controller import REPLICATED_JOB, Controller, Dependency, Needs, PodLoss, either
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
@@ -18,10 +18,10 @@ from reference.manifests.core.templates import (
 )
 from reference.manifests.workloads.base import MAX_GROUPS, PodSet, Workload, unique
 from reference.manifests.workloads.job import FAIL_JOB, MAX_FAILED_INDEXES, job_controller, job_labels, parallel_pods
+from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
-REPLICATED_JOB: Final = "jobset.sigs.k8s.io/replicatedjob-name"
 _EXCLUSIVE: Final = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 _FAILURE_REASONS: Final = {FAIL_JOB: "PodFailurePolicy", MAX_FAILED_INDEXES: "MaxFailedIndexesExceeded"}
 
@@ -30,12 +30,21 @@ def job_set(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a pod set for each replicated job."""
     finished = bool(text_at(obj.status, "terminalState")) or any(map(obj.has_condition, ("Completed", "Failed")))
     suspended = obj.spec.optional("suspend", Field.boolean, False)
-    workload = Workload(obj, obj.name, replicated_jobs(obj, obj.field), None, {NAME: obj.name})
-    controller = job_set_controller(obj.field, workload.pod_sets)
-    yield replace(workload, suspended=suspended, finished=finished, controller=controller)
+    workload = Workload(obj, obj.name, (), None, {NAME: obj.name}, suspended=suspended, finished=finished)
+    yield with_job_set(workload, obj.field)
 
 
-def job_set_controller(definition: Field, pod_sets: Sequence[PodSet]) -> Controller:
+def with_job_set(workload: Workload, definition: Field) -> Workload:
+    """Give a workload the pods and the controller of ``definition``, which is a JobSet or the template of one."""
+    pod_sets = _replicated_jobs(workload.source, definition)
+    controller = _controller(definition, pod_sets)
+    if dependencies := tuple(_dependencies(definition, pod_sets)):
+        controller = replace(controller, depends_on=dependencies, job_set=workload.full_name)
+    is_endless = not workload.finished and _never_succeeds(definition, controller.depends_on)
+    return replace(workload, pod_sets=pod_sets, controller=controller, is_open_ended=is_endless)
+
+
+def _controller(definition: Field, pod_sets: Sequence[PodSet]) -> Controller:
     """The Jobs of a JobSet usually need each other. If one fails, the first matching rule says what follows."""
     policy, rules = section(definition, "spec", "failurePolicy"), list[tuple[str, PodLoss, str]]()
     used = at(definition, "status", "restartsCountTowardsMax") or at(definition, "status", "restarts")
@@ -76,14 +85,42 @@ def _allows(rule: Field, key: str, value: str) -> bool:
     return not stated or value in stated
 
 
-def has_stages(definition: Field) -> bool:
-    """Return whether some Jobs start only when others have ended, so that the pods never run all at once."""
-    jobs = section(definition, "spec").list_of("replicatedJobs")
-    return any(text_at(each, "status") == "Complete" for job in jobs for each in job.list_of("dependsOn"))
+def _dependencies(definition: Field, pod_sets: Sequence[PodSet]) -> Iterator[Dependency]:
+    """The webhook allows only dependencies on earlier jobs. A job without pods holds up no other."""
+    spec, earlier = section(definition, "spec"), dict[str, None]()
+    have_pods = {each.selector[REPLICATED_JOB] for each in pod_sets if each.count}
+    for job in spec.list_of("replicatedJobs"):
+        name = text_at(job, "name")
+        if earlier and text_at(spec, "startupPolicy", "startupPolicyOrder") == "InOrder":
+            yield Dependency(name, next(reversed(earlier)))
+        for each in job.list_of("dependsOn"):
+            if text_at(each, "name") in earlier:
+                yield Dependency(name, text_at(each, "name"), text_at(each, "status") == "Complete")
+        if name in have_pods:
+            earlier[name] = None
 
 
-def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
-    """Return the pod sets of ``definition``, which is a JobSet or the JobSet template of ``obj``."""
+def _never_succeeds(definition: Field, dependencies: Sequence[Dependency]) -> bool:
+    """Return whether a later stage or the success policy, which names all Jobs by default, awaits an endless Job."""
+    spec = section(definition, "spec")
+    jobs = {text_at(each, "name"): each for each in spec.list_of("replicatedJobs")}
+    jobs = {name: each for name, each in jobs.items() if whole_number(each.get("replicas"), 1)}
+    endless = {name for name, each in jobs.items() if _never_exits(section(each, "template", "spec"))}
+    if any(each.is_completion and each.earlier in endless for each in dependencies):
+        return True
+    policy = section(spec, "successPolicy")
+    targets = [name for name in jobs if _allows(policy, "targetReplicatedJobs", name)]
+    stuck = [name for name in targets if name in endless]
+    return bool(stuck) and (stuck == targets or text_at(policy, "operator") != "Any")
+
+
+def _never_exits(job: Field) -> bool:
+    pod = section(job, "template", "spec")
+    has_deadline = any(each.get("activeDeadlineSeconds") is not None for each in (job, pod))
+    return not has_deadline and any(Command.ENDLESS in recognised(each) for each in pod.mappings_of("containers"))
+
+
+def _replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
     spec = section(definition, "spec")
     in_order = text_at(spec, "startupPolicy", "startupPolicyOrder") == "InOrder"
     statuses = [*obj.status.list_of("replicatedJobsStatus"), *obj.status.list_of("jobsStatus")]

@@ -19,7 +19,7 @@ from reference.manifests.core.templates import (
     text_at,
 )
 from reference.manifests.workloads.base import GangRequest, Workload
-from reference.manifests.workloads.jobset import NAME, has_stages, job_set_controller, replicated_jobs
+from reference.manifests.workloads.jobset import NAME, with_job_set
 from reference.parsing.document import Field
 
 GROUP: Final = "trainer.kubeflow.org"
@@ -68,13 +68,13 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
 
 
 def _with_job_set(workload: Workload, job_set: Field) -> Workload:
-    pod_sets = replicated_jobs(workload.source, job_set)
-    needs = Needs.ANY_POD if has_stages(job_set) else Needs.MINIMUM
-    return replace(workload, pod_sets=pod_sets, controller=replace(job_set_controller(job_set, pod_sets), needs=needs))
+    workload = with_job_set(workload, job_set)
+    needs = Needs.ANY_POD if workload.controller.has_stages else Needs.MINIMUM
+    return replace(workload, controller=replace(workload.controller, needs=needs))
 
 
 def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
-    """Return a replicated job with the TrainJob's number of nodes, resources and pod overrides."""
+    """Return a replicated job with the TrainJob's number of nodes, resources, command and pod overrides."""
     name, trainer, mpi = text_at(job, "name"), section(obj.spec, "trainer"), at(runtime.spec, "mlPolicy", "mpi")
     is_trainer = text_at(job, "template", "metadata", "labels", f"{GROUP}/trainjob-ancestor-step") == "trainer"
     launcher_is_node = mpi is not None and mpi.optional("runLauncherAsNode", Field.boolean, False)
@@ -91,6 +91,9 @@ def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
         for key in ("requests", "limits"):
             kubernetes_resources(resources.get(key))  # an error points to the job, not to the runtime
         pod = merged(pod, {"spec": {"containers": [{"name": "node", "resources": resources.value}]}})
+    if is_trainer and (command := {key: each.value for key in ("command", "args") if (each := trainer.get(key))}):
+        if any(each.get("name") == "node" for each in section(pod, "spec").mappings_of("containers")):
+            pod = merged(pod, {"spec": {"containers": [{"name": "node", **command}]}})
     for key in ("podTemplateOverrides", "podSpecOverrides"):
         for override in obj.spec.list_of(key):
             if any(text_at(target, "name") == name for target in override.list_of("targetJobs")):

@@ -13,7 +13,7 @@ from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, Scheduler, State, Timer
 from reference.dynamics.controllers import PAST_DEADLINE
 from reference.dynamics.model import DEADLINE
-from reference.dynamics.pods import refreshed
+from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
 from reference.simulation.clock import MS_PER_SECOND
@@ -41,14 +41,24 @@ def _time_left(model: Model) -> dict[str, int]:
 
 
 class DynamicsScheduler:
-    """An ``OnlineScheduler``. The workloads in ``ends`` are no jobs of the simulation, and end at the given times."""
+    """An ``OnlineScheduler``. The workloads in ``ends`` are no jobs of the simulation, and end at the given times.
 
-    def __init__(self, model: Model, members: Members | None = None, ends: Mapping[str, int] | None = None) -> None:
+    ``stages`` says how long each stage of a workload lasts that a later one waits for.
+    """
+
+    def __init__(
+        self,
+        model: Model,
+        members: Members | None = None,
+        ends: Mapping[str, int] | None = None,
+        stages: Mapping[str, int] | None = None,
+    ) -> None:
         policy = model.scheduler.policy
         self.name, self.knows = policy.name, policy.supported(model.scheduler.options) - {Feature.COMPOSITE}
         self._model, self._state = model, model.initial
         model.before_cycle = lambda: None  # an earlier search may have left its limit there
         self._members, self._ends = dict(members or {}), dict(ends or {})
+        self._stages, self._stage_ends, self._completed = dict(stages or {}), dict[str, int](), set[str]()
         self._workloads: dict[str, str] = {}
         """The workload of each job that the simulation has submitted."""
         self._open: dict[str, set[str]] = {}
@@ -113,21 +123,16 @@ class DynamicsScheduler:
             return
         gangs, others = state.members.get(workload, ([], []))
         state = state.without_pods({p.name for p in others if self._group(application, "", p) == task_group})
+        count = len(self._model.workloads[workload].gangs)
         for gang in gangs:
-            names = {
-                g.name for g in gang.definition.task_groups if group_name(len(gangs), gang.name, g.name) == task_group
-            }
+            names = {g.name for g in gang.definition.task_groups if group_name(count, gang.name, g.name) == task_group}
             pods = tuple(pod for pod in gang.pods if self._group(application, gang.name, pod) != task_group)
-            status = replace(gang.status, succeeded=gang.status.succeeded + len(gang.pods) - len(pods))
-            waiting, uncreated = (
-                {n: k for n, k in own.items() if n not in names} for own in (gang.waiting, gang.uncreated)
-            )
-            gang = replace(gang, status=status, pods=pods, waiting=waiting, uncreated=uncreated)
-            state = state.with_gangs([refreshed(gang, self._model.labels)])
+            state = state.with_gangs([after_success(gang, names, pods, self._model.labels)])
         self._change(state.changed())
 
     def next_timer(self) -> int | None:
-        return min((*self._deadlines.values(), *self._ends.values(), *self._limits.values()), default=None)
+        timers = (self._deadlines, self._ends, self._limits, self._stage_ends)
+        return min((time for each in timers for time in each.values()), default=None)
 
     def cycle(self, now: int) -> Sequence[Change]:
         """Report one step at a time, because the simulation restarts a job of a trace as soon as it loses a pod."""
@@ -141,6 +146,11 @@ class DynamicsScheduler:
             if ended := [name for name, time in self._ends.items() if time <= now]:
                 self._ends = {name: time for name, time in self._ends.items() if time > now}
                 self._change(self._state.without_workloads(ended).changed())
+            elif name := self._stage_over(now):
+                before = {pod.name for pod in self._state.pods_of(name)}
+                self._change(self._model.next_state(self._state, Action(Event.FINISH, (name,))))
+                self._completed |= before - {pod.name for pod in self._state.pods_of(name)}
+                del self._stage_ends[name]
             elif overdue := self._overdue(now):
                 self._expired.add(overdue)
                 self._change(self._model.controllers.give_up(self._state, overdue, overdue))
@@ -160,6 +170,13 @@ class DynamicsScheduler:
         else:
             self._cycles = self._cycles or self._model.cycles(self._state)
             self._state = next(self._cycles)
+
+    def _stage_over(self, now: int) -> str:
+        """Return a workload whose present stage has run for its time, with all its pods."""
+        stages = ((name, self._model.controllers.stage(self._state, name)) for name in self._stages)
+        running = [name for name, stage in stages if stage and stage.is_whole]
+        self._stage_ends = {name: self._stage_ends.get(name, now + self._stages[name]) for name in running}
+        return next((name for name, time in self._stage_ends.items() if time <= now), "")
 
     def _overdue(self, now: int) -> str:
         """Return a workload that has passed its active deadline. A suspension resets that clock."""
@@ -200,6 +217,7 @@ class DynamicsScheduler:
             lost[job] += not key[2]
             is_removed = all(node.name != key[1] for node in state.base.nodes)
             reason = "its node was removed" if is_removed else "released" if key[2] else "evicted"
+            reason = "its stage has completed" if key[0] in self._completed else reason
             yield Released(job, number, reason, is_tolerated=self._workloads.get(job) in state.running)
         for key, (job, group) in present.items():
             if key not in self._reported and not lost[job]:

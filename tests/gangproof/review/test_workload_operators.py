@@ -147,9 +147,9 @@ CASES = {
     "a scoped quota matches the default class": (default_class_quota(), "V", {"a": "external"}),
     "a submitter follows its cluster": ([node(2), ray({"jobDeploymentStatus": "Initializing"})], "V", {"r": "never"}),
     "but only once": ([node(2), ray({"jobDeploymentStatus": "Running", "jobStatus": "RUNNING"})], "H", {}),
-    "a later stage is still to come": (first_stage_runs(), "U", {"j": "unknown"}),
+    "a later stage is still to come": (first_stage_runs(), "V", {"j": "never"}),
     "so are the pods of an ordered StatefulSet": (first_of_three(), "V", {"s": "never"}),
-    "stages do not run together": ([node(4), train_job(step("init", 1), step("node", 4, "init"))], "U", {}),
+    "stages do not run together": ([node(4), train_job(step("init", 1), step("node", 4, "init"))], "H", {}),
     "Spark may restart without end": (
         [node(2), spark("a", "driver", "executor", restartPolicy={"type": "Always"}), job("next", 1, 2)],
         "U",
