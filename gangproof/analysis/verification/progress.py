@@ -42,7 +42,7 @@ class Progress:
         assert rules is not None
         self._rules = rules
         timed = {g.workload for g in state.gangs.values() if g.name in rules.inventory.left and rules.has_timer(g.name)}
-        self._holders = [name for name in self._suspects.holders if name not in timed]
+        self._timed, self._holders = timed, [name for name in self._suspects.holders if name not in timed]
         self._is_covered = timed_gangs_are_covered and not self._holders
 
     # Starvation
@@ -168,7 +168,7 @@ class Progress:
     def deadlock_of_victims(self) -> Result:
         """Decide the same for workloads that lose a part of their pods to evictions."""
         question, now, others = Question.DEADLOCK, self._rules.inventory, self._suspects.holders
-        if not (victims := self._analysis.victims.stuck) or len({*victims, *others}) < 2:
+        if not (victims := self._analysis.victims.stuck) or len({*victims, *others, *self._timed}) < 2:
             return Result(question, Verdict.HOLDS, "", by_design=True)
         if others or self._analysis.victims.may_lose_room(victims) or self._are_present_victims_stuck():
             return self._first_deadlock(self._deadlock_runs(now.left, until_started=False))

@@ -162,13 +162,22 @@ def test_no_gang_is_cleared_that_an_evicted_service_may_crowd_out(is_outside, by
     running = [gang(1, 2, priority=5), gang(1, 3, priority=20), gang(1, 2, priority=20), gang(crowd, pool="z")]
     waiting = [gang(1, 4, pool="x", priority=9), gang(1, 3, pool="y"), gang(1, pool="y")]
     small = [gang(1, pool="y", priority=20)] * bystanders
-    found = cluster("kubernetes", [4, 3, 2, 700, *[1] * bystanders], *running, *waiting, *small)
+    found = cluster("kubernetes", [4, 3, 2, crowd, *[1] * bystanders], *running, *waiting, *small)
     nodes = {"g0": [0], "g1": [1], "g2": [2], "g3": [3] * crowd} | {f"g{7 + i}": [4 + i] for i in range(bystanders)}
     found = with_pods(in_pools(found, "xyyz" + "y" * bystanders), nodes, "g0")
     found = outside_queues(found, "g0") if is_outside else found
     assert verdicts(found)[3] == verdict
     outlooks = {each.gang: each.outlook.value for each in prospects(found, "kubernetes").pending}
     assert outlooks == {"g5": "unknown", "g6": "wait"}
+
+
+def test_placeholders_deadlock_with_the_gang_that_they_have_evicted_in_part() -> None:
+    gangs = [gang(3, 2, "b"), gang(2), gang(3, 2, priority=9)]
+    found = with_pods(cluster("yunikorn", [3, 3, 2], *gangs), {"g0": [2, 1, 0], "g1": [0, 1]}, "g2")
+    leaves = tuple(Queue(f"root.p.{name}", guaranteed=cpu(4)) for name in "ab")
+    queues = QueueTree(Queue("root", children=(Queue("root.p", children=leaves),)))
+    pods = tuple(replace(pod, is_placeholder=False) for pod in found.running)
+    assert verdicts(replace(found, queues=queues, running=pods))[0] == "V"
 
 
 def test_a_gang_starts_if_another_one_evicts_what_blocks_it() -> None:
