@@ -83,14 +83,23 @@ def below_minimum(analysis: Analysis, budget: Budget, between_requests: Iterable
         return Result(question, Verdict.HOLDS, "no waiting gang can evict a pod that another gang needs")
     at_risk, is_open = {victim for _, victim in threats}, False
     for state in itertools.chain(_eviction_states(analysis, runs, threats, singly), between_requests):
-        if rules.picks_victims_at_random and any(step.event is Event.EVICT for step in state.steps):
-            is_open |= any(state.gangs[name].has_minimum for name in at_risk & state.gangs.keys())
+        if rules.picks_victims_at_random and state.evictions:
+            whole = (name for name in at_risk & state.gangs.keys() if state.gangs[name].has_minimum)
+            is_open = is_open or any(_may_be_chosen(rules, state, name) for name in whole)
         if state.broken:
             text = f"{listed(state.broken)} can be left running below the minimum"
             return Result.violated(question, violation(analysis.cluster, text, state.broken, state.steps))
     if is_open:
         raise Exhausted("no run breaks a gang, but pods are evicted and the scheduler may choose other victims")
     return Result(question, Verdict.HOLDS, EVERY_ORDER)
+
+
+def _may_be_chosen(rules: Rules, state: State, gang: str) -> bool:
+    """Return whether a run's preemptors could have chosen this gang, or other work that then returns and evicts it."""
+    now, preemptors = rules.inventory, {each.preemptor for each in state.evictions}
+    if len(rules.displaced) > 1 or not preemptors <= now.gangs.keys():
+        return True
+    return any(rules.threatens(now.definition(name), gang) for name in preemptors)
 
 
 def _already_below(analysis: Analysis, budget: Budget) -> Violation | None:
