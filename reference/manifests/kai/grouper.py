@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
+from reference.cluster.controller import REPLICATED_JOB
 from reference.manifests.assembly.builder import replicas
 from reference.manifests.core.index import Index
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import number
 from reference.manifests.core.templates import text_at
 from reference.manifests.workloads import PodSet
-from reference.manifests.workloads.jobset import REPLICATED_JOB
 
 MIN_MEMBER: Final = "kai.scheduler/batch-min-member"
 _GANG_GROUPS: Final = ("kubeflow.org", "trainer.kubeflow.org", "ray.io", "jobset.x-k8s.io", "leaderworkerset.x-k8s.io")
