@@ -127,7 +127,9 @@ def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: s
         return
     yield from rules.assumptions(question)
     loose = (n for n, gang in now.gangs.items() if not gang.definition.is_gang and needs_peers(gang))
-    if question is Question.BELOW_MINIMUM and (names := [name for name in loose if name in rules.displaced]):
+    if question is Question.BELOW_MINIMUM and (
+        names := [n for n in loose if now.pods_of(n)[1:] and n in rules.displaced]
+    ):
         yield Caveat("no minimum", f"{listed(names, 'declares', 'declare')} no minimum, and may lose needed pods")
     rivals = now.waiting.keys() - now.services if len(now.waiting) > 1 else ()
     unclear = [name for name in (*now.running, *sorted(rivals)) if _looks_long_running(rules, name)]

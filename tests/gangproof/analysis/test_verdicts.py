@@ -180,6 +180,13 @@ def test_placeholders_deadlock_with_the_gang_that_they_have_evicted_in_part() ->
     assert verdicts(replace(found, queues=queues, running=pods))[0] == "V"
 
 
+def test_a_caveat_names_a_victim_that_needs_all_its_pods_but_declares_no_minimum() -> None:
+    found = with_pods(cluster("kubernetes", [2], gang(2, is_gang=False), gang(1, priority=9)), {"g0": [0, 0]})
+    job = replace(found.statuses[0], controller=Controller(Needs.ALL_PODS, Needs.ALL_PODS))
+    [result] = verify(replace(found, statuses=(job, found.statuses[1])), questions=[Question.BELOW_MINIMUM]).results
+    assert "no minimum" in {each.subject for each in result.caveats}
+
+
 def test_a_gang_starts_if_another_one_evicts_what_blocks_it() -> None:
     gangs = [gang(1, 3, priority=5), gang(2, 4, priority=9), gang(2, 4)]
     found = with_pods(cluster("kubernetes", [4, 4, 3], *gangs), {"g0": [0]}, "g0")
