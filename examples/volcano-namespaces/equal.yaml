@@ -23,7 +23,7 @@ spec:
   - name: worker
     replicas: 5
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -35,7 +35,7 @@ spec:
   - name: worker
     replicas: 10
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -47,7 +47,7 @@ spec:
   - name: worker
     replicas: 10
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -59,4 +59,4 @@ spec:
   - name: worker
     replicas: 2
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}

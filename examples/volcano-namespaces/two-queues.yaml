@@ -33,7 +33,7 @@ spec:
   - name: worker
     replicas: 5
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -45,7 +45,7 @@ spec:
   - name: worker
     replicas: 5
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -57,4 +57,4 @@ spec:
   - name: worker
     replicas: 20
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}

@@ -43,7 +43,7 @@ spec:
   - name: worker
     replicas: 5
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -55,7 +55,7 @@ spec:
   - name: worker
     replicas: 10
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -67,7 +67,7 @@ spec:
   - name: worker
     replicas: 10
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
 ---
 apiVersion: batch.volcano.sh/v1alpha1
 kind: Job
@@ -79,4 +79,4 @@ spec:
   - name: worker
     replicas: 2
     minAvailable: 1
-    template: {spec: {containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}
+    template: {spec: {restartPolicy: Never, containers: [{name: main, image: work, resources: {requests: {cpu: "1"}}}]}}

@@ -11,6 +11,7 @@ spec:
     replicas: 8
     template:
       spec:
+        restartPolicy: Never
         containers:
         - {name: main, image: train, resources: {requests: {cpu: "2", memory: 8Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}
 ---
@@ -28,12 +29,14 @@ spec:
     minAvailable: 1
     template:
       spec:
+        restartPolicy: Never
         containers: [{name: main, image: tune, resources: {requests: {cpu: "1", memory: 2Gi}}}]
   - name: trial
     replicas: 4
     minAvailable: 1
     template:
       spec:
+        restartPolicy: Never
         containers:
         - {name: main, image: tune, resources: {requests: {cpu: "2", memory: 4Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}
 ---
@@ -48,5 +51,6 @@ spec:
     replicas: 2
     template:
       spec:
+        restartPolicy: Never
         containers:
         - {name: main, image: lab, resources: {requests: {cpu: "1", memory: 2Gi, nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}

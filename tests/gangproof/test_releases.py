@@ -35,7 +35,7 @@ def pod_spec(cpu, **more):
 
 
 def volcano_job(name, cpu, queue="default", **task):
-    tasks = [{"replicas": 1, "template": {"spec": pod_spec(cpu)}, **task}]
+    tasks = [{"replicas": 1, "template": {"spec": pod_spec(cpu) | {"restartPolicy": "Never"}}, **task}]
     return make("batch.volcano.sh/v1alpha1", "Job", name, spec={"queue": queue, "tasks": tasks})
 
 

@@ -19,6 +19,7 @@ spec:
     replicas: 6
     template:
       spec:
+        restartPolicy: Never
         containers: [{name: main, image: train, resources: {requests: {cpu: "4", nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}]
 ---
 apiVersion: batch.volcano.sh/v1alpha1
@@ -32,4 +33,5 @@ spec:
     replicas: 4
     template:
       spec:
+        restartPolicy: Never
         containers: [{name: main, image: train, resources: {requests: {cpu: "4", nvidia.com/gpu: "1"}, limits: {nvidia.com/gpu: "1"}}}]

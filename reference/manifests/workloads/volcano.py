@@ -89,8 +89,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     workload = Workload(
         obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats, controller=controller
     )
-    if not finished and _has_lasting_servers(spec, pod_sets):
-        text = "no policy completes the Job, so its servers may keep their resources after the work is done"
+    if not finished and (text := _why_endless(spec, pod_sets)):
         workload = replace(workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text)))
     policies = (policy for owner in (spec, *tasks) for policy in owner.list_of("policies"))
     reacts = any(_exit_code(policy) or {"PodFailed", "*"} & _events(policy) for policy in policies)
@@ -153,20 +152,29 @@ def _events(policy: Field) -> set[object]:
     return {text_at(policy, "event"), *(each.string() for each in policy.list_of("events"))}
 
 
-def _has_lasting_servers(spec: Field, pod_sets: Sequence[PodSet]) -> bool:
-    """SSH workers, Ray nodes and parameter servers never exit, and a Job waits for all its pods by default."""
-    plugins, roles = section(spec, "plugins").mapping(), [each.name for each in pod_sets if each.count]
-    uses_ssh = "mpi" in plugins or ("ssh" in plugins and "pytorch" not in plugins)
-    has_servers = uses_ssh or "ray" in plugins or "ps" in roles
-    policies = (policy for owner in (spec, *spec.list_of("tasks")) for policy in owner.list_of("policies"))
-    ends = any(
-        event in ("TaskCompleted", "*")
-        for each in policies
-        if text_at(each, "action") in ("AbortJob", "CompleteJob", "TerminateJob")
-        for event in _events(each)
-    )
+def _why_endless(spec: Field, pod_sets: Sequence[PodSet]) -> str:
+    """A Job waits for all its pods, unless ``minSuccess`` or a policy for a completed task ends it sooner."""
+    tasks = [(task, pods) for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True) if pods.count]
+    ending = [(task, pods) for task, pods in tasks if not _restarts_always(pods)]
+    policies = (policy for task, _ in ending for owner in (task, spec) for policy in owner.list_of("policies"))
+    if any({"TaskCompleted", "*"} & _events(each) and _reaction(each, None) is PodLoss.ABORT for each in policies):
+        return ""
     size = sum(each.count for each in pod_sets)
-    return has_servers and len(roles) > 1 and not ends and whole_number(spec.get("minSuccess"), size) >= size
+    needed = min(whole_number(spec.get("minSuccess"), size), size)
+    if needed > sum(pods.count for _, pods in ending):
+        return "pods with restartPolicy Always, which is the default, never succeed, so the Job does not end"
+    # SSH workers, Ray nodes and parameter servers never exit.
+    plugins, roles = section(spec, "plugins").mapping(), [pods.name for _, pods in tasks]
+    uses_ssh = "mpi" in plugins or ("ssh" in plugins and "pytorch" not in plugins)
+    if (uses_ssh or "ray" in plugins or "ps" in roles) and len(roles) > 1 and needed == size:
+        return "no policy completes the Job, so its servers may keep their resources after the work is done"
+    return ""
+
+
+def _restarts_always(pods: PodSet) -> bool:
+    """Neither Volcano's webhook nor its controller sets a restartPolicy, so the API server's default applies."""
+    spec = section(pods.template, "spec")
+    return text_at(spec, "restartPolicy") in ("", "Always") and spec.get("activeDeadlineSeconds") is None
 
 
 def min_resources(

@@ -58,7 +58,7 @@ def pods_of(owner, nodes, **metadata):
 
 
 def volcano_job(name, pods, queue="default", cpu=1, job_spec=None, **more):
-    tasks = [{"name": "w", "replicas": pods, "template": {"spec": pod_spec(cpu, **more)}}]
+    tasks = [{"name": "w", "replicas": pods, "template": {"spec": {"restartPolicy": "Never"} | pod_spec(cpu, **more)}}]
     spec = {"schedulerName": "volcano", "queue": queue, "minAvailable": pods, "tasks": tasks, **(job_spec or {})}
     return obj("batch.volcano.sh/v1alpha1", "Job", name, spec=spec)
 

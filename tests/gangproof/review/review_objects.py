@@ -33,7 +33,7 @@ def queue(name: str, state: str = "Open", **more: Any) -> dict:
 
 
 def volcano_job(name: str, pods: int, *more_tasks: dict, **more: Any) -> dict:
-    tasks = [{"name": "w", "replicas": pods, "template": {"spec": spec(**more)}}, *more_tasks]
+    tasks = [{"name": "w", "replicas": pods, "template": {"spec": spec(restartPolicy="Never") | more}}, *more_tasks]
     return obj("batch.volcano.sh/v1alpha1", "Job", name, spec={"queue": "a", "tasks": tasks})
 
 

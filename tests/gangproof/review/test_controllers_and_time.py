@@ -99,7 +99,12 @@ def volcano(actions="enqueue, allocate, preempt"):
 
 
 def task(name, pods, priority="", **more):
-    return {"name": name, "replicas": pods, "template": {"spec": spec(1, priority)}, **more}
+    return {
+        "name": name,
+        "replicas": pods,
+        "template": {"spec": spec(1, priority) | {"restartPolicy": "Never"}},
+        **more,
+    }
 
 
 def volcano_job(name, *tasks, **more):

@@ -125,7 +125,7 @@ def test_a_failing_pod_keeps_its_whole_gang_from_finishing_until_it_is_deleted(m
     ],
 )
 def test_ssh_workers_outlive_a_volcano_job_that_nothing_completes(more, expected, tmp_path):
-    job = volcano_job("j", 1, {"name": "master", "replicas": 1, "template": {"spec": spec()}})
+    job = volcano_job("j", 1, {"name": "master", "replicas": 1, "template": {"spec": spec(restartPolicy="Never")}})
     job["spec"] |= {"plugins": {"ssh": []}} | more
     marks = [{"labels": {"volcano.sh/job-name": "j", "volcano.sh/task-spec": task}} for task in ("w", "master")]
     pods = [pod(f"j-{i}", "", each, nodeName="n1", schedulerName="volcano") for i, each in enumerate(marks)]

@@ -25,8 +25,9 @@ def test_a_job_has_its_pods_when_room_becomes_free(tmp_path, actions):
 
 def elastic(*, on_job=(), on_ps=(), on_worker=()):
     """It starts with two of its three pods. No policy completes it, so its parameter server may stay."""
+    template = {"spec": spec(restartPolicy="Never")}
     tasks = [
-        {"name": name, "replicas": pods, "minAvailable": 1, "policies": list(own), "template": {"spec": spec()}}
+        {"name": name, "replicas": pods, "minAvailable": 1, "policies": list(own), "template": template}
         for name, pods, own in (("ps", 1, on_ps), ("worker", 2, on_worker))
     ]
     stated = {"queue": "a", "minAvailable": 2, "tasks": tasks, "policies": list(on_job)}
