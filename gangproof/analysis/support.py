@@ -12,11 +12,16 @@ from typing import Final
 
 from reference.cluster import Caveat, Cluster, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.features import Feature
+from reference.cluster.node import NODE_LOSS
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
 
 PATIENCE_MINUTES: Final = 5
 """A scheduler that leaves a gang pending for longer does not think that it fits."""
+
+EXPECTED_RIVAL: Final = "expected rival"
+"""The subject of a caveat about a gang that may lose its room to ``Cluster.expected``, unless it starts at once."""
+EXPECTED_PREEMPTOR: Final = "expected preemptor"
 
 _HARMLESS: Final = frozenset({
     # These change only the order of gangs, or the choice of nodes or victims.
@@ -31,10 +36,12 @@ _HARMLESS: Final = frozenset({
     # These describe something that the model has.
     "container status", "spec.policies", "spec.runPolicy.cleanPodPolicy", "spec.shutdownAfterJobFinishes", "PodGroup",
     "pod-group label", "spec.scheduling", "pod template", "--policy", "--system", "preemption loop", "pod loss",
-    "all pods", "spec.concurrencyPolicy",
+    "all pods", "spec.concurrencyPolicy", "lost nodes",
+    # EXPECTED_RIVAL names the gangs that this may block.
+    "expected pods",
     # These can only add room, or concern gangs that run.
     "node autoscaler", "plugin predicates", "tolerationSeconds", "foreign preemptor", "unenforced maximum",
-    "release admits",
+    "release admits", EXPECTED_PREEMPTOR,
 })  # fmt: skip
 _MODELLED_BY_CONTROLLER: Final = frozenset({
     "elastic job", "job minimum", "launcher command", "spec.elasticPolicy", "spec.launcherCreationPolicy",
@@ -54,6 +61,7 @@ _STALE: Final = frozenset({"namespace.quota"})
 """The scheduler may have an older value. That shows if it leaves a gang pending which fits the new one."""
 _EVICTING: Final = (
     "action ", "lost pods", "foreign preemptor", "preemption.delay", "quotapreemptionenabled", "tolerationSeconds",
+    EXPECTED_PREEMPTOR,
 )  # fmt: skip
 _PROTECTING: Final = ("plugin cdp", "plugin PreemptionToleration")
 """These can save a pod from eviction, so they matter only to a gang that may evict one."""
@@ -65,10 +73,9 @@ _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 _BEHIND_OTHERS: Final = (ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)
 _NOT_ENQUEUED: Final = (ReasonCode.OVERCOMMIT, ReasonCode.QUOTA_HELD)
-_NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 NODE_CONDITIONS: Final = frozenset(
     {
-        *_NODE_LOSS,
+        *NODE_LOSS,
         *(
             f"node.kubernetes.io/{n}"
             for n in ("disk-pressure", "memory-pressure", "network-unavailable", "pid-pressure")
@@ -100,9 +107,10 @@ class Support:
         """Return whether a gang has pods that need a node, or only placeholders."""
         return gang in self._waiting or any(each.subject == "spec.completions" for each in self._caveats.get(gang, ()))
 
-    def against_start(self, gang: str) -> str:
-        """Return why we cannot say that the gang starts, now or later."""
-        return next((each.text for each in self._about(gang) if self.may_block(each, gang)), "")
+    def against_start(self, gang: str, *, at_once: bool = False) -> str:
+        """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
+        caveats = (each for each in self._about(gang) if not (at_once and each.subject == EXPECTED_RIVAL))
+        return next((each.text for each in caveats if self.may_block(each, gang)), "")
 
     def may_block(self, caveat: Caveat, name: str) -> bool:
         """Return whether what a caveat describes could keep the gang from starting."""
@@ -130,7 +138,7 @@ class Support:
 
     def against_starting_now(self, name: str) -> str:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
-        return self.against_start(name) or self._contradiction(name)
+        return self.against_start(name, at_once=True) or self._contradiction(name)
 
     def contradictions(self, starting: Callable[[], Collection[str]]) -> tuple[Caveat, ...]:
         """Name the gangs that start at once in the model, although the cluster has left them pending.
@@ -210,9 +218,7 @@ class Support:
             yield from (f"{each.text}, and may choose victims" for each in self._about("") if _is_unknown_plugin(each))
         # Pods tolerate an unreachable node for five minutes by default.
         nodes = self._cluster.nodes
-        lost = {
-            n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in _NODE_LOSS
-        }
+        lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
         for pod in self._cluster.running if lost else ():
             gang = self._gangs.get(pod.application)
             if pod.node in lost and gang and gang.definition.is_gang and gang.minimum > 1 and not pod.is_terminating:

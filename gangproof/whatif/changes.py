@@ -275,7 +275,10 @@ def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
     requeued = {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
     if result.submitted:
         state = _before_submission(model, state, result.submitted)
-    after = replace(model.cluster_of(state), caveats=cluster.caveats)
+    replaced = {pod.name for pod in gone}
+    expected = tuple(each for each in cluster.expected if each.application_id not in replaced)
+    caveats = tuple(each for each in cluster.caveats if expected or each.subject != "expected pods")
+    after = replace(model.cluster_of(state), caveats=caveats, expected=expected)
     first = len(result.texts) - bool(result.submitted)
     texts = (*result.texts[:first], f"drain {sample(list(nodes))}", *result.texts[first:])
     return replace(

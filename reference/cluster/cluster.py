@@ -108,6 +108,12 @@ class Cluster(Viewed, has_full_repr=True):
     """The namespaces that have a ResourceQuota, even if it refuses no pod now."""
     unread_work: tuple[str, ...] = ()
     """The subjects of the caveats about objects that may have pods which are missing here."""
+    expected: tuple[Application, ...] = ()
+    """Pods that may be created at any later time and then stay, such as the replacement of a pod that a taint evicts.
+
+    No scheduler places them. Each has one task group and a name that describes it, and no queue if it is outside them.
+    A replacement has the name of the bound pod as its ``application_id``.
+    """
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

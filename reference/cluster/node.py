@@ -19,6 +19,10 @@ DEVICE: Final = 1000
 """One device, in thousandths."""
 
 
+NODE_LOSS: Final = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
+"""The keys of the taints of a node whose kubelet does not work."""
+
+
 class TaintEffect(enum.Enum):
     """The effect of a taint on a pod that does not tolerate it. PreferNoSchedule never excludes a node."""
 

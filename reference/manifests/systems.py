@@ -8,15 +8,15 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode
-from reference.cluster.status import Lifetime
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
-from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
+from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
@@ -42,7 +42,6 @@ _ONE_NAMESPACE: Final = Caveat(
     "use `gangproof snapshot` or `kubectl get pods --all-namespaces`",
 )
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
-_LASTING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 
 
 def read_cluster(collection: Collection, system: System | None = None) -> Cluster:
@@ -75,7 +74,7 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
 
 
 def _read_cluster(collection: Collection, system: System | None) -> Cluster:
-    pods, workloads = link_workloads(collection.index, _on_known_nodes(collection))
+    pods, workloads = link_workloads(collection.index, _on_known_nodes(collection), collection.taken_at)
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
     named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
     claims = _claims(collection, pods, named)
@@ -128,6 +127,7 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
             pod.state = PodState.LOST
             text = f"pod {pod.full_name} is bound to node {pod.node}, which is not in the input: it is not counted"
             collection.notices.finding(pod.spec.need("nodeName", "a node"), text, "unknown node")
+    mark_tainted(pods, collection.nodes, collection.notices)
     # A node with a real kubelet always runs system pods.
     namespaces = {pod.namespace for pod in pods if pod.is_bound}
     boots = (text_at(each, "status", "nodeInfo", "bootID") for each in collection.node_fields.values())
@@ -220,8 +220,12 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     waiting = pod_count(pod for pod in pods if pod.is_waiting)
     name = (other or KUBERNETES).system.value
     if waiting and other in (None, KUBERNETES):
-        _note_preemptor(builder, pods)
-    if service := next((p for p in pods if p.is_waiting and not p.hold and p.lifetime in _LASTING), None):
+        _note_preemptor(builder, [pod for pod in pods if not pod.follows])
+    services = [pod for pod in pods if pod.is_waiting and not pod.hold and pod.lifetime in LASTING]
+    for pod in services:
+        if pod.follows:
+            pod.follows.missing_replicas = pod.count
+    if service := next((pod for pod in services if not pod.follows), None):
         text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
         builder.notices.caveat(service.source, Caveat("foreign service", text))
     groups = other.waiting(builder.collection) if other and not waiting else 0

@@ -13,6 +13,7 @@ from typing import Final
 
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.forecast import Forecast
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
 from gangproof.analysis.verification.rules import EVICTIONS, Races, Rules
@@ -82,7 +83,11 @@ class Analysis:
     @property
     def support(self) -> Support:
         """Whether answers are supported, given the caveats so far."""
-        return Support(self.cluster, (*self.caveats, *(self._contradictions or ())))
+        return Support(self.cluster, (*self.caveats, *self._expected, *(self._contradictions or ())))
+
+    @cached_property
+    def _expected(self) -> tuple[Caveat, ...]:
+        return tuple(expected_caveats(self)) if self.cluster.expected else ()
 
     def contradictions(self, budget: Budget) -> tuple[Caveat, ...]:
         """Return the starts that the snapshot contradicts. From now on, ``support`` allows for them."""

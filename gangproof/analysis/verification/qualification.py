@@ -63,7 +63,9 @@ def _against_holding(
         waiting = [
             g for g in several if not rules.is_atomic or (question is Question.DEADLOCK and not g.definition.is_gang)
         ]
-    yield from filter(None, (support.against_start(gang.name) for gang in waiting))
+    for gang in (each for each in waiting if support.against_start(each.name)):
+        if doubt := support.against_start(gang.name, at_once=analysis.present(budget).has_started(gang.name)):
+            yield doubt
     if names := [gang.name for gang in waiting]:
         yield from (each.text for each in analysis.contradictions(budget) if each.gang in names)
     if question is Question.BELOW_MINIMUM:

@@ -14,6 +14,7 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
+    Constraints,
     DisruptionBudget,
     GangState,
     GangStatus,
@@ -24,19 +25,19 @@ from reference.cluster import (
     Resources,
     RunningPod,
     Settings,
-    TaintEffect,
     Topology,
     total,
 )
-from reference.cluster.controller import JOB_LABELS, REPLICATED_JOB, Controller, Needs, PodLoss, ResourceQuota, either
+from reference.cluster.controller import REPLICATED_JOB, Controller, Needs, PodLoss, ResourceQuota, either
 from reference.cluster.gang import with_one_pod
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
+from reference.manifests.assembly.expected import expected_pods
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
-from reference.manifests.core.constraints import NODE_NAME, read_constraints, read_toleration
+from reference.manifests.core.constraints import NODE_NAME, on_node, read_constraints
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
@@ -54,7 +55,6 @@ if TYPE_CHECKING:
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
 _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
-_JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
@@ -171,7 +171,13 @@ class ClusterBuilder:
         if gang.is_gang and state is GangState.RUNNING and _is_losing_pods(bound, least - succeeded):
             for pod in bound:
                 pod.has_failing_peer = True
-        lifetime = pods[0].lifetime if pods else Lifetime.UNKNOWN
+        if pods[1:] and (evicted := next((pod for pod in bound if pod.evicting_taint), None)):
+            text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {evicted.evicting_taint}"
+            self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text))
+            for pod in bound if gang.is_gang and least > 1 else ():
+                pod.has_failing_peer = True
+        first = next((pod for pod in pods if not (pod.is_terminating and pod.is_on_lost_node)), None)
+        lifetime = first.lifetime if first else Lifetime.UNKNOWN
         broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
         if broken and lifetime is not Lifetime.SERVICE:
             text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
@@ -181,8 +187,6 @@ class ClusterBuilder:
                 pod.has_failing_peer = True
         for pod in bound if gang.queue else ():
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
-        if len(pods) > 1:
-            self._note_taint_eviction(bound)
         status = GangStatus(
             gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime, _controller(parts, pods)
         )
@@ -251,7 +255,10 @@ class ClusterBuilder:
             load.setdefault(pod.node, []).append(pod.resources)
         # A node from a REST dump already counts its foreign pods.
         nodes = [replace(n, occupied=largest(n.occupied, total(load.get(name, ())))) for name, n in self.nodes.items()]
-        if any(_selects_by_name(each.definition) for each in statuses):
+        expected = expected_pods(self)
+        groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
+        rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
+        if any(map(_selects_by_name, rules)):
             nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
         return Cluster(
             tuple(nodes),
@@ -270,6 +277,7 @@ class ClusterBuilder:
             resource_quotas=self.resource_quotas,
             quota_namespaces=tuple(sorted({each.namespace for each in self.index.of("", "ResourceQuota")})),
             taken_at=self.collection.taken_at,
+            expected=expected,
         )
 
     def _is_left_over(self, group: Object | Pod, minimum: int | None) -> bool:
@@ -362,18 +370,6 @@ class ClusterBuilder:
         for field, caveat in found:
             self.notices.caveat(field, replace(caveat, gang=gang))
 
-    def _note_taint_eviction(self, bound: Sequence[Pod]) -> None:
-        """The taint manager evicts single pods. The first matching toleration decides when."""
-        for pod in bound:
-            for taint in self.nodes[pod.node].taints if pod.node in self.nodes else ():
-                if taint.effect is TaintEffect.NO_EXECUTE:
-                    stated = pod.spec.list_of("tolerations")
-                    match = next((each for each in stated if read_toleration(each).tolerates(taint)), None)
-                    if match is None or match.get("tolerationSeconds") is not None:
-                        text = f"pod {pod.full_name} is evicted if node {pod.node} keeps the taint {taint.key}"
-                        self.notices.caveat(pod.source, Caveat("tolerationSeconds", text))
-                        return
-
     def _foreign(self) -> Iterator[RunningPod]:
         for pod in self.pods:
             if pod.is_bound and pod.node in self.nodes and pod.full_name not in self.running:
@@ -394,7 +390,8 @@ class ClusterBuilder:
         near, has_local_data = volume_ties(pod.spec, pod.namespace, self.index)
         if near is not None:
             constraints = replace(constraints, affinity_terms=read_constraints(near, self.notices).affinity_terms)
-        is_daemon = bool(pod.owners) and pod.owners[0][0] in ("DaemonSet", "Node")
+        if pod.is_daemon:  # its replacement is for the same node
+            constraints = replace(constraints, affinity_terms=on_node(pod.node))
         if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
             domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
             constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
@@ -416,8 +413,8 @@ class ClusterBuilder:
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=text_at(pod.spec, "priorityClassName"),
             lifetime=self._lifetime(pod),
-            is_pinned=is_daemon or has_local_data,
-            is_bare=_is_bare(pod),
+            is_pinned=pod.is_daemon or has_local_data,
+            is_bare=pod.is_bare,
             controller=_in_role(pod.workload.controller, pod.role) if pod.workload and not group else None,
         )
 
@@ -425,8 +422,18 @@ class ClusterBuilder:
         """A terminating pod ends, unless newer pods show that its deadline passed long ago."""
         if not pod.is_terminating:
             return pod.lifetime
+        if pod.is_on_lost_node or self._awaits_successor(pod):
+            return Lifetime.UNCERTAIN
         deadline = timestamp(pod.source.need("metadata", "metadata").get("deletionTimestamp")) or 0
         return Lifetime.UNCERTAIN if deadline + _OVERDUE_MICROSECONDS < self._latest else Lifetime.BATCH
+
+    def _awaits_successor(self, pod: Pod) -> bool:
+        """A DaemonSet's next pod takes the room of a terminating one, unless that node no longer qualifies."""
+        return pod.is_daemon and (pod.namespace, pod.owners[0], pod.node) not in self._daemons
+
+    @functools.cached_property
+    def _daemons(self) -> set[tuple[str, tuple[str, str], str]]:
+        return {(p.namespace, p.owners[0], p.node) for p in self.pods if p.is_daemon and not p.is_terminating}
 
 
 def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
@@ -440,7 +447,7 @@ def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
 def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
     workload = next((pod.workload for pod in pods if pod.workload), None)
     if workload is None:
-        return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(map(_is_bare, pods)) else None
+        return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(pod.is_bare for pod in pods) else None
     roles = {each.name for each in workload.pod_sets if each.starts_late}
     late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
     controller = workload.controller
@@ -473,11 +480,6 @@ def _is_losing_pods(bound: Sequence[Pod], needed: int) -> bool:
     if not 0 < len(staying) < min(len(bound), needed):
         return False
     return "spark-role" not in staying[0].labels and not (staying[0].workload and staying[0].workload.finished)
-
-
-def _is_bare(pod: Pod) -> bool:
-    """Hand-written pods often leave out their owners, so only a stored pod counts."""
-    return not pod.owners and not pod.is_template and is_stored(pod.source) and _JOB_NAME.isdisjoint(pod.labels.raw)
 
 
 def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
@@ -515,7 +517,6 @@ def _kind(source: Object | Pod) -> str:
     return source.kind if isinstance(source, Object) else "Pod"
 
 
-def _selects_by_name(gang: Application) -> bool:
-    rules = [group.constraints for group in gang.task_groups]
-    terms = [term for each in rules for term in (*each.affinity_terms, *(term for _, term in each.preferred_terms))]
+def _selects_by_name(rules: Constraints) -> bool:
+    terms = (*rules.affinity_terms, *(term for _, term in rules.preferred_terms))
     return any(requirement.key == NODE_NAME for term in terms for requirement in term)

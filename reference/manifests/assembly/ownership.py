@@ -15,7 +15,7 @@ from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
-from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod, PodState, template_pod
+from reference.manifests.core.pods import DEFAULT_SCHEDULER, LASTING, Pod, PodState, template_pod
 from reference.manifests.core.templates import at, merged, patched, section, text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
 from reference.manifests.workloads.cron import RUN_KINDS, with_schedule
@@ -37,10 +37,12 @@ _GROUP_KEYS: Final = (
     "spark-app-selector", "yunikorn.apache.org/app-id", "yunikorn.apache.org/queue", "yunikorn.apache.org/user.info",
 )  # fmt: skip
 _MISSING_PODS: Final = Caveat("replicas", "some workloads have fewer pods than replicas: only existing pods count")
+_KEEP_POD_NAMES: Final = ("LeaderWorkerSet", "StatefulSet")
+"""These replace a pod only once it is gone."""
 _Owner = tuple[str, str]
 
 
-def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[Workload]]:
+def link_workloads(index: Index, pods: Sequence[Pod], now: int | None = None) -> tuple[list[Pod], list[Workload]]:
     """Return ``pods`` with their workloads set, then template pods; and all top-level workloads."""
     objects = sorted((each for group, kind in ADAPTERS for each in index.of(group, kind)), key=lambda o: o.number)
     owners = _Owners(objects, pods, index.of("scheduling.volcano.sh", "PodGroup"))
@@ -61,6 +63,7 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
     _mark_rollouts(pods)
     _name_client_drivers(pods)
     result = list(pods)
+    now = now or max((pod.created or 0 for pod in pods), default=0)
     refused = dict(refused_objects(index, workloads, pods))
     for position, workload in enumerate(workloads):
         existing = members[id(workload)]
@@ -69,6 +72,7 @@ def link_workloads(index: Index, pods: Sequence[Pod]) -> tuple[list[Pod], list[W
         with _isolated(workload.source, index):
             for pod in list(_expected(workload, existing, index)):
                 pod.owners = owners.lineage(workload.source)
+                pod.created = now or None if pod.follows else pod.created
                 result.append(pod)
     return result, workloads
 
@@ -126,10 +130,19 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
         # The next pods of an ordered StatefulSet follow as soon as the waiting one is ready.
         is_next = pod_set.in_order and any(pod.is_waiting for pod in pods)
         missing, own = pod_set.count - present[pod_set.name], [pod for pod in pods if pod.role == pod_set.name]
+        if source.kind in _KEEP_POD_NAMES and missing > 0 and any(p.is_terminating and p.is_on_lost_node for p in own):
+            own[0].missing_replicas = missing
+            continue
         reaction = _reaction_to_loss(workload, pod_set, own) if present and own and missing > 0 else None
         if reaction in (PodLoss.REPLACE, *RESTARTS):
             yield _replacement(own, missing)
             continue
+        if 0 < present[pod_set.name] < pod_set.count and not is_next:
+            newest = max(own, key=lambda each: (each.is_bound, each.created or 0, each.number))
+            if source.group == "apps" and not _is_stalled(workload, pod_set, own):
+                yield replace(_missing_pods(workload, pod_set, missing, index, pods), follows=newest)
+                continue
+            newest.missing_replicas = missing if newest.lifetime_when_healthy in LASTING else 0
         if present and own and not is_next and _lacks_needed_pods(workload, pod_set, pods):
             for pod in pods:
                 pod.has_missing_peer = True
@@ -143,13 +156,29 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
             index.notices.add(source.field, text, "fewer pods than replicas")
             index.notices.caveats[_MISSING_PODS] = None
         if missing > 0 and (not present[pod_set.name] or is_next or _may_be_refused(workload, pod_set, index)):
-            pod = template_pod(workload, pod_set, admitted(pod_set.template, source.namespace, index))
-            pod.count, pod.is_overdue = missing, bool(present[pod_set.name]) and not is_next
-            if present and not pod.is_overdue:
-                _follow(pod, pods)
-            if pod.is_waiting:
-                pod.hold = rejection(pod.spec, source.namespace, index) or pod.hold
+            is_overdue = bool(present[pod_set.name]) and not is_next
+            pod = _missing_pods(workload, pod_set, missing, index, pods if present and not is_overdue else ())
+            pod.is_overdue = is_overdue
             yield pod
+
+
+def _missing_pods(workload: Workload, pod_set: PodSet, count: int, index: Index, earlier: Sequence[Pod]) -> Pod:
+    namespace = workload.source.namespace
+    pod = template_pod(workload, pod_set, admitted(pod_set.template, namespace, index))
+    pod.count = count
+    if earlier:
+        _follow(pod, earlier)
+    if pod.is_waiting:
+        pod.hold = rejection(pod.spec, namespace, index) or pod.hold
+    return pod
+
+
+def _is_stalled(workload: Workload, pod_set: PodSet, pods: Sequence[Pod]) -> bool:
+    """Return whether the controller of a service may be unable to create its next pod."""
+    is_blocked = pod_set.in_order and any(pod.failure or pod.is_on_lost_node for pod in pods)
+    known = sum(pod.state is not PodState.LOST for pod in pods)
+    is_partial = max(len(pods), whole_number(workload.source.status.get("replicas"), 0)) > known
+    return is_blocked or is_partial or workload.source.has_condition("ReplicaFailure")
 
 
 def _reaction_to_loss(workload: Workload, pod_set: PodSet, pods: Sequence[Pod]) -> PodLoss | None:

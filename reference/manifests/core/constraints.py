@@ -11,7 +11,7 @@ from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
 NODE_NAME: Final = "gangproof.dev/node-name"
-"""The label that stands for ``matchFields: metadata.name``. Nodes get it if some gang selects them by name."""
+"""The label that stands for ``matchFields: metadata.name``. Nodes get it if some pod selects them by name."""
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
@@ -28,6 +28,11 @@ def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | Non
         affinity_terms=_required_terms(nodes) if nodes else (),
         preferred_terms=tuple((read_weight(each), each.optional("preference", _term, ())) for each in preferred),
     )
+
+
+def on_node(name: str) -> tuple[tuple[Requirement, ...], ...]:
+    """Return the affinity terms that allow only this node."""
+    return ((Requirement(NODE_NAME, Operator.IN, (name,)),),)
 
 
 def read_effect(field: Field) -> TaintEffect:

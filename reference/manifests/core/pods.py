@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
-from reference.cluster.controller import Needs
+from reference.cluster.controller import JOB_LABELS, Needs
 from reference.cluster.status import Lifetime
-from reference.manifests.core.objects import Texts, created_at, namespace_of, object_name, texts
+from reference.manifests.core.objects import Texts, created_at, is_stored, namespace_of, object_name, texts
 from reference.manifests.core.requests import CONTAINER_STATUSES
 from reference.manifests.core.templates import section, text_at
 from reference.parsing.commands import Command, recognised
@@ -32,6 +32,7 @@ _FAILURES: Final = (
     "CrashLoopBackOff", "CreateContainerConfigError", "CreateContainerError", "ErrImageNeverPull", "ErrImagePull",
     "ImagePullBackOff", "InvalidImageName", "RunContainerError",
 )  # fmt: skip
+_JOB_NAME: Final = frozenset(label for labels in JOB_LABELS for label in labels)
 _SYSTEMS: Final = {
     "volcano": "volcano",
     "yunikorn": "yunikorn",
@@ -40,6 +41,7 @@ _SYSTEMS: Final = {
 }
 """Gang schedulers by their usual schedulerName."""
 SCHEDULER_NAMES: Final = (DEFAULT_SCHEDULER, *_SYSTEMS, "runai-scheduler")
+LASTING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 
 
 class PodState(enum.Enum):
@@ -93,6 +95,14 @@ class Pod:
     """Its spec before its volumes were applied, if they changed it."""
     has_missing_peer: bool = False
     """Whether its workload has fewer pods than it needs, and the others are not known to come."""
+    missing_replicas: int = field(default=0, kw_only=True)
+    """How many more pods like it may come and stay, apart from those that wait. One pod of a pod set has this."""
+    follows: Pod | None = field(default=None, kw_only=True)
+    """For the missing replicas of a service, one of its pods that exist."""
+    evicting_taint: str = field(default="", kw_only=True)
+    """The key of a taint of its node that it does not tolerate for ever."""
+    is_on_lost_node: bool = field(default=False, kw_only=True)
+    """Whether its node is not ready, so that no kubelet may report its end."""
 
     @property
     def full_name(self) -> str:
@@ -115,7 +125,34 @@ class Pod:
         return self.state in (PodState.WAITING, PodState.BOUND)
 
     @property
+    def is_daemon(self) -> bool:
+        """Whether it belongs to its node: it is a DaemonSet's or a static pod."""
+        return bool(self.owners) and self.owners[0][0] in ("DaemonSet", "Node")
+
+    @property
+    def is_bare(self) -> bool:
+        """Whether it has no controller. Hand-written pods often leave out their owners, so only a stored pod counts."""
+        is_owned = self.owners or self.is_template or not _JOB_NAME.isdisjoint(self.labels.raw)
+        return not is_owned and is_stored(self.source)
+
+    @property
+    def needs_peers(self) -> bool:
+        """Whether its workload may be unable to finish without all its pods."""
+        if self.workload is not None:
+            return self.workload.controller.may_need is not Needs.ANY_POD
+        return not _JOB_NAME.isdisjoint(self.labels.raw)
+
+    @property
     def lifetime(self) -> Lifetime:
+        """Whether it ends. A taint may end a service, or leave other work without a pod that it needs."""
+        healthy = self.lifetime_when_healthy
+        if healthy is Lifetime.SERVICE:
+            return Lifetime.UNCERTAIN if self.evicting_taint and not self.is_on_lost_node else healthy
+        may_hang = self.is_on_lost_node or (self.evicting_taint and (self.needs_peers or healthy is Lifetime.UNKNOWN))
+        return Lifetime.UNCERTAIN if may_hang else healthy
+
+    @property
+    def lifetime_when_healthy(self) -> Lifetime:
         """Whether it ends by itself, according to its owners, its restart policy and its containers."""
         kinds = [kind for kind, _ in self.owners]
         if not _SERVICES.isdisjoint(kinds):
@@ -133,6 +170,8 @@ class Pod:
         is_batch = policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds)
         if policy == "Always" and not is_batch:
             return Lifetime.SERVICE
+        if policy == "Always" and self.workload is None and "volcano.sh/job-name" in self.labels:
+            return Lifetime.UNCERTAIN  # only a policy of its Job can end it
         if self.has_failing_peer or self.failure or self._never_exits:
             return Lifetime.UNCERTAIN
         if self.has_missing_peer and self.workload and self.workload.controller.may_need is not Needs.ANY_POD:

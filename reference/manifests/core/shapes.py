@@ -17,11 +17,9 @@ from reference.cluster import (
     Constraints,
     HostPort,
     InterPodConstraints,
-    Operator,
-    Requirement,
     Resources,
 )
-from reference.manifests.core.constraints import NODE_NAME, read_constraints
+from reference.manifests.core.constraints import on_node, read_constraints
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
 from reference.manifests.core.objects import CORE, texts
@@ -73,8 +71,7 @@ class Shapes:
         if pod not in self._shapes:
             shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
             if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
-                pinned = ((Requirement(NODE_NAME, Operator.IN, (node,)),),)
-                shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=pinned))
+                shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
             self._shapes[pod] = shape
         return self._shapes[pod]
 

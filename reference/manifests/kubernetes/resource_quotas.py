@@ -50,8 +50,8 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
         for quota in matching if refusals or not pod.is_overdue else ():
             quota.charge(pod, count)
     cut = {id(pod.workload) for pod in split}
-    for pod in (pod for pod in pods if pod.has_missing_peer and id(pod.workload) in cut):
-        pod.has_missing_peer = False  # it comes when the quota has room
+    for pod in (pod for pod in pods if id(pod.workload) in cut) if cut else ():
+        pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
     return [each for pod in pods for each in split.get(pod, () if pod.is_overdue else (pod,))]
 
 

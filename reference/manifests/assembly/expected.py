@@ -1,0 +1,87 @@
+"""Pods that a controller may create at a time which the input does not show, and the taints that cause some of them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING, Final
+
+from reference.cluster import NOBODY, Application, Caveat, Node, Taint, TaintEffect, TaskGroup
+from reference.cluster.node import NODE_LOSS
+from reference.errors import sample
+from reference.manifests.core.constraints import read_toleration
+from reference.manifests.core.pods import LASTING, Pod
+from reference.manifests.notices import Notices
+
+if TYPE_CHECKING:
+    from reference.manifests.assembly.builder import ClusterBuilder
+
+_OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
+"""With this taint, the pod garbage collector removes terminating pods without their kubelet."""
+
+
+def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notices) -> None:
+    """Record which bound pods are on a lost node, and which the taint eviction controller will delete."""
+    taints = {name: found for name, node in nodes.items() if (found := list(_evicting(node)))}
+    lost = {name for name, own in taints.items() if any(each.key in NODE_LOSS for each in own)}
+    removing = {name for name in lost if any(each.key == _OUT_OF_SERVICE for each in taints[name])}
+    hit = [pod for pod in pods if pod.is_bound and pod.node in taints] if taints else []
+    for pod in hit:
+        evicting = (each.key for each in taints[pod.node] if not pod.is_terminating and _evicts(each, pod))
+        pod.evicting_taint = next(evicting, "")
+        is_removed = pod.node in removing and (pod.is_terminating or bool(pod.evicting_taint))
+        pod.is_on_lost_node = pod.node in lost and not is_removed
+    if names := sorted({pod.node for pod in hit if pod.is_on_lost_node}):
+        text = f"pods on a node that is not ready ({sample(names)}) may never finish, and stay terminating if deleted"
+        notices.general_caveat(Caveat("lost nodes", text))
+
+
+def _evicting(node: Node) -> Iterator[Taint]:
+    """A lost node gets its NoExecute taint after the NoSchedule one, at a limited rate."""
+    for each in node.taints:
+        if each.effect is TaintEffect.NO_EXECUTE or each.key in NODE_LOSS:
+            yield Taint(key=each.key, value=each.value, effect=TaintEffect.NO_EXECUTE)
+
+
+def _evicts(taint: Taint, pod: Pod) -> bool:
+    """The first matching toleration decides."""
+    match = next((each for each in pod.spec.list_of("tolerations") if read_toleration(each).tolerates(taint)), None)
+    return match is None or match.get("tolerationSeconds") is not None
+
+
+def expected_pods(builder: ClusterBuilder) -> tuple[Application, ...]:
+    """Return ``Cluster.expected``. Pods that are sure to end are left out, because they only delay a gang."""
+    found: list[Application] = []
+    for pod in builder.pods:
+        if pod.missing_replicas and pod.workload:
+            owner = f"{pod.workload.source.kind} {pod.workload.full_name}"
+            role = f" ({pod.role})" if pod.workload.pod_sets[1:] else ""
+            found.append(_like(builder, pod, pod.missing_replicas, f"the missing pods of {owner}{role}"))
+        if pod.evicting_taint and not (pod.is_daemon or pod.is_bare) and _may_stay(pod):
+            name = f"the replacement of pod {pod.full_name} (taint {pod.evicting_taint} on {pod.node})"
+            found.append(replace(_like(builder, pod, 1, name), application_id=pod.full_name))
+    if found:
+        text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
+        builder.notices.general_caveat(Caveat("expected pods", text))
+    return tuple(found)
+
+
+def _may_stay(pod: Pod) -> bool:
+    """The new pod of a plain Job ends by itself, whatever becomes of the old one."""
+    return pod.needs_peers or pod.lifetime_when_healthy in LASTING
+
+
+def _like(builder: ClusterBuilder, pod: Pod, count: int, name: str) -> Application:
+    shape, bound = builder.shapes.of(pod), builder.running.get(pod.full_name)
+    pods = TaskGroup("pod", count, shape.request, shape.constraints, neighbours=shape.neighbours)
+    priority = builder.priorities.default if shape.priority is None else shape.priority
+    return Application(
+        name,
+        bound.queue if bound else "",
+        (pods,),
+        priority=bound.priority if bound else priority,
+        namespace=pod.namespace,
+        user=bound.user if bound else NOBODY,
+        is_gang=False,
+        can_preempt=builder.priorities.can_preempt(pod.spec),
+    )
