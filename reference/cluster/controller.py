@@ -117,7 +117,7 @@ class Controller:
     @property
     def has_stages(self) -> bool:
         """Whether some pods are created only when others have ended, so that they never run all at once."""
-        return any(each.is_completion for each in self.depends_on)
+        return bool(self.depends_on) and any(each.is_completion for each in self.depends_on)
 
     @property
     def may_abort(self) -> bool:

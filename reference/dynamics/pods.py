@@ -71,7 +71,8 @@ def refreshed(gang: Gang, labels: Labels, why: Reason | None = None) -> Gang:
     sizes = {group.name: group.max_pods - gang.uncreated.get(group.name, 0) for group in whole.task_groups}
     is_atomic = whole.is_gang and not gang.is_resumed
     left, hold = None, None
-    if gang.uncreated and (not any(sizes.values()) or (is_atomic and not is_whole(whole, sizes))):
+    has_none = not any(sizes.values()) or (gang.awaits_stage and not gang.pods)
+    if gang.uncreated and (has_none or (is_atomic and not is_whole(whole, sizes))):
         hold = why or Reason("its pods have yet to be created", ReasonCode.SHORT_OF_PODS, transient=1)
     else:
         whole = _resized(whole, sizes) if gang.uncreated else whole

@@ -111,13 +111,14 @@ def _already_below(analysis: Analysis, budget: Budget) -> Violation | None:
         and (gang.lacks_pods or gang.status.state is GangState.SHORT_OF_PODS)
         and gang.runs_pods
         and not gang.has_minimum
+        and not analysis.model.initial.gangs[name].awaits_stage
     }
     reasons = {}
     for name, gang in short.items():
         cause = analysis.cluster.on_hold().get(name) or Reason("its other pods do not exist", ReasonCode.SHORT_OF_PODS)
         if gang.left or gang.uncreated:
             present = analysis.present(budget)
-            if (now := present.gangs.get(name)) and (now.was_admitted or now.awaits_stage or not now.lacks_pods):
+            if name in present.gangs and (present.gangs[name].was_admitted or not present.gangs[name].lacks_pods):
                 continue
             cause = cause_of(present, name)
         reasons[name] = prefixed(f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs", cause)

@@ -51,13 +51,14 @@ def pod_count(pods: Iterable[Pod]) -> int:
 
 
 def split_by_shape(name: str, pods: Sequence[Pod], least: int | None, shapes: Shapes) -> list[Part]:
-    """Return one part for each shape among ``pods``. ``least`` of them must run, or all if it is None.
+    """Return one part for each shape and stage among ``pods``. ``least`` of them must run, or all if it is None.
 
     The minimum is charged first to pods that are placed, and last to pods that are on hold.
     """
-    classes: dict[tuple[int, bool], list[Pod]] = {}
+    classes: dict[tuple[int, bool, str], list[Pod]] = {}
     for pod in pods:
-        classes.setdefault((id(shapes.key(pod)), pod.hold is not None), []).append(pod)
+        stage = pod.labels.raw.get(REPLICATED_JOB, "") if pod.workload and pod.workload.controller.has_stages else ""
+        classes.setdefault((id(shapes.key(pod)), pod.hold is not None, stage), []).append(pod)
     members = list(classes.values())
     minima = [0] * len(members)
     left = pod_count(pods) if least is None else least

@@ -22,6 +22,7 @@ from reference.cluster import (
     TaskGroup,
     User,
 )
+from reference.cluster.controller import REPLICATED_JOB
 from reference.cluster.settings.yunikorn import UndersizedGroup
 from reference.cluster.status import Lifetime
 from reference.manifests.assembly.builder import ClusterBuilder, replicas
@@ -128,6 +129,7 @@ class ApplicationReader:
         origin = defining[0]
         is_late = first.created and origin.created and first.created < origin.created
         is_late = is_late or (origin.is_template and not first.is_template and not application_id(origin))
+        is_late = is_late or _is_created_after(origin, first)
         if is_late and first.is_active and not any(map(is_placeholder, pods)):
             text = f"YuniKorn ignores the task groups of {name}: its first pod, {first.full_name}, has none"
             self._notices.finding(origin.annotations[TASK_GROUPS], text)
@@ -448,6 +450,14 @@ def _current_run(pods: list[Pod]) -> list[Pod]:
 
 def _age(pod: Pod) -> tuple[bool, bool, bool, int]:
     return pod.is_template, is_placeholder(pod), pod.created is None, pod.created or 0
+
+
+def _is_created_after(pod: Pod, first: Pod) -> bool:
+    """Return whether a JobSet creates the pod only after the first pod of its application."""
+    if not (pod.is_template and pod.workload and pod.workload is first.workload):
+        return False
+    jobs = [each.labels.raw.get(REPLICATED_JOB) for each in (pod, first)]
+    return any([each.job, each.earlier] == jobs for each in pod.workload.controller.depends_on)
 
 
 def _gets_task_groups(pod: Pod) -> bool:

@@ -138,7 +138,12 @@ def delays_readiness(gang: Application, missing: Iterable[str]) -> bool:
 
 def _unready(cluster: Cluster, pending: Iterable[str]) -> set[str]:
     gangs, left = cluster.gangs(), {app.name: [g.name for g in app.task_groups] for app in cluster.applications}
-    return {*(n for n in pending if delays_readiness(gangs[n].definition, left.get(n, ()))), *cluster.on_hold()}
+    staged = {name for name, gang in gangs.items() if gang.controller and gang.controller.has_stages}
+    workloads = cluster.settings.kueue.workloads if cluster.settings.kueue else ()
+    unready = staged.intersection(each.name for each in workloads if each.has_uncreated_pods)
+    return unready.union(
+        cluster.on_hold(), (n for n in pending if delays_readiness(gangs[n].definition, left.get(n, ())))
+    )
 
 
 def _blocking(cluster: Cluster, run: Admission, placed: Placement) -> list[WorkloadState]:

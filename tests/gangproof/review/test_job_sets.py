@@ -7,7 +7,7 @@ import json
 import pytest
 from lost_pod_objects import kueue_queues
 from review_objects import VOLCANO, node, obj, queue, resource_quota, written, yunikorn_conf
-from test_controllers_and_time import YUNIKORN, job, owned, service
+from test_controllers_and_time import CLASSES, YUNIKORN, job, owned, service
 
 from gangproof import explain_pending, simulate_cluster
 from gangproof.analysis.verification import Question, verify
@@ -147,6 +147,38 @@ def test_kueue_reserves_quota_for_all_stages(answers):
         "VIOLATED",
         {"j": "never"},
     )
+
+
+def test_kueue_admits_a_job_set_again_that_it_preempts_between_stages(tmp_path):
+    objects = cluster("kueue", step("init", 1, 2), step("w", 2, 2, "init"), quota=6, is_live=True)
+    objects[2]["spec"]["preemption"] = {"withinClusterQueue": "LowerPriority"}
+    path = written(tmp_path / "cluster.json", [*objects, *CLASSES, queued(job("hi", 1, 4, "hi"))])
+    assert verify(load([path]).cluster)[Question.NEVER_STARTS].verdict.name == "HOLDS"
+
+
+def test_kueue_blocks_admission_until_the_last_stage_is_ready(answers):
+    settings = {
+        "apiVersion": "config.kueue.x-k8s.io/v1beta2",
+        "kind": "Configuration",
+        "integrations": {"frameworks": ["batch/job", "jobset.x-k8s.io/jobset"]},
+        "waitForPodsReady": {"timeout": "60m", "blockAdmission": True},
+    }
+    conf = obj("v1", "ConfigMap", "kueue-manager-config", data={"controller_manager_config.yaml": json.dumps(settings)})
+    objects = cluster("kueue", step("init", 1, 1), step("w", 1, 1, "init"))
+    assert answers([*objects, conf, queued(job("next", 1))]) == ("HOLDS", {"next": "wait"})
+
+
+def test_stages_with_equal_pods_may_share_a_pod_group(answers):
+    steps = step("init", 2, 2), step("w", 2, 2, "init")
+    objects = cluster("kubernetes gangs", *steps)
+    steps[1]["template"]["spec"]["template"]["spec"]["schedulingGroup"] = {"podGroupName": "init"}
+    assert answers([*objects[:2], objects[-1]]) == ("HOLDS", {})
+
+
+def test_yunikorn_ignores_the_task_groups_of_a_later_stage_of_one_application(answers):
+    steps = step("init", 1, 4), step("w", 2, 2, "init")
+    joined("yunikorn gangs", steps[1])
+    assert answers(cluster("yunikorn", *steps))[0] == "HOLDS"
 
 
 def test_kueue_reclaims_the_quota_of_a_completed_stage(answers):
