@@ -267,7 +267,7 @@ CASES = {
     "nor does a delayed one": (evicted_worker(worker=on_eviction("AbortJob", timeout="30m")), "H", {"third": "wait"}),
     "RestartTask leaves the other tasks": (evicted_worker(worker=on_eviction("RestartTask")), "H", {"third": "wait"}),
     "a Job with no restart left fails": (evicted_worker(worker=on_eviction("RestartTask"), maxRetry=1), "H", {}),
-    "a lowered quota refuses the replacement of an evicted pod": (over_quota(), "V", {"next": "wait"}),
+    "a lowered quota refuses the replacement of an evicted pod": (over_quota(), "H", {"next": "wait"}),
     "existing gated pods fill a quota": (
         [node(8), resource_quota(2), running(gated(), 0), job("second", 2)],
         "V",
