@@ -86,7 +86,8 @@ class Outlooks:
         self._forecast.examine([n for n in waiting if analysis.has_races or not present.has_started(n)], self._budget)
         self._support = analysis.support  # the runs add caveats
         starting -= {n for n in waiting if n in outcomes.bad and n in outcomes.good and present.has_started(n)}
-        staged = {n for n in waiting if n in present.gangs and present.gangs[n].awaits_stage}
+        unfinished = (present.gangs[n] for n in starting.intersection(waiting, present.gangs))
+        staged = {g.name for g in unfinished if g.uncreated and self._model.workloads[g.workload].has_stages}
         starting -= {n for n in staged if not self._passes_stages(n)}
         pending = []
         for name in names:

@@ -24,7 +24,7 @@ def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notice
     """Record which bound pods are on a lost node, and which the taint eviction controller will delete."""
     taints = {name: found for name, node in nodes.items() if (found := list(_evicting(node)))}
     lost = {name for name, own in taints.items() if any(each.key in NODE_LOSS for each in own)}
-    removing = {name for name in lost if any(each.key == _OUT_OF_SERVICE for each in taints[name])}
+    removing = {name for name in lost if any(each.key == _OUT_OF_SERVICE for each in nodes[name].taints)}
     hit = [pod for pod in pods if pod.is_bound and pod.node in taints] if taints else []
     for pod in hit:
         evicting = (each.key for each in taints[pod.node] if not pod.is_terminating and _evicts(each, pod))

@@ -175,9 +175,10 @@ def _missing_pods(workload: Workload, pod_set: PodSet, count: int, index: Index,
 
 def _is_stalled(workload: Workload, pod_set: PodSet, pods: Sequence[Pod]) -> bool:
     """Return whether the controller of a service may be unable to create its next pod."""
-    is_blocked = pod_set.in_order and any(pod.failure or pod.is_on_lost_node for pod in pods)
+    created, ready = (whole_number(workload.source.status.get(key), 0) for key in ("replicas", "readyReplicas"))
+    is_blocked = pod_set.in_order and (ready < created or any(pod.failure or pod.is_on_lost_node for pod in pods))
     known = sum(pod.state is not PodState.LOST for pod in pods)
-    is_partial = max(len(pods), whole_number(workload.source.status.get("replicas"), 0)) > known
+    is_partial = max(len(pods), created) > known
     return is_blocked or is_partial or workload.source.has_condition("ReplicaFailure")
 
 

@@ -36,7 +36,7 @@ def job_set(obj: Object, index: Index) -> Iterator[Workload]:
 
 def with_job_set(workload: Workload, definition: Field) -> Workload:
     """Give a workload the pods and the controller of ``definition``, which is a JobSet or the template of one."""
-    pod_sets = _replicated_jobs(workload.source, definition)
+    pod_sets = replicated_jobs(workload.source, definition)
     controller = _controller(definition, pod_sets)
     if dependencies := tuple(_dependencies(definition, pod_sets)):
         controller = replace(controller, depends_on=dependencies, job_set=workload.full_name)
@@ -120,7 +120,8 @@ def _never_exits(job: Field) -> bool:
     return not has_deadline and any(Command.ENDLESS in recognised(each) for each in pod.mappings_of("containers"))
 
 
-def _replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
+def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
+    """Return the pod sets of ``definition``, which is a JobSet or the JobSet template of ``obj``."""
     spec = section(definition, "spec")
     in_order = text_at(spec, "startupPolicy", "startupPolicyOrder") == "InOrder"
     statuses = [*obj.status.list_of("replicatedJobsStatus"), *obj.status.list_of("jobsStatus")]

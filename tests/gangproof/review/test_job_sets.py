@@ -11,6 +11,7 @@ from test_controllers_and_time import CLASSES, YUNIKORN, job, owned, service
 
 from gangproof import explain_pending, simulate_cluster
 from gangproof.analysis.verification import Question, verify
+from gangproof.api.snapshot.redact import redact
 from reference.manifests import load
 
 QUEUED = {"labels": {"kueue.x-k8s.io/queue-name": "a"}}
@@ -214,3 +215,23 @@ def test_a_stage_behind_an_endless_one_is_unknown(answers):
     steps = step("init", 1, 1, is_endless=True), step("w", 1, 1, "init")
     policy = {"operator": "All", "targetReplicatedJobs": ["w"]}
     assert answers(cluster("kubernetes gangs", *steps, successPolicy=policy)) == ("UNKNOWN", {"w": "unknown"})
+
+
+def test_job_sets_that_each_get_a_part_of_their_first_stage_do_not_start(tmp_path):
+    *objects, first = cluster("volcano", step("a", 2, 2), step("b", 2, 2, "a"))
+    second = {**first, "metadata": first["metadata"] | {"name": "k"}}
+    assert len(explain_pending(written(tmp_path / "cluster.json", [*objects, first, second])).pending) == 2
+
+
+@pytest.mark.parametrize(("args", "verdict"), [(["sleep", "infinity"], "UNKNOWN"), (["train", "hunter2"], "HOLDS")])
+def test_a_snapshot_keeps_whether_the_trainer_of_a_train_job_ends(args, verdict, tmp_path):
+    trainer = step("node", 1, 4, is_endless=True)
+    trainer["template"]["metadata"] = {"labels": {"trainer.kubeflow.org/trainjob-ancestor-step": "trainer"}}
+    trainer["template"]["spec"]["template"]["spec"]["containers"][0]["name"] = "node"
+    *objects, train_job = cluster("kueue trainer", trainer)
+    train_job["spec"]["trainer"] = {"command": ["env"], "args": args}
+    objects += [train_job, queued(job("next", 1, 4))]
+    for each in (objects, stored := [redact(each) for each in objects if each]):
+        found = verify(load(written(tmp_path / "cluster.json", each)).cluster, questions=[Question.NEVER_STARTS])
+        assert found.results[0].verdict.name == verdict
+    assert "hunter2" not in json.dumps(stored)

@@ -136,6 +136,12 @@ def test_replicas_that_may_not_come_leave_the_answer_open(status, tmp_path):
     assert answers(behind_batch(tmp_path, "kubernetes", 3, *service("Deployment", 2, status))) == UNKNOWN
 
 
+@pytest.mark.parametrize(("ready", "expected"), [(0, UNKNOWN), (1, (Verdict.VIOLATED, Outlook.STUCK))])
+def test_a_stateful_set_creates_its_next_pod_only_once_the_others_are_ready(ready, expected, tmp_path):
+    objects = service("StatefulSet", 2, {"replicas": 1, "readyReplicas": ready})
+    assert answers(behind_batch(tmp_path, "kubernetes", 3, *objects)) == expected
+
+
 @pytest.mark.parametrize(
     ("taint", "expected"), [(UNREACHABLE, UNKNOWN), ("maintenance", (Verdict.VIOLATED, Outlook.STUCK))]
 )

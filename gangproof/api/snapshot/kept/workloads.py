@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from typing import Final
+from dataclasses import replace
+from typing import Any, Final
 
 from gangproof.api.snapshot.kept.pods import (
     ANNOTATIONS,
@@ -39,6 +40,7 @@ from gangproof.api.snapshot.rules import (
     only,
 )
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
+from reference.parsing.commands import stand_in
 
 NETWORK_TOPOLOGY: Final = fields("mode highestTierAllowed", highestTierName=NAME)
 GANG_POLICY: Final = fields(basic=fields(), gang=fields("minCount minGroupCount"))
@@ -183,11 +185,18 @@ _KUBEFLOW: Final = fields(
         ),
     ),
 )
+
+
+def _with_command(trainer: dict[str, Any], kept: dict[str, Any]) -> dict[str, Any]:
+    """The mark of a removed command still overrides that of the runtime."""
+    return kept | stand_in(trainer)
+
+
 _REPLICAS: Final = Map(NAME, fields("replicas restartPolicy", template=TEMPLATE))
 _TRAIN_JOB: Final = _MANAGED.plus(
     "activeDeadlineSeconds",
     runtimeRef=fields("kind", apiGroup=GROUP, name=NAME),
-    trainer=fields("numNodes", resourcesPerNode=RESOURCES),
+    trainer=replace(fields("numNodes", resourcesPerNode=RESOURCES), finish=_with_command),
     labels=LABELS,
     annotations=ANNOTATIONS,
     runtimePatches=fields(trainingRuntimeSpec=fields(template=_JOB_SET_TEMPLATE)),
