@@ -91,6 +91,7 @@ class Inventory:
         self.cluster, self.gangs = cluster, cluster.gangs()
         self.left = {app.name: app for app in sorted(cluster.applications, key=lambda app: (app.submitted, app.name))}
         self._serving = {pod.application for pod in cluster.running if pod.lifetime is Lifetime.SERVICE}
+        self._definitions: dict[str, Application] = {}
         self.pods: dict[str, list[RunningPod]] = {}
         """Bound pods by ``owner``."""
         for pod in cluster.running:
@@ -142,6 +143,11 @@ class Inventory:
         """Return the gang of this name, or else the pods of the owner as they return after an eviction."""
         if owner in self.gangs:
             return self.gangs[owner].definition
+        if owner not in self._definitions:
+            self._definitions[owner] = self._returning(owner)
+        return self._definitions[owner]
+
+    def _returning(self, owner: str) -> Application:
         pods = self.pods_of(owner)
         kinds = dict.fromkeys((pod.resources, pod.constraints) for pod in pods)
         groups = tuple(TaskGroup(str(i), 1, *kind) for i, kind in enumerate(kinds))

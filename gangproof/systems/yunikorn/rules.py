@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cached_property
 from typing import NamedTuple
 
 from gangproof.analysis.verification.inventory import Inventory
@@ -72,6 +73,20 @@ class YuniKornRules(Rules):
             for size in sizes
         )
 
+    def may_displace(self, preemptor: Application, owner: str) -> bool:
+        leaf = self.inventory.pods[owner][0].queue
+        is_safe = leaf in self._protected and not preemptor.queue.startswith(leaf)
+        return (preemptor.name in self._pinned or not is_safe) and self.threatens(preemptor, owner)
+
+    @cached_property
+    def _protected(self) -> set[str]:
+        """The queues whose whole demand is within their guarantee, and within those above them."""
+        return {
+            name
+            for name, path in self._paths.items()
+            if not path[-1].guaranteed.is_zero() and all(self.demand[q.name].fits_in_limit(q.guaranteed) for q in path)
+        }
+
     def may_evict(
         self, preemptor: Application, ask: Resources, victim: Victim, usage: Mapping[str, Resources] | None = None
     ) -> bool:
@@ -97,7 +112,9 @@ class YuniKornRules(Rules):
         # Upstream ignores the guarantee of a queue whose name is a prefix of the preemptor's.
         if other[-1].guaranteed.is_zero() or preemptor.queue.startswith(leaf):
             return True
-        return not all((usage or self.demand)[queue.name].fits_in_limit(queue.guaranteed) for queue in other)
+        if not usage:
+            return leaf not in self._protected
+        return not all(usage[queue.name].fits_in_limit(queue.guaranteed) for queue in other)
 
     def _policy(self, queue: str) -> PreemptionPolicy:
         return self._properties.get(queue, DEFAULT_PROPERTIES).preemption_policy
