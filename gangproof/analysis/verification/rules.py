@@ -173,16 +173,19 @@ class Rules:
         now, found, seen = self.inventory, set[str](), set[Hashable]()
         todo = deque((name, app) for name, app in now.left.items() if self.evicts() and name in self.contended)
         others, returning = [*now.pods, *(now.outside if todo and self.evicts_outside_queues else ())], []
+        near: dict[Hashable, list[str]] = {}  # whom a preemptor meets does not depend on its size or priority
         while todo:
             first, app = todo.popleft()
             pods = frozenset((group.pod_resource, group.constraints) for group in app.task_groups)
             if (key := (app.queue, app.user, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
                 seen.add(key)
                 returning += [(first, app)] * (app.name in found)
-                new = [name for name in others if self.may_displace(app, name) and self._may_meet(app, name)]
+                if (place := (app.queue, app.user, frozenset(each for _, each in pods))) not in near:
+                    near[place] = [name for name in others if name not in found and self._may_meet(app, name)]
+                near[place] = [name for name in near[place] if name not in found]
+                new = [name for name in near[place] if self.may_displace(app, name)]
                 found.update(new)
                 todo += ((first, now.definition(name)) for name in new)
-                others = [name for name in others if name not in found] if new else others
         return found, returning
 
     def moving(self) -> set[str]:

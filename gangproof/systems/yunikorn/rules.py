@@ -75,7 +75,7 @@ class YuniKornRules(Rules):
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
         leaf = self.inventory.pods[owner][0].queue
-        is_safe = leaf in self._protected and not preemptor.queue.startswith(leaf)
+        is_safe = leaf == preemptor.queue or (leaf in self._protected and not preemptor.queue.startswith(leaf))
         return (preemptor.name in self._pinned or not is_safe) and self.threatens(preemptor, owner)
 
     @cached_property
