@@ -10,7 +10,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING
 
 from gangproof.analysis.holders import Holder
 from reference.cluster import Caveat, Cluster, Placement, Reason
@@ -18,9 +18,6 @@ from reference.framework import PolicyRun
 
 if TYPE_CHECKING:
     from gangproof.analysis.verification.analysis import Analysis
-
-ONE_BY_ONE: Final = "Yes. Its pods start one by one as running pods finish."
-"""The advice for a Job whose pods make room for each other."""
 
 
 class Outlook(enum.Enum):
@@ -58,8 +55,10 @@ class Diagnosis:
     """Whether the outlook rests partly on sample runs, because there are too many orders to try."""
     owner: str | None = None
     """The Job or other object that the user created, as ``namespace/name``."""
-    own_timeout: str = ""
-    """The sentence of ``advice`` that says how a timeout ends the wait of a gang that cannot start."""
+    times_out: bool = False
+    """Whether it cannot start, and a timeout of its own ends the wait. ``advice`` says how."""
+    is_one_by_one: bool = False
+    """Whether it is a Job whose pods are sure to make room for each other."""
 
 
 @dataclass(frozen=True, slots=True)

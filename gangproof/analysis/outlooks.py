@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.diagnosis import ONE_BY_ONE, Diagnosis, Outlook, Prospects
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders, in_words
 from gangproof.analysis.impasse import Impasse
 from gangproof.analysis.one_order import POD_LOSS, failing_starts
@@ -37,6 +37,7 @@ from reference.errors import sample
 _MAX_STATES: Final = 10**9
 _MAX_EVENTS: Final = 5
 _MAX_ORDER_LENGTH: Final = 160
+_ONE_BY_ONE: Final = "Yes. Its pods start one by one as running pods finish."
 _ONLY_TRIED: Final = "it stays pending in every order that was tried"
 _PLACEHOLDER_TIMEOUT: Final = "placeholder timeout"
 _HARD_LIMITS: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.QUOTA)
@@ -58,7 +59,8 @@ class _Answer:
     depends_on_order: bool = False
     after_timeouts: tuple[str, ...] = ()
     is_sampled: bool = False
-    own_timeout: str = ""
+    times_out: bool = False
+    is_one_by_one: bool = False
 
 
 class Outlooks:
@@ -180,7 +182,8 @@ class Outlooks:
             answer.after_timeouts,
             tuple(found),
             answer.is_sampled,
-            own_timeout=answer.own_timeout,
+            times_out=answer.times_out,
+            is_one_by_one=answer.is_one_by_one and not answer.is_sampled,
         )
 
     @cached_property
@@ -222,7 +225,7 @@ class Outlooks:
             return _Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK) and name not in answer.after_timeouts:
             if ending := self._end_of_wait(name):
-                answer = replace(answer, advice=f"{answer.advice} {ending}", own_timeout=ending)
+                answer = replace(answer, advice=f"{answer.advice} {ending}", times_out=True)
         for each in stand_in_caveats(self._analysis.cluster, self._analysis.policy):
             if answer.outlook is not Outlook.UNKNOWN and not self._needs_no_scheduler(name, answer.outlook):
                 return _Answer(Outlook.UNKNOWN, f"Unknown. That depends on the scheduler's own rules, and {each.text}.")
@@ -286,7 +289,7 @@ class Outlooks:
             raise Exhausted(limit)
         if limit and name in forecast.endangered:
             raise Exhausted(forecast.endangered[name])
-        advice, timers = "Yes. It starts after other gangs finish.", list[Timer]()
+        advice, timers, is_one_by_one = "Yes. It starts after other gangs finish.", list[Timer](), False
         if delayed := outcomes.delayed.get(name):
             timers = [each for each in self._model.timers(delayed) if each.is_harmless]
             note = " No pod uses those placeholders." * (timers[0].name == _PLACEHOLDER_TIMEOUT)
@@ -296,11 +299,12 @@ class Outlooks:
         elif rival := self._overtaken.get(name):
             advice = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rival} first."
         elif self._is_independent(gang := self._first[name]) and self._model.scheduler.may_create(self._present, gang):
-            advice = ONE_BY_ONE
+            advice, is_one_by_one = _ONE_BY_ONE, True
         advice += self._own_timeout(name)
         if gap := self._analysis.gap(self._budget) if limit else None:
             advice = f"Probably{advice.removeprefix('Yes')}{_not_proved(gap)}"
-        return _Answer(Outlook.WAIT, advice, False, tuple(each.gang for each in timers), bool(gap))
+        after = tuple(each.gang for each in timers)
+        return _Answer(Outlook.WAIT, advice, False, after, bool(gap), is_one_by_one=is_one_by_one)
 
     def _own_timeout(self, name: str) -> str:
         own = (each for each in self._timers if each.gang == name and (each.name == DEADLINE or not each.is_harmless))
@@ -521,7 +525,7 @@ class Outlooks:
         gang, analysis = self._first[name], self._analysis
         grows = _Answer(Outlook.WAIT, "Yes. It has its minimum, and can grow when other gangs are gone.")
         if is_independent := self._is_independent(gang):
-            grows = _Answer(Outlook.WAIT, ONE_BY_ONE)
+            grows = _Answer(Outlook.WAIT, _ONE_BY_ONE, is_one_by_one=True)
         blocked = self._forecast.outcomes.bad.items()
         keeping = {g.workload for n, s in blocked if (g := s.gangs.get(n)) and g.pods} - {gang.workload}
         if not keeping and analysis.counting and gang.left and analysis.counting.can_grow(name):

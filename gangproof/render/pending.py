@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from gangproof.analysis.diagnosis import ONE_BY_ONE, Diagnosis, Outlook
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
 from gangproof.render.owners import showing_owners
@@ -110,7 +110,7 @@ def _holders(gang: Diagnosis, count: int | None = None) -> str:
 def _heading(gang: Diagnosis) -> str:
     if gang.depends_on_order:
         return "whether waiting helps depends on the order of events"
-    if gang.advice.startswith(ONE_BY_ONE):
+    if gang.is_one_by_one:
         return "its pods start one by one as running pods finish"
     if gang.outlook is Outlook.WAIT and gang.is_sampled and not gang.after_timeouts:
         return "can start after others finish, in every order that was tried"
@@ -119,11 +119,12 @@ def _heading(gang: Diagnosis) -> str:
 
 def _item(gang: Diagnosis) -> str:
     text = f"{gang.gang}{_progress(gang)}: {gang.reason}"
-    if gang.depends_on_order or gang.after_timeouts or gang.outlook in (Outlook.STUCK, Outlook.UNKNOWN):
+    has_timeout = gang.after_timeouts or gang.times_out
+    if gang.depends_on_order or has_timeout or gang.outlook in (Outlook.STUCK, Outlook.UNKNOWN):
         return f"{text}. {gang.advice}"
     if gang.holders and "holder" not in gang.reason.details:
-        return f"{text}. Held by {_holders(gang, 2)}. {gang.own_timeout}".rstrip()
-    return f"{text}. {gang.own_timeout}" if gang.own_timeout else text
+        return f"{text}. Held by {_holders(gang, 2)}."
+    return text
 
 
 def _progress(gang: Diagnosis) -> str:
