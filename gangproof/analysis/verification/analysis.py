@@ -255,6 +255,8 @@ class Analysis:
             except Exhausted:
                 if self._present and self._present.evictions:
                     model.caveats[_UNSETTLED] = None
+            if self._present:
+                dict(self._present.causes)  # after the next cycle, reading them would run the last one again
         assert self._present is not None
         return self._present
 
