@@ -36,8 +36,14 @@ UNLIMITED: Final = 2**40
 
 def slots_in(free: Mapping[str, int], request: Resources) -> int:
     """Return how many pods of this size fit on a node."""
-    counts = [free.get(name, 0) // n for name, n in request.items() if n > 0 and (name != PODS or PODS in free)]
-    return max(min(counts), 0) if counts else UNLIMITED
+    least = None
+    for name, amount in request.items():
+        if amount > 0 and (name != PODS or PODS in free):
+            if (count := free.get(name, 0) // amount) <= 0:
+                return 0
+            if least is None or count < least:
+                least = count
+    return UNLIMITED if least is None else least
 
 
 @dataclass(eq=False)
@@ -146,14 +152,14 @@ class Room:
             or any(self._around.anti_affinity.selecting(own))
         )
         key = (group.pod_resource, group.constraints, own if has_rules else None)
-        return self._shapes.setdefault(key, Shape(*key))
+        return self._shapes.get(key) or self._shapes.setdefault(key, Shape(*key))
 
     def eligible(self, constraints: Constraints) -> frozenset[str]:
         """Return the schedulable nodes that selectors, affinity and taints allow."""
-        if constraints not in self._eligible:
-            nodes = self.inventory.cluster.nodes
-            self._eligible[constraints] = frozenset(n.name for n in nodes if n.schedulable and n.admits(constraints))
-        return self._eligible[constraints]
+        if (found := self._eligible.get(constraints)) is None:
+            names = [n.name for n in self.inventory.cluster.nodes if n.schedulable and n.admits(constraints)]
+            found = self._eligible[constraints] = frozenset(names)
+        return found
 
     def short_of_nodes(self, claims: Iterable[Claim], rivals: Sequence[Claim] = (), *, stuck: bool = False) -> set[str]:
         """Return the claims that may find no node. With ``stuck``, all have started and each rival lacks a pod."""
@@ -319,17 +325,20 @@ class Room:
         )
 
     def _share_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
-        share, nodes = self._shares_of(shape).of, self._slots_of(shape)[0]
-        costs = [(share(other.request) * self._meet(shape, other), n) for other, n in (*claim.asks, *claim.held)]
-        whole = sum(cost * n for cost, n in costs) + sum(share(p.resources) for p in claim.bound if p.node in nodes)
-        return whole, min(costs[: len(claim.asks)], default=(0, 0))[0]
+        share, nodes, whole, costs = self._shares_of(shape).of, self._slots_of(shape)[0], 0, []
+        for other, count in (*claim.asks, *claim.held):
+            costs.append(cost := share(other.request) if self._meet(shape, other) else 0)
+            whole += cost * count
+        for pod in claim.bound:
+            if pod.node in nodes:
+                whole += share(pod.resources)
+        return whole, min(costs[: len(claim.asks)], default=0)
 
     def _meet(self, shape: Shape, other: Shape) -> bool:
-        if (shape, other) not in self._meeting:
-            self._meeting[shape, other] = not self.eligible(other.constraints).isdisjoint(
-                self.eligible(shape.constraints)
-            )
-        return self._meeting[shape, other]
+        if (found := self._meeting.get(pair := (shape, other))) is None:
+            nodes = self.eligible(shape.constraints)
+            found = self._meeting[pair] = not self.eligible(other.constraints).isdisjoint(nodes)
+        return found
 
     def _gate(self, claim: Claim) -> Quota | None:
         """Return the tightest limit on applications, and of equal ones the highest in the tree."""
@@ -361,15 +370,19 @@ class Room:
 
     def _slots_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
         slots, _, most = self._slots_of(shape)
-        whole = sum(min(_ratio(pod.resources, shape.request), slots.get(pod.node, 0)) for pod in claim.bound)
-        smallest = UNLIMITED if claim.asks else 0
+        whole, smallest = 0, UNLIMITED if claim.asks else 0
+        for pod in claim.bound:
+            if pod.node in slots:
+                whole += min(_ratio(pod.resources, shape.request), slots[pod.node])
         for i, (other, count) in enumerate((*claim.asks, *claim.held)):
             if (cost := self._costs.get((shape, other))) is None:
                 cost = (
                     1 if other is shape else min(_ratio(other.request, shape.request), most) * self._meet(shape, other)
                 )
                 self._costs[shape, other] = cost
-            whole, smallest = whole + cost * count, min(smallest, cost) if i < len(claim.asks) else smallest
+            whole += cost * count
+            if cost < smallest and i < len(claim.asks):
+                smallest = cost
         return whole, smallest
 
 

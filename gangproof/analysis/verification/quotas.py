@@ -32,18 +32,18 @@ class Quotas:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, self._users = cluster, UserGroupManager()
         self._users.configure({queue.name: queue.limits for queue in cluster.queues})
-        self._known: dict[tuple[str, User], tuple[Quota, ...]] = {}
+        self._known: dict[tuple[str, str, tuple[str, ...]], tuple[Quota, ...]] = {}
 
     def of(self, leaf: str, user: User) -> tuple[Quota, ...]:
         """Return the quotas of a user in a leaf queue, from the leaf upwards."""
-        if (leaf, user) not in self._known:
+        if (known := self._known.get(key := (leaf, user.name, user.groups))) is None:
             path = self._cluster.queues.path(leaf)[::-1]
             found = [Quota(queue.name, "", queue.maximum, queue.max_applications) for queue in path]
             for whose, queue, limit, _ in self._users.limits_on([q.name for q in path], "", user.name, user.groups):
                 maximum = NOTHING if limit.resources.is_zero() else limit.resources
                 found.append(Quota(queue, whose, maximum, limit.applications or None))
-            self._known[leaf, user] = tuple(each for each in found if each.maximum or each.applications is not None)
-        return self._known[leaf, user]
+            known = self._known[key] = tuple(each for each in found if each.maximum or each.applications is not None)
+        return known
 
     def usage(self, pods: Iterable[RunningPod]) -> dict[Quota, Resources]:
         """Return how much of each quota the pods use."""
