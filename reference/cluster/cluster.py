@@ -173,7 +173,10 @@ class Cluster(Viewed, has_full_repr=True):
         held: dict[str, list[Resources]] = {}
         for pod in self.running:
             held.setdefault(pod.node, []).append(pod.resources)
-        return {node.name: node.available - node.counted(total(held.get(node.name, ()))) for node in self.nodes}
+        return {
+            node.name: node.available - node.counted(total(held[node.name])) if node.name in held else node.available
+            for node in self.nodes
+        }
 
     def queue_usage(self, queue: str) -> Resources:
         """Return the resources of the running pods in ``queue`` and its descendants."""

@@ -7,6 +7,7 @@ The rules are those of the Kubernetes scheduler's NodeResourcesFit, TaintTolerat
 from __future__ import annotations
 
 import enum
+import functools
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -138,7 +139,13 @@ class Constraints(_Hashed):
             return value
 
 
-ANYWHERE = Constraints()
+@functools.lru_cache(maxsize=1024)
+def interned(constraints: Constraints) -> Constraints:
+    """Tables are keyed by constraints, and identical keys are found faster than equal ones."""
+    return constraints
+
+
+ANYWHERE = interned(Constraints())
 CORDON: Final = Taint("node.kubernetes.io/unschedulable", "", TaintEffect.NO_SCHEDULE)
 """A pod that tolerates this taint may run on a cordoned node."""
 

@@ -150,13 +150,14 @@ def _unchecked(amounts: dict[str, int]) -> Resources:
 
 def total(amounts: Iterable[Resources]) -> Resources:
     """Return the sum of the amounts."""
-    listed = list(amounts)
+    if not (listed := list(amounts)):
+        return NOTHING
     if len(listed) == 1 and type(listed[0]) is Resources:
         return listed[0]
     result: dict[str, int] = {}
     for each in listed:
-        for name, amount in each.items():
-            result[name] = result.get(name, 0) + amount
+        for name, amount in (each._amounts if type(each) is Resources else each).items():
+            result[name] = result[name] + amount if name in result else amount
     return _unchecked(dict(sorted(result.items()))) if result else NOTHING
 
 

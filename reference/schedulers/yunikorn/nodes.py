@@ -199,13 +199,13 @@ class Nodes:
         return True
 
     def _with_room(self, resources: Resources, constraints: Constraints) -> Iterator[str]:
-        allowed, request, last = self._admits(constraints), dict(resources.items()), ("", 0)
+        allowed, request, frees = self._admits(constraints), dict(resources.items()), self._free
+        scarce, needed = "", 0  # most nodes lack what the previous one did
         self._sort()
         for _, _, name, i in self._sorted:
-            # Most nodes lack what the previous one did.
-            if allowed[i] and i not in self._reserved and (free := self._free[i]).get(last[0], last[1]) >= last[1]:
+            if allowed[i] and (scarce not in (free := frees[i]) or free[scarce] >= needed) and i not in self._reserved:
                 if short := short_of(request, free):
-                    last = short, request[short]
+                    scarce, needed = short, request[short]
                 else:
                     yield name
 

@@ -138,24 +138,33 @@ def _allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
 def _of_application(
     partition: PartitionState, app: Application, room: Resources | None, limit: Resources | None, preempts: bool
 ) -> Result | None:
-    tried: object = None
-    may_preempt = has_quota = False
-    now, reservations = partition.now, app.reservations
+    tried: Request | None = None
+    may_preempt = has_quota = was_reserved = False
+    now, reservations, are_alike = partition.now, app.reservations, partition.predicates is None
     for request in app.waiting:
-        kind = (request.shape, request.task_group, request.placeholder, request.created, request.key in reservations)
-        if kind != tried or partition.predicates is not None:  # otherwise it fails like the previous ask
-            tried = kind
-            size = request.resources
-            allowed = (request.placeholder or not app.can_replace(request)) and (
-                limit is None or size.fits_in_limit(limit)
-            )
+        if not (  # otherwise it fails like the previous ask
+            tried
+            and request.shape == tried.shape
+            and request.created == tried.created
+            and request.task_group == tried.task_group
+            and request.placeholder == tried.placeholder
+            and (request.key in reservations) is was_reserved
+            and are_alike
+        ):
+            tried, was_reserved, size = request, request.key in reservations, request.resources
             has_quota = room is None or size.fits_in_limit(room)
+            allowed = (
+                (has_quota or preempts)
+                and (request.placeholder or not app.can_replace(request))
+                and (limit is None or size.fits_in_limit(limit))
+            )
             may_preempt = allowed and preempts and now - request.created >= app.queue.config.preemption_delay_ms
             if allowed and has_quota:
                 if result := (required_node if request.required_node else _on_some_node)(partition, app, request):
                     return result
-        checked = request.preemption_checked
-        if may_preempt and (checked is None or (checked != now and not (now - checked) % RETRY_MS)):
+        if not may_preempt:
+            continue
+        if (checked := request.preemption_checked) is None or (checked != now and not (now - checked) % RETRY_MS):
             if result := try_preemption(partition, app.queue, request, nodes_tried=has_quota):
                 return result
     return None

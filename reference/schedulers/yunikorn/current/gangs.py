@@ -7,18 +7,20 @@ gang has resumed, and confirms each release. A test compares it with the full st
 from __future__ import annotations
 
 import enum
-import functools
 import itertools
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from operator import attrgetter
 from typing import ClassVar, Final
 
-from reference.cluster import NOTHING, Application, Cluster, Constraints, RunningPod, TaskGroup, total
+from reference.cluster import NOTHING, Application, Cluster, RunningPod, TaskGroup, total
+from reference.cluster.node import interned
 from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.reasons import reworded
+from reference.records import record
 from reference.schedulers.yunikorn.current import cycle, timers
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
@@ -40,6 +42,7 @@ from reference.schedulers.yunikorn.options import NodeOrder
 from reference.schedulers.yunikorn.reasons import pod_of, timed_out
 
 _BEFORE_ANY_POD: Final = -(2**62)
+_timing: Final = attrgetter("created", "preemption_checked", "triggered_preemption", "can_preempt", "required_node")
 
 
 class StepKind(enum.Enum):
@@ -65,7 +68,7 @@ _EVENTS: Final = {
 }
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Step:
     """One step of a gang. ``pod`` is the bound or released pod, and its key is a number that is unique in a run.
 
@@ -296,14 +299,10 @@ class Gangs:
     def ask_deadlines(self, changed: int) -> Iterator[int]:
         """Yield the future times at which an ask may reserve a node, or preempt in a state that it has not tried."""
         now = self.partition.now
-        for leaf in self.partition.queues.values():
+        for leaf in (leaf for leaf in self.partition.queues.values() if leaf.waiting.apps):
             preempts = can_preempt(self.partition, leaf)
-            asks = (ask for app in leaf.waiting for ask in app.waiting)
-            unlike = {
-                (a.created, a.preemption_checked, a.triggered_preemption, a.can_preempt, a.required_node): a
-                for a in asks
-            }
-            for ask in unlike.values():
+            asks = [*itertools.chain.from_iterable([app.waiting for app in leaf.waiting.apps])]
+            for ask in dict(zip(map(_timing, asks), asks, strict=True)).values():
                 if ask.created + RESERVATION_DELAY_MS >= now:
                     yield ask.created + RESERVATION_DELAY_MS + 1
                 if preempts and (due := next_attempt(leaf, ask, now + 1)) is not None:
@@ -536,17 +535,11 @@ class Gangs:
             priority=app.priority if placeholder or group.priority is None else group.priority,
             required_node=self._required_nodes.get(app.name, ""),
             originator=self._is_originator(name, placeholder),
-            constraints=_interned(group.constraints),
+            constraints=interned(group.constraints),
             neighbours=group.neighbours,
             can_preempt=app.can_preempt,
         )
         self.partition.add_asks(message, keys[1:])
-
-
-@functools.lru_cache(maxsize=1024)
-def _interned(constraints: Constraints) -> Constraints:
-    """Tables are keyed by constraints, and identical keys are found faster than equal ones."""
-    return constraints
 
 
 _WHY = {

@@ -8,13 +8,14 @@ and any member of a running gang can be a victim.
 from __future__ import annotations
 
 import math
+import operator
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
-from functools import cached_property
+from functools import cached_property, reduce
 from typing import Final, cast
 
 from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.yunikorn import PreemptionPolicy
+from reference.records import record
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.queue import QueueState
@@ -63,7 +64,7 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
     return Result(ResultType.RESERVED, ask, plan.node)
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class _Plan:
     node: str
     victims: list[Request]
@@ -145,6 +146,8 @@ def _search(partition: PartitionState, leaf: QueueState, ask: Request) -> _Searc
 def _candidates(partition: PartitionState, leaf: QueueState, ask: Request) -> _Candidates:
     """The search stays below the first fence or full queue above the ask."""
     for fence in leaf.path():
+        if fence.parent is None:
+            break
         projected = fence.allocated + ask.resources
         full = not projected.fits_in_limit(fence.max_set() or NOTHING)
         full = full or not projected.fits_in_limit(partition.root.config.maximum or NOTHING)
@@ -212,7 +215,7 @@ class _Candidates:
             if queue.config.preemption_policy is not PreemptionPolicy.DISABLED and self.unmoved.has_excess(queue):
                 yield queue, math.inf if fenced else priority
         for child in queue.children:
-            if child.allocated.is_zero():
+            if not (child.children or child.hosts) or child.allocated.is_zero():
                 continue
             if child in self._priorities:
                 yield from self._victim_leaves(child, self._priorities[child], fenced)
@@ -277,36 +280,32 @@ class _Search:
         return False
 
     def _best_node(self, ask: Request, nodes_tried: bool) -> _Plan | None:
-        passed: list[_Plan] = []
-        for plan in self._node_plans(ask, nodes_tried):
-            if passes(self._partition, ask, plan.node):
-                if not plan.penalty:
-                    return plan
-                passed.append(plan)
-        return min(passed, key=lambda plan: (plan.penalty, len(plan.victims)), default=None)
-
-    def _node_plans(self, ask: Request, nodes_tried: bool) -> Iterator[_Plan]:
-        """Yield a plan for each node that can make room, by number of victims and then by name."""
+        """Return the plan with the least penalty, then with the fewest victims, then of the first node by name."""
         partition, plans, kept = self._partition, self._plans, self._partition.node_reservations
         own = partition.applications[ask.application].reservations.get(ask.key)
         usable = partition.nodes.admitting(ask.resources, ask.constraints)
+        best, to_beat = None, (_NO_VICTIMS + 1, 0)
         for node in () if nodes_tried else usable:
             if (node not in kept or node == own) and not partition.nodes.lacking(node, ask.resources):
-                yield _Plan(node, [], 0 if self._candidates.on(node) else _NO_VICTIMS)
-        larger: list[_Plan] = []
+                if self._candidates.on(node):
+                    if passes(partition, ask, node):
+                        return _Plan(node, [])
+                elif best is None and passes(partition, ask, node):
+                    best, to_beat = _Plan(node, [], _NO_VICTIMS), (_NO_VICTIMS, 0)
         for node in filter(self._candidates.hosts.__contains__, usable):
-            if node in kept and node != own:
+            if (node in kept and node != own) or not (candidates := self._candidates.on(node)):
                 continue
-            plan = plans[node] if node in plans else plans.setdefault(node, self._plan_on(node))
-            if plan and len(plan.victims) == 1:
-                yield plan
-            elif plan:
-                larger.append(plan)
-        yield from sorted(larger, key=lambda plan: len(plan.victims))
+            if (_penalty(candidates[0]), 1) >= to_beat:  # no plan on this node costs less
+                continue
+            plan = plans[node] if node in plans else plans.setdefault(node, self._plan_on(node, candidates))
+            if plan and (plan.penalty, len(plan.victims)) < to_beat and passes(partition, ask, node):
+                best, to_beat = plan, (plan.penalty, len(plan.victims))
+                if to_beat == (0, 1):
+                    break
+        return best
 
-    def _plan_on(self, node: str) -> _Plan | None:
-        candidates = self._candidates.on(node)
-        lacking = self._partition.nodes.lacking(node, self._wanted) if candidates else {}
+    def _plan_on(self, node: str, candidates: list[Request]) -> _Plan | None:
+        lacking = self._partition.nodes.lacking(node, self._wanted)
         for name, short in lacking.items():
             if sum([pod.resources.amount(name) for pod in candidates]) < short:
                 return None
@@ -321,9 +320,7 @@ class _Search:
                 }
                 if not lacking:
                     # Upstream scores the first candidates, whether or not they are the victims.
-                    scored = candidates[: len(victims)]
-                    penalty = _ORIGINATOR * any(pod.originator for pod in scored)
-                    return _Plan(node, victims, penalty + _OPTED_OUT * any(not pod.preemptable for pod in scored))
+                    return _Plan(node, victims, reduce(operator.or_, map(_penalty, candidates[: len(victims)])))
                 self._transfer(victim, guarantees)
         return None
 
@@ -368,6 +365,10 @@ class _Search:
                     if is_safe and not _falls_short(freed, ask):
                         break
         return None if victims and guarantees.is_exceeded(self._leaf, ask) else victims
+
+
+def _penalty(pod: Request) -> int:
+    return _ORIGINATOR * pod.originator | _OPTED_OUT * (not pod.preemptable)
 
 
 def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:

@@ -32,6 +32,8 @@ class ApplicationState(enum.Enum):
 class ApplicationEvent(enum.Enum):
     """The events of an application."""
 
+    __hash__ = object.__hash__
+
     REJECT = "rejectApplication"
     RUN = "runApplication"
     COMPLETE = "completeApplication"
