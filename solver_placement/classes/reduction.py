@@ -168,8 +168,8 @@ class _Space:
         if (constraints, asked) not in self._rooms:
             request = self.request(asked)
             kinds = zip(self._allowed(constraints), self.capacity, self.devices, strict=True)
-            fits = tuple(min(_fit(request, c), room_alone(request, d)) if allowed else 0 for allowed, c, d in kinds)
-            self._rooms[constraints, asked] = request, fits
+            fits = [min(_fit(request, c), room_alone(request, d)) if allowed else 0 for allowed, c, d in kinds]
+            self._rooms[constraints, asked] = request, tuple(fits)
         request, rooms = self._rooms[constraints, asked]
         if part.within:
             if (inside := self._inside.get(part.within)) is None:
@@ -177,7 +177,7 @@ class _Space:
                     all(tuple(k.node.labels.get(key) for key in keys) == values for keys, values in part.within)
                     for k in self.kinds
                 )
-            rooms = tuple(room if here else 0 for room, here in zip(rooms, inside, strict=True))
+            rooms = tuple(map(operator.mul, rooms, inside))
         return request, rooms
 
     def has_room(self, part: Part) -> bool:
@@ -262,7 +262,7 @@ def _patterns(
     pieces: Pieces = {}
     asks: dict[Form, Resources] = {}
     groups = {group.name: group for group in app.task_groups}
-    tag = functools.cache(lambda name, reservation: detail.pod_tag(reservation.narrowed(groups[name])))
+    tags: dict[object, Hashable] = {}
     for number, (way, choice) in enumerate(found):
         if number == MAX_WAYS:
             raise ProblemTooLarge(f"Workload {app.name!r} has more than {MAX_WAYS} choices of flavors and domains")
@@ -270,16 +270,17 @@ def _patterns(
         counts, spare = Counter[int](), Counter[int]()
         for part in way.parts:
             reservation = choice.get(part.group.name, NO_RESERVATION)
-            t = classes.setdefault(
-                (*space.rooms(part), tag(part.group.name, reservation), reservation.charge), len(classes)
-            )
+            if (key := (part.group.name, reservation)) not in tags:
+                tags[key] = detail.pod_tag(reservation.narrowed(groups[part.group.name]))
+            t = classes.setdefault((*space.rooms(part), tags[key], reservation.charge), len(classes))
             more = part.group.max_pods - part.count if detail.grow else 0
             parts.append(Piece(part.group.name, t, part.count, more, reservation))
             counts[t] += part.count
             spare[t] += parts[-1].spare
         form = (way.missed, pattern_of(counts), pattern_of(spare))
         pieces.setdefault(form, []).append(tuple(parts))
-        asks.setdefault(form, total(accounts.charge(part.group.pod_resource) * part.count for part in way.parts))
+        if form not in asks:
+            asks[form] = total([accounts.charge(part.group.pod_resource) * part.count for part in way.parts])
     return pieces, dict(sorted(asks.items()))
 
 
@@ -301,8 +302,9 @@ def _extras(gangs: Sequence[GangClass]) -> tuple[tuple[GangClass, ...], list[Lim
 
 def _node_classes(space: _Space, classes: Classes, totals: Counter[int]) -> tuple[NodeClass, ...]:
     same: dict[tuple[Amounts, Amounts, tuple[Devices | None, ...], Hashable], list[str]] = {}
+    demands = [(rooms, totals[t]) for (_, rooms, *_), t in classes.items()]
     for i, kind in enumerate(space.kinds):
-        most_here = tuple(min(rooms[i], totals[t]) for (_, rooms, *_), t in classes.items())
+        most_here = tuple([min(rooms[i], most) for rooms, most in demands])
         if any(most_here):
             same.setdefault((space.capacity[i], most_here, space.devices[i], kind.tag), []).extend(kind.names)
     return tuple(NodeClass(c, fits, tuple(sorted(names)), devices) for (c, fits, devices, _), names in same.items())
@@ -329,4 +331,4 @@ def _all_domains(cluster: Cluster, levels: Iterable[tuple[str, ...]]) -> dict[tu
 
 def _fit(request: Amounts, capacity: Amounts) -> int:
     """Return how many pods of ``request`` fit ``capacity``. Every request includes one of ``pods``."""
-    return min(have // want for want, have in zip(request, capacity, strict=True) if want)
+    return min([have // want for want, have in zip(request, capacity, strict=True) if want])

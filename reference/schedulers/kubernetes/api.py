@@ -13,6 +13,7 @@ from functools import cached_property
 
 from gangproof._aliases import renamed_attribute
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
+from reference.cluster.gang import with_one_pod
 from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
 from reference.framework.node_state import non_zero
 from reference.records import record
@@ -104,14 +105,16 @@ class PodSpec:
     @cached_property
     def neighbours(self) -> InterPodConstraints:
         """Its labels and rules between pods, as the shared filters take them."""
+        labels, near, apart = tuple(sorted(self.labels.items())), self.pod_affinity, self.pod_anti_affinity
+        if not (near or apart or self.topology_spread_constraints or self.host_ports):
+            return InterPodConstraints(labels)
 
         def spread(kind: WhenUnsatisfiable) -> tuple[SpreadConstraint, ...]:
             rules = (each for each in self.topology_spread_constraints if each.when_unsatisfiable is kind)
             return tuple(SpreadConstraint(r.topology_key, r.max_skew, r.selector, r.min_domains) for r in rules)
 
-        near, apart = self.pod_affinity, self.pod_anti_affinity
         return InterPodConstraints(
-            tuple(sorted(self.labels.items())),
+            labels,
             near.required,
             apart.required,
             spread(WhenUnsatisfiable.DO_NOT_SCHEDULE),
@@ -130,7 +133,7 @@ class PodSpec:
     @cached_property
     def resources(self) -> Resources:
         """``request`` and one of ``pods``."""
-        return Resources({**self.request, PODS: 1})
+        return with_one_pod(self.request.without_pods() if PODS in self.request else self.request)
 
     @cached_property
     def demand(self) -> dict[str, int]:

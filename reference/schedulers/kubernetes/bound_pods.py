@@ -49,9 +49,9 @@ class Tables:
             scheduler.add_node(labelled(node, keys))
         infos = scheduler.cache.infos
         for pod in cluster.foreign:
-            if pod.node in infos:  # taken out of Node.occupied here, and loaded like any other pod
+            if pod.node in infos:  # ``Node.occupied`` has its requests
                 infos[pod.node].itemise(pod.resources)
-                infos[pod.node].change(pod.resources, -1)
+                self._summed.append(pod)
 
     def keep(self, kept: Kept) -> None:
         """Leave the tables to the next run."""

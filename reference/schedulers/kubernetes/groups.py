@@ -31,6 +31,9 @@ class Phase(enum.Enum):
     BOUND = "bound"
 
 
+_PENDING = Phase.PENDING  # looking up a member is slow before Python 3.12
+
+
 @dataclass(slots=True)
 class TrackedPod:
     """A pod and its state.
@@ -222,7 +225,17 @@ class Registry:
             members = [p for leaf in self.leaves_of(root) for p in self.members.get(leaf, {}).values()]
         else:
             members = [self.pods[root]] if root in self.pods else []
-        return [p for p in members if p.phase is Phase.PENDING]
+        return [p for p in members if p.phase is _PENDING]
+
+    def has_pending(self, root: str) -> bool:
+        """Return whether a pod of a root has no node."""
+        if not self.is_group(root):
+            return root in self.pods and self.pods[root].phase is _PENDING
+        for leaf in self.leaves_of(root):
+            for each in self.members.get(leaf, {}).values():
+                if each.phase is _PENDING:
+                    return True
+        return False
 
     def is_ready(self, name: str, edition: Edition) -> bool:
         """Run PreEnqueue: enough pods exist, or enough children are ready. The design needs one pod per PodGroup."""
@@ -250,7 +263,7 @@ class Registry:
         if root in self.groups:
             group = self.groups[root]
             pods = sorted(
-                (p for p in self.members.get(root, {}).values() if p.phase is Phase.PENDING),
+                (p for p in self.members.get(root, {}).values() if p.phase is _PENDING),
                 key=lambda p: (-p.pod.spec.priority, p.first_seen),
             )
             return Group(root, group.least, group.topology_key, pods=tuple(p.pod for p in pods))

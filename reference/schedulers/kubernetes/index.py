@@ -96,8 +96,8 @@ class Kind:
                 heapq.heappop(heap)
             if heap:
                 heads.append((bucket, -heap[0][0], heap[0][1]))
-        if not heads:
-            return None
+        if len(heads) < 2:
+            return heads[0][2] if heads else None
         most_taints, most_preferences = max(b[0] for b, _, _ in heads), max(b[1] for b, _, _ in heads)
         weights = options.weights
 

@@ -21,6 +21,7 @@ from reference.cluster import (
 from reference.records import record
 from reference.schedulers.domains import Keys, label_of, together
 from reference.schedulers.kubernetes.api import (
+    NO_AFFINITY,
     CompositePodGroup,
     Pod,
     PodAffinity,
@@ -107,8 +108,10 @@ def pod_spec(
     return PodSpec(
         request,
         constraints,
-        pod_affinity=PodAffinity(neighbours.affinity, near),
-        pod_anti_affinity=PodAffinity(neighbours.anti_affinity, apart),
+        pod_affinity=PodAffinity(neighbours.affinity, near) if neighbours.affinity or near else NO_AFFINITY,
+        pod_anti_affinity=PodAffinity(repelled, apart)
+        if (repelled := neighbours.anti_affinity) or apart
+        else NO_AFFINITY,
         topology_spread_constraints=tuple(spread),
         labels=neighbours.label_map,
         priority=priority,

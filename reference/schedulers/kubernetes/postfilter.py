@@ -12,7 +12,6 @@ from collections.abc import Callable, Collection, Container, Iterable, Sequence
 from typing import Final
 
 from reference.framework.neighbourhood import company, selects
-from reference.framework.node_state import short_of
 from reference.records import record
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
@@ -142,9 +141,8 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
     """Try each node on its own, and take the one whose victims matter least."""
     snapshot = candidates.source
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
-    infos, (ranks, _) = candidates.cleared.infos, candidates.cleared.sifted(pod.spec.constraints)
     found: list[tuple[tuple[int, ...], Preemption]] = []
-    for info in (infos[rank] for rank in ranks if short_of(pod.spec.demand, infos[rank].free) is None):
+    for info in candidates.cleared.with_room(pod.spec):
         if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared):
             found.append(choice)
             if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):

@@ -388,7 +388,7 @@ class Scheduler:
         """
         if self.queue.place(root) is not Place.GATED or not self.registry.is_ready(root, self.options.edition):
             return ()
-        if not self.registry.pending(root):
+        if not self.registry.has_pending(root):
             return ()
         entry = self.queue.entry(root, self.registry.priority(root))
         self.queue.activate(entry, self.registry.shape(root))
@@ -396,7 +396,7 @@ class Scheduler:
 
     def _drop_if_done(self, root: str) -> None:
         """Dequeue a root without pending pods. A running cycle does this when it ends."""
-        if self.queue.place(root) is not Place.POPPED and not self.registry.pending(root):
+        if self.queue.place(root) is not Place.POPPED and not self.registry.has_pending(root):
             self.queue.drop(root)
 
     def _note(self, root: str) -> None:
@@ -420,6 +420,8 @@ class Scheduler:
                 self.queue.wake(root)
 
     def _nominations(self, root: str) -> list[Nominated]:
+        if not (self.registry.nominated or self.parked):
+            return []
         found = ((self.registry.pods[name].pod, node) for name, node in sorted(self.registry.nominated.items()))
         return [
             Nominated(pod, node, self.registry.key_of(pod) == root) for pod, node in (*found, *self.parked.values())

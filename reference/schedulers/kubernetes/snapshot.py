@@ -13,6 +13,7 @@ from dataclasses import dataclass
 
 from reference.cluster import Constraints, Node, Reason
 from reference.framework.neighbourhood import Neighbourhood
+from reference.framework.node_state import short_of
 from reference.framework.scores import intolerable_taints, node_affinity_weight
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
@@ -103,6 +104,7 @@ class Snapshot:
         """How often ``update`` has replaced nodes."""
         self.reasons: dict[object, Reason] = {}
         """Why a kind of pod fits on no node without trial placements."""
+        self._roomy: dict[object, list[NodeInfo]] = {}
         self._journal: list[tuple[bool, Pod, str]] = []
         self._exclusions: dict[Constraints, list[str | None]] = {}
         self._buckets: dict[tuple[Constraints, Constraints], list[tuple[int, int] | None]] = {}
@@ -114,7 +116,7 @@ class Snapshot:
         """Catch up with the cache. The journal must be empty."""
         assert not self._journal, "a cycle left something behind"
         if cache.nodes_changed or cache.changed_nodes:
-            self.updates, self.reasons = self.updates + 1, {}
+            self.updates, self.reasons, self._roomy = self.updates + 1, {}, {}
         if cache.nodes_changed:
             self._take_nodes(cache)
         else:
@@ -240,6 +242,15 @@ class Snapshot:
             rules = self.exclusions(constraints)
             found = [rank for rank, rule in enumerate(rules) if not rule], Counter(filter(None, rules))
             self._siftings[constraints] = found
+        return found
+
+    def with_room(self, spec: PodSpec) -> list[NodeInfo]:
+        """Return the nodes that admit a pod and have its resources, in order."""
+        key = spec.request, spec.constraints
+        known = {} if self._journal else self._roomy
+        if (found := known.get(key)) is None:
+            infos = map(self.infos.__getitem__, self.sifted(spec.constraints)[0])
+            found = known[key] = [info for info in infos if short_of(spec.demand, info.free) is None]
         return found
 
     def buckets(self, spec: PodSpec) -> list[tuple[int, int] | None]:

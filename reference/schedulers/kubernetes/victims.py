@@ -54,8 +54,11 @@ class Candidates:
                 self._budgets.pop(pod.name, None)
                 if not self.pods[unit]:
                     del self.pods[unit]
-            units = ((self.registry.unit_of(pod), pod) for pod in info.pods.values() if not self._is_pending(pod))
-            self._on_node[name] = [(unit, pod) for unit, pod in units if unit.priority < self.priority]
+            self._on_node[name] = [
+                (unit, pod)
+                for pod in info.pods.values()
+                if (unit := self.registry.unit_of(pod)).priority < self.priority and not self._is_pending(pod)
+            ]
             cleared = self._cache.infos[name] = info.copy()
             self._cache.changed_nodes.add(name)
             for unit, pod in self._on_node[name]:
