@@ -256,7 +256,7 @@ class Collection:
             )
             return
         obj = Object(field, kind, group, number)
-        metadata = obj.metadata.mapping()
+        metadata = stated if type(stated := field.peek("metadata")) is dict else obj.metadata.mapping()
         if "resource_version" in metadata:
             raise field.invalid("the Python client's field names are not read: use sanitize_for_serialization")
         if metadata.get("name") is None and (prefix := text_at(obj.metadata, "generateName")):
@@ -395,7 +395,12 @@ def _objects(
     if not kind.endswith("List") or "items" not in root.mapping() or depth > _NESTED_LISTS:
         yield root, kind, version
         return
+    single = set(spellings.values()) - {"List"}
     for item in root.list_of("items"):
+        if type(stated := item.value) is dict and type(name := stated.get("kind")) is str and name in single:
+            if type(own_version := stated.get("apiVersion")) is str:  # the usual item, which needs no other check
+                yield item, name, own_version
+                continue
         own = item.get("kind") if kind != "List" else item.need("kind", "the kind of object")
         name = own.name("the kind of object") if own else kind.removesuffix("List")
         # Only the items of a typed list inherit its version.

@@ -8,14 +8,12 @@ from __future__ import annotations
 import functools
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Caveat
 from reference.manifests.core.objects import CORE, Object
-from reference.manifests.core.templates import (
-    section,
-)
+from reference.manifests.core.templates import mapping_at, section
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -30,7 +28,7 @@ class Fields:
 
     modelled: str
     irrelevant: str
-    not_modelled: Mapping[str, str]
+    not_modelled: Mapping[str, str] = field(hash=False)
 
     def names(self) -> frozenset[str]:
         """Return the members of ``spec`` that the row covers."""
@@ -251,21 +249,29 @@ def object_caveats(obj: Object) -> Iterator[Caveat]:
 
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
-    for key in sorted(ANNOTATIONS.keys() & section(obj, "metadata", "annotations").mapping().keys()):
+    for key in sorted(ANNOTATIONS.keys() & mapping_at(obj, "metadata", "annotations").keys()):
         yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}")
-    if "pod-group.scheduling.sigs.k8s.io/name" in section(obj, "metadata", "labels").mapping():
+    if "pod-group.scheduling.sigs.k8s.io/name" in mapping_at(obj, "metadata", "labels"):
         yield Caveat("pod-group label", "the labels pod-group.scheduling.sigs.k8s.io/* are obsolete and form no gang")
     if row is None:
         return
-    spec = section(obj, "spec").mapping()
-    for rule, consequence in row.not_modelled.items():
+    spec = mapping_at(obj, "spec")
+    rules, unknown = _to_check(row, tuple(spec))
+    for rule in rules:
         path, steps, value = _parsed(rule)
-        if spec.get(steps[0]) and _is_set(spec, steps, value):
+        if spec[steps[0]] and _is_set(spec, steps, value):
+            consequence = row.not_modelled[rule]
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
             yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}")
-    for key in sorted(spec.keys() - row.names()):
+    for key in unknown:
         if spec[key]:
             yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored")
+
+
+@functools.lru_cache(maxsize=1024)
+def _to_check(row: Fields, keys: tuple[str, ...]) -> tuple[list[str], list[str]]:
+    """Return the paths that are not modelled and begin with one of a spec's ``keys``, and the unknown keys."""
+    return [rule for rule in row.not_modelled if _parsed(rule)[1][0] in keys], sorted(set(keys) - row.names())
 
 
 def _is_set(value: object, path: Sequence[str], wanted: str) -> bool:

@@ -181,10 +181,15 @@ def _note_autoscaler(builder: ClusterBuilder) -> None:
 def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
     """Sort pods by the scheduler that they ask for."""
     order = sorted(QUEUE_SYSTEMS, key=lambda each: each is not first)
-    tests = [(each, each.claims(collection)) for each in order]
     claims: dict[QueueSystem | None, list[Pod]] = {each: [] for each in (*order, None)}
+    tests = [(each.claims(collection), claims[each]) for each in order]
     for pod in pods:
-        claims[next((each for each, test in tests if test(pod)), None)].append(pod)
+        for test, own in tests:
+            if test(pod):
+                own.append(pod)
+                break
+        else:
+            claims[None].append(pod)
     return claims
 
 

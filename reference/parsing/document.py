@@ -248,14 +248,14 @@ class Field:
 
     def name(self, expected: str = "a name") -> str:
         """Return the value as non-empty text."""
-        text = self.string(expected)
-        if not text:
-            raise self.invalid(f"the value is empty (expected {expected})")
-        return text
+        if isinstance(self.value, str) and self.value:
+            return self.value
+        self.string(expected)
+        raise self.invalid(f"the value is empty (expected {expected})")
 
     def string_map(self) -> dict[str, str]:
         """Return the value as a mapping of strings. Null becomes the empty string."""
-        stated = self.mapping()
+        stated = self.value if type(self.value) is dict else self.mapping()
         if _ONLY_TEXT.issuperset(map(type, stated.values())):
             return stated.copy()  # type: ignore[return-value]
         return {key: "" if value is None else self.child(key, value).string() for key, value in stated.items()}

@@ -28,7 +28,8 @@ def prune(obj: Any, kind: str = "") -> Any:
     kind = obj.get("kind", kind)
     if type(metadata := obj.get("metadata")) is dict:
         metadata.pop("managedFields", None)
-        _drop(metadata.get("annotations"), (_LAST_APPLIED,))
+        if type(annotations := metadata.get("annotations")) is dict:
+            annotations.pop(_LAST_APPLIED, None)
     if kind == "Pod":
         _prune_pod(obj.get("spec"), obj.get("status"))
     elif kind == "Node":
@@ -42,7 +43,7 @@ def prune(obj: Any, kind: str = "") -> Any:
 
 
 def _prune_pod(spec: Any, status: Any) -> None:
-    for container in _listed(spec, "containers") + _listed(spec, "initContainers"):
+    for container in _listed(spec, "containers", "initContainers"):
         command = stand_in(container)
         _drop(container, CONTAINER_RUNTIME_FIELDS)
         if command:
@@ -51,7 +52,7 @@ def _prune_pod(spec: Any, status: Any) -> None:
         for source in volume if type(volume) is dict else ():
             if source in _LOCAL_VOLUMES:
                 volume[source] = {}
-    for container in _listed(status, "containerStatuses") + _listed(status, "initContainerStatuses"):
+    for container in _listed(status, "containerStatuses", "initContainerStatuses"):
         _drop(container, _CONTAINER_STATUS)
         match container:
             case {"state": {"waiting": {"reason": reason}}}:
@@ -63,9 +64,12 @@ def _prune_pod(spec: Any, status: Any) -> None:
     _drop(status, _POD_STATUS)
 
 
-def _listed(parent: Any, key: str) -> list[Any]:
-    value = parent.get(key) if type(parent) is dict else None
-    return value if type(value) is list else []
+def _listed(parent: Any, *keys: str) -> list[Any]:
+    found = []
+    for key in keys if type(parent) is dict else ():
+        if key in parent and type(parent[key]) is list:
+            found += parent[key]
+    return found
 
 
 def _drop(mapping: Any, keys: tuple[str, ...]) -> None:

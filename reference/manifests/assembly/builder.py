@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import functools
-from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
@@ -30,6 +29,7 @@ from reference.cluster import (
 )
 from reference.cluster.controller import REPLICATED_JOB, Controller, Needs, PodLoss, ResourceQuota, either
 from reference.cluster.gang import with_one_pod
+from reference.cluster.node import interned
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
 from reference.manifests.assembly.expected import expected_pods
@@ -37,7 +37,7 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
-from reference.manifests.core.constraints import NODE_NAME, on_node, read_constraints
+from reference.manifests.core.constraints import NODE_NAME, on_node
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
@@ -130,20 +130,20 @@ class ClusterBuilder:
         if (names := ownership(gang.name, source, pods)).owner or names.others:
             self.ownerships.append(names)
         least = max(required_pods(gang), minimum or 0)
-        placed = Counter({part.name: pod_count(p for p in part.pods if not p.is_waiting) for part in parts})
-        group_of = {pod: part.name for part in parts for pod in part.pods}
-        bound = [pod for pod in pods if pod.is_bound]
-        succeeded = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED)
-        if bound and bound[0].workload and not any(pod.is_waiting for pod in pods):
+        placed = {part.name: pod_count([p for p in part.pods if not p.is_waiting]) for part in parts}
+        bound, unbound = [pod for pod in pods if pod.is_bound], [pod for pod in pods if pod.is_waiting]
+        has_inactive = len(bound) + len(unbound) < len(pods)
+        succeeded = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED) if has_inactive else 0
+        if bound and bound[0].workload and not unbound:
             # A scheduler counts only existing pods, but it has none of this gang left to place.
             succeeded = max(succeeded, bound[0].workload.succeeded)
         size = sum(part.size for part in parts)
         waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
         left = None
-        has_ended = bool(pods) and not any(pod.is_active for pod in pods) and (not waiting or pods[0].is_template)
+        has_ended = bool(pods) and not (bound or unbound) and (not waiting or pods[0].is_template)
         if finished or has_ended or (not (pods or size or outlives_owner) and self._is_left_over(source, minimum)):
             state, hold = GangState.FINISHED, None
-        elif bound and not any(pod.is_waiting for pod in pods) and not waiting and len(bound) + succeeded >= least:
+        elif bound and not unbound and not waiting and len(bound) + succeeded >= least:
             state = GangState.RUNNING
         elif size < max(least, 1) or (hold is not None and hold.code is ReasonCode.SHORT_OF_PODS):
             state = GangState.SHORT_OF_PODS
@@ -167,7 +167,7 @@ class ClusterBuilder:
                     self.notices.caveat(field, replace(each, gang=gang.name))
         elif state is not GangState.FINISHED:
             self._note_caveats(source, gang.name, parts, pods)
-            message = message or next((text for pod in pods if pod.is_waiting and (text := pod.message)), "")
+            message = message or next((text for pod in unbound if (text := pod.message)), "")
         if gang.is_gang and state is GangState.RUNNING and _is_losing_pods(bound, least - succeeded):
             for pod in bound:
                 pod.has_failing_peer = True
@@ -185,6 +185,7 @@ class ClusterBuilder:
             lifetime = Lifetime.UNCERTAIN
             for pod in bound:
                 pod.has_failing_peer = True
+        group_of = {pod: part.name for part in parts for pod in part.pods} if bound else {}
         for pod in bound if gang.queue else ():
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
         status = GangStatus(
@@ -258,7 +259,7 @@ class ClusterBuilder:
         expected = expected_pods(self)
         groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
         rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
-        if any(map(_selects_by_name, rules)):
+        if any(map(_selects_by_name, set(rules))):
             nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
         return Cluster(
             tuple(nodes),
@@ -304,13 +305,17 @@ class ClusterBuilder:
             minimum = 1
         groups, min_members = task_groups(parts, minimum, header.composites)
         own = {part.name: part.shape.priority for part in parts if part.shape.priority not in (None, header.priority)}
+        if own:
+            groups = tuple(replace(each, priority=own[each.name]) if each.name in own else each for each in groups)
         stated = source.annotations().first(WEIGHT) if isinstance(source, Object) else source.annotation(WEIGHT)
         return replace(
             header,
             name=self._unique(header.name, _kind(source)),
-            task_groups=tuple(replace(each, priority=own[each.name]) if each.name in own else each for each in groups),
+            task_groups=groups,
             min_members=min_members,
-            weight=weight_of([stated, *(pod.annotations.first(WEIGHT) for pod in pods)]),
+            weight=weight_of(
+                [stated, *(pod.annotations.first(WEIGHT) for pod in pods if WEIGHT in pod.annotations.raw)]
+            ),
             namespace=source.namespace,
             created=source.created or 0,
             can_preempt=header.can_preempt and all(self.priorities.can_preempt(p.spec) for p in pods if p.is_waiting),
@@ -341,7 +346,7 @@ class ClusterBuilder:
 
     def _note_caveats(self, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
         found: list[tuple[Field, Caveat]] = []
-        objects = {source.number: source} if isinstance(source, Object) else {}
+        objects, last = {source.number: source} if isinstance(source, Object) else {}, None
         for pod in pods:
             if pod.is_waiting:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
@@ -352,7 +357,8 @@ class ClusterBuilder:
                     found += [(pod.source, each) for each in namespace_caveats(pod.namespace, marks, self.index)]
                 if pod.is_template:
                     found += [(pod.source, each) for each in template_caveats(pod.source)]
-                if pod.workload is not None:
+                if pod.workload is not None and pod.workload is not last:
+                    last = pod.workload
                     found += [(obj.field, each) for obj in pod.workload.embedded for each in object_caveats(obj)]
                     objects[pod.workload.source.number] = pod.workload.source
                     found += [(pod.workload.source.field, each) for each in pod.workload.caveats]
@@ -389,12 +395,14 @@ class ClusterBuilder:
         # A pod that is moved must stay where its volumes are, and in the domains that its gang requires.
         near, has_local_data = volume_ties(pod.spec, pod.namespace, self.index)
         if near is not None:
-            constraints = replace(constraints, affinity_terms=read_constraints(near, self.notices).affinity_terms)
+            constraints = replace(constraints, affinity_terms=self.shapes.constraints(near).affinity_terms)
         if pod.is_daemon:  # its replacement is for the same node
             constraints = replace(constraints, affinity_terms=on_node(pod.node))
         if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
             domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
             constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
+        if constraints is not shape.constraints:
+            constraints = interned(constraints)
         inherited = gang.priority if gang else self.priorities.default
         return RunningPod(
             pod.full_name,

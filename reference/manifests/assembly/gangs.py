@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from operator import attrgetter
 from typing import Final
 
 from reference.cluster import (
@@ -29,6 +30,7 @@ from reference.records import record
 WEIGHT: Final = "gangproof.dev/weight"
 """Annotation: the value of admitting the gang, a whole number of at least 1."""
 MAX_WEIGHT: Final = 10**9
+_count_of: Final = attrgetter("count")
 
 
 @record
@@ -47,7 +49,7 @@ class Part:
 
 def pod_count(pods: Iterable[Pod]) -> int:
     """Count pods, including those that templates stand for."""
-    return sum(pod.count for pod in pods)
+    return sum(map(_count_of, pods))
 
 
 def split_by_shape(name: str, pods: Sequence[Pod], least: int | None, shapes: Shapes) -> list[Part]:
@@ -60,14 +62,14 @@ def split_by_shape(name: str, pods: Sequence[Pod], least: int | None, shapes: Sh
         stage = pod.labels.raw.get(REPLICATED_JOB, "") if pod.workload and pod.workload.controller.has_stages else ""
         classes.setdefault((id(shapes.key(pod)), pod.hold is not None, stage), []).append(pod)
     members = list(classes.values())
-    minima = [0] * len(members)
-    left = pod_count(pods) if least is None else least
+    minima, size = [0] * len(members), pod_count(pods)
+    left = size if least is None else least
+    if len(members) == 1:
+        return [Part(name, min(left, size), size, shapes.common(pods), pods=tuple(pods))]
     ranked = ((pod.is_waiting, pod.hold is not None, i, pod.count) for i, own in enumerate(members) for pod in own)
     for *_, i, count in sorted(ranked):
         minima[i] += min(left, count)
         left -= min(left, count)
-    if len(members) == 1:
-        return [Part(name, minima[0], pod_count(pods), shapes.common(pods), pods=tuple(pods))]
     return [
         Part(f"{name}-{i}", minima[i], pod_count(own), shapes.common(own), pods=tuple(own), role=name)
         for i, own in enumerate(members)

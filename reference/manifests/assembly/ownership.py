@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import copy
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -14,7 +13,7 @@ from reference.cluster.controller import DRIVER_LABEL, RESTARTS, Needs, PodLoss
 from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE, Object, is_stored, texts, whole_number
+from reference.manifests.core.objects import CORE, Object, is_stored, sole_owner, texts, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, LASTING, Pod, PodState, template_pod
 from reference.manifests.core.templates import at, merged, patched, section, text_at
 from reference.manifests.workloads import ADAPTERS, PodSet, Workload
@@ -48,9 +47,11 @@ def link_workloads(index: Index, pods: Sequence[Pod], now: int | None = None) ->
     owners = _Owners(objects, pods, index.of("scheduling.volcano.sh", "PodGroup"))
     workloads: list[Workload] = []
     for each in owners.top_level():
-        with _isolated(each, index):
+        try:
             made = ADAPTERS[each.group, each.kind](each, index)
             workloads += [_with_deadlines(with_schedule(own, index)) for own in made]
+        except ManifestError as error:
+            _skip(each, index, error)
     finder = _Finder(workloads)
     members: dict[int, list[Pod]] = {id(each): [] for each in workloads}
     for pod in pods:
@@ -69,11 +70,13 @@ def link_workloads(index: Index, pods: Sequence[Pod], now: int | None = None) ->
         existing = members[id(workload)]
         if hold := refused.get(workload.source.number):
             workload = workloads[position] = replace(workload, hold=hold)
-        with _isolated(workload.source, index):
+        try:
             for pod in list(_expected(workload, existing, index)):
                 pod.owners = owners.lineage(workload.source)
                 pod.created = now or None if pod.follows else pod.created
                 result.append(pod)
+        except ManifestError as error:
+            _skip(workload.source, index, error)
     return result, workloads
 
 
@@ -103,19 +106,18 @@ def _name_client_drivers(pods: Sequence[Pod]) -> None:
                 pod.labels.raw = {**pod.labels.raw, DRIVER_LABEL: driver}
 
 
-@contextlib.contextmanager
-def _isolated(obj: Object, index: Index) -> Iterator[None]:
-    try:
-        yield
-    except ManifestError as error:
-        if not is_stored(obj.field):
-            raise
-        index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error)
+def _skip(obj: Object, index: Index, error: ManifestError) -> None:
+    """Only an object of a live cluster is skipped."""
+    if not is_stored(obj.field):
+        raise error
+    index.notices.skipped(obj.field, f"{obj.kind} {obj.full_name}", error)
 
 
 def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator[Pod]:
     """Yield a template pod for each pod set that has no existing pods, or whose other pods are to come."""
-    source = workload.source
+    source, roles = workload.source, [pod.role for pod in pods if pod.is_active and not pod.is_terminating]
+    if pods and all(0 < max(each.count, each.required) <= roles.count(each.name) for each in workload.pod_sets):
+        return  # the usual case: all its pods exist
     kept = (pod for pod in pods if pod.state is not PodState.FAILED or workload.leaves_failed_pods)
     present = Counter(pod.role for pod in kept if not pod.is_terminating)
     if "" in present or (pods and workload.finished) or source.metadata.get("deletionTimestamp"):
@@ -281,15 +283,16 @@ class _Owners:
 
     def top_level(self) -> Iterator[Object]:
         """Yield the workload objects that no other one owns. Each run of a CronJob is a workload of its own."""
-        above = [
-            [(each.namespace, *owner) for owner in self.lineage(each)[1:] if owner != (each.kind, each.name)]
-            for each in self._objects
-        ]
+        above = [self._above(each) for each in self._objects]
         have_runs = {key for keys in above for key in keys if key[1] in RUN_KINDS}
         for each, keys in zip(self._objects, above, strict=True):
-            is_owned = any(key in self._workloads and key not in have_runs for key in keys)
-            if not is_owned and (each.namespace, each.kind, each.name) not in have_runs:
+            is_owned = keys and any(key in self._workloads and key not in have_runs for key in keys)
+            if not is_owned and not (have_runs and (each.namespace, each.kind, each.name) in have_runs):
                 yield each
+
+    def _above(self, obj: Object) -> list[tuple[str, str, str]]:
+        chain = self._chain(namespace := obj.namespace, _controller(obj.field))
+        return [(namespace, *owner) for owner in chain if owner != (obj.kind, obj.name)] if chain else []
 
     def lineage(self, obj: Object) -> tuple[_Owner, ...]:
         """Return the object and its owners, nearest first."""
@@ -297,10 +300,10 @@ class _Owners:
 
     def of_pod(self, pod: Pod) -> tuple[_Owner, ...]:
         """Return a pod's owners, nearest first."""
-        chain = self._chain(pod.namespace, _controller(pod.source))
-        for label, kind in _OWNER_LABELS.items():
-            if (name := pod.labels.raw.get(label)) and (kind, name) not in chain:
-                chain += self._chain(pod.namespace, (kind, name))
+        chain, labels = self._chain(pod.namespace, _controller(pod.source)), pod.labels.raw
+        for label in filter(labels.get, _OWNER_LABELS):
+            if (owner := (_OWNER_LABELS[label], labels[label])) not in chain:
+                chain += self._chain(pod.namespace, owner)
         named = pod.annotations.raw.get("scheduling.k8s.io/group-name", "")
         if not chain and (group := self._groups.get((pod.namespace, named))) is not None:
             return self._chain(pod.namespace, _controller(group))
@@ -323,9 +326,8 @@ def _controller(obj: Field) -> _Owner | None:
     stated = obj.peek("metadata", "ownerReferences")
     if stated in (None, []):
         return None
-    if type(stated) is list and len(stated) == 1 and type(only := stated[0]) is dict:  # faster than `match`
-        if type(kind := only.get("kind")) is str and type(name := only.get("name")) is str and kind and name:
-            return kind, name
+    if only := sole_owner(stated):
+        return only
     references = section(obj, "metadata").list_of("ownerReferences")
     owner = next((each for each in references if each.mapping().get("controller")), references[0])
     return owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()
@@ -356,6 +358,8 @@ class _Finder:
 
 def _with_deadlines(workload: Workload) -> Workload:
     spec = workload.source.spec
+    if spec.mapping().keys().isdisjoint(("activeDeadlineSeconds", "runPolicy", "preRunningDeadlineSeconds")):
+        return workload
     active = whole_number(spec.get("activeDeadlineSeconds") or at(spec, "runPolicy", "activeDeadlineSeconds"), 0)
     limits = [each for each in (active, whole_number(spec.get("preRunningDeadlineSeconds"), 0)) if each]
     if not limits:

@@ -5,29 +5,31 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration
+from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration, interned
 from reference.manifests.core.objects import as_sent
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
 
 NODE_NAME: Final = "gangproof.dev/node-name"
 """The label that stands for ``matchFields: metadata.name``. Nodes get it if some pod selects them by name."""
+_EFFECTS: Final = {each.value: each for each in TaintEffect}
+_OPERATORS: Final = {each.value: each for each in Operator}
 
 
 def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | None = None) -> Constraints:
     """Read the constraints of a pod spec or a task group. ``get`` replaces the members of ``owner``."""
-    members = dict(owner.members()) if get is None else get
-    selector = members.get("nodeSelector")
-    tolerations = members.get("tolerations")
-    affinity = members.get("affinity")
+    selector, tolerations, affinity = map(
+        (owner if get is None else get).get, ("nodeSelector", "tolerations", "affinity")
+    )
     nodes = affinity.get("nodeAffinity") if affinity else None
     preferred = nodes.list_of("preferredDuringSchedulingIgnoredDuringExecution") if nodes else ()
-    return Constraints(
+    found = Constraints(
         node_selector=tuple(sorted(selector.string_map().items())) if selector else (),
         tolerations=tuple(read_toleration(t) for t in tolerations.elements()) if tolerations else (),
         affinity_terms=_required_terms(nodes) if nodes else (),
         preferred_terms=tuple((read_weight(each), each.optional("preference", _term, ())) for each in preferred),
     )
+    return interned(found)
 
 
 def on_node(name: str) -> tuple[tuple[Requirement, ...], ...]:
@@ -37,11 +39,10 @@ def on_node(name: str) -> tuple[tuple[Requirement, ...], ...]:
 
 def read_effect(field: Field) -> TaintEffect:
     """Read a taint effect."""
-    names = {effect.value: effect for effect in TaintEffect}
     text = field.string()
-    if text not in names:
+    if text not in _EFFECTS:
         raise field.error("NoSchedule, PreferNoSchedule or NoExecute")
-    return names[text]
+    return _EFFECTS[text]
 
 
 def read_toleration(field: Field) -> Toleration:
@@ -88,8 +89,7 @@ def read_requirement(field: Field) -> Requirement:
     """Read one element of ``matchExpressions``."""
     key = field.need("key", "a label").name("a label")
     operator = field.need("operator", "In, NotIn, Exists, DoesNotExist, Gt or Lt")
-    names = {o.value: o for o in Operator}
-    kind = names.get(operator.string())
+    kind = _OPERATORS.get(operator.string())
     if kind is None:
         raise operator.error("In, NotIn, Exists, DoesNotExist, Gt or Lt")
     values = tuple(v.string() for v in field.list_of("values"))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -84,14 +85,18 @@ def timestamp(field: Field | None) -> int | None:
     """Return an RFC 3339 time in microseconds since 1970."""
     if field is None:
         return None
-    expected = "a time such as 2026-01-31T12:00:00Z"
+    if (time := _microseconds(field.value) if isinstance(field.value, str) else None) is None:
+        raise field.error("a time such as 2026-01-31T12:00:00Z")
+    return time
+
+
+@functools.lru_cache(maxsize=1024)  # the pods of a workload have few different times
+def _microseconds(text: str) -> int | None:
     try:
-        time = datetime.fromisoformat(field.string(expected))
-        if time.tzinfo is None:
-            raise field.error(expected)
-        return (time - _EPOCH) // _MICROSECOND
+        time = datetime.fromisoformat(text)
+        return None if time.tzinfo is None else (time - _EPOCH) // _MICROSECOND
     except (ValueError, OverflowError):
-        raise field.error(expected) from None
+        return None
 
 
 def is_stored(obj: Field) -> bool:
@@ -117,22 +122,22 @@ class Object:
     @property
     def name(self) -> str:
         """``metadata.name``, or ``generateName`` and the object's number."""
-        return self._stated("name") or object_name(self.metadata, self.number)
+        try:  # anything unusual is left to a reader that can report it
+            name = self.field.value["metadata"]["name"]  # type: ignore[index]
+        except (KeyError, TypeError):
+            name = None
+        return name if type(name) is str and name else object_name(self.metadata, self.number)
 
     @property
     def namespace(self) -> str:
         """Its namespace. The API server drops that of a cluster-scoped object, which Helm and kustomize often set."""
         if self.kind in _CLUSTER_SCOPED:
             return "default"
-        return self._stated("namespace") or namespace_of(self.metadata)
-
-    def _stated(self, key: str) -> str:
-        """Return a text of the metadata quickly. Anything unusual is left to a reader that can report it."""
         try:
-            text = self.field.value["metadata"][key]  # type: ignore[index]
+            name = self.field.value["metadata"]["namespace"]  # type: ignore[index]
         except (KeyError, TypeError):
-            return ""
-        return text if type(text) is str else ""
+            name = None
+        return name if type(name) is str and name else namespace_of(self.metadata)
 
     @property
     def full_name(self) -> str:
@@ -182,16 +187,28 @@ class Object:
             return None
         return next((each for each in self.status.list_of("conditions") if each.mapping().get("type") == kind), None)
 
-    def has_condition(self, kind: str) -> bool:
-        """Return whether the status condition of that type is true."""
-        found = self.condition(kind)
-        return found is not None and found.mapping().get("status") == "True"
+    def has_condition(self, kind: str, *others: str) -> bool:
+        """Return whether a status condition of one of these types is true."""
+        if self.field.peek("status", "conditions") is None:
+            return False
+        return any(each and each.mapping().get("status") == "True" for each in map(self.condition, (kind, *others)))
 
 
 def owners_of(metadata: Field) -> Iterator[tuple[str, str]]:
     """Yield the kind and name of each entry of ``ownerReferences``."""
-    for owner in metadata.list_of("ownerReferences"):
-        yield owner.need("kind", "the owner's kind").name(), owner.need("name", "the owner's name").name()
+    if owner := sole_owner(metadata.peek("ownerReferences")):
+        yield owner
+        return
+    for each in metadata.list_of("ownerReferences"):
+        yield each.need("kind", "the owner's kind").name(), each.need("name", "the owner's name").name()
+
+
+def sole_owner(references: object) -> tuple[str, str] | None:
+    """Return the kind and name in the usual ``ownerReferences``, which have one valid entry. It creates no fields."""
+    if type(references) is list and len(references) == 1 and type(only := references[0]) is dict:
+        if type(kind := only.get("kind")) is str and type(name := only.get("name")) is str and kind and name:
+            return kind, name
+    return None
 
 
 def by_name(objects: Iterable[Object], namespaced: bool = True) -> dict[str, Object]:
@@ -208,7 +225,11 @@ def unread(field: Field | None, notices: Notices, what: str, *used: str) -> None
 
 def whole_number(field: Field | None, default: int, least: int = 0) -> int:
     """Read a count such as ``minMember``, or return ``default`` if it is absent."""
-    return default if field is None else as_sent(field).integer(least, 2**31 - 1, f"a whole number, {least} or more")
+    if field is None:
+        return default
+    if type(field.value) is int and least <= field.value < 2**31:
+        return field.value
+    return as_sent(field).integer(least, 2**31 - 1, f"a whole number, {least} or more")
 
 
 def as_sent(field: Field) -> Field:

@@ -10,7 +10,7 @@ from reference.cluster import Reason, ReasonCode
 from reference.cluster.controller import JOB_LABELS, Needs
 from reference.cluster.status import Lifetime
 from reference.manifests.core.objects import Texts, created_at, is_stored, namespace_of, object_name, texts
-from reference.manifests.core.requests import CONTAINER_STATUSES
+from reference.manifests.core.requests import container_statuses
 from reference.manifests.core.templates import section, text_at
 from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
@@ -54,6 +54,9 @@ class PodState(enum.Enum):
     """Failed, or deleted before it was bound."""
     LOST = enum.auto()
     """Bound to a node that is not in the input."""
+
+
+_WAITING, _BOUND = PodState.WAITING, PodState.BOUND  # looking up a member is slow before Python 3.12
 
 
 @dataclass(slots=True, eq=False)
@@ -112,17 +115,17 @@ class Pod:
     @property
     def is_waiting(self) -> bool:
         """Whether it needs a node."""
-        return self.state is PodState.WAITING
+        return self.state is _WAITING
 
     @property
     def is_bound(self) -> bool:
         """Whether it holds resources of a node."""
-        return self.state is PodState.BOUND
+        return self.state is _BOUND
 
     @property
     def is_active(self) -> bool:
         """Whether it is waiting or bound."""
-        return self.state in (PodState.WAITING, PodState.BOUND)
+        return self.state is _BOUND or self.state is _WAITING
 
     @property
     def is_daemon(self) -> bool:
@@ -181,12 +184,10 @@ class Pod:
     @property
     def failure(self) -> str:
         """Why one of its containers cannot run, such as ImagePullBackOff. Empty if none is failing."""
-        status = self.source.get("status")
-        for key in CONTAINER_STATUSES:
-            for each in status.mappings_of(key) if status else ():
-                match each:
-                    case {"state": {"waiting": {"reason": str(reason)}}} if reason in _FAILURES:
-                        return reason
+        for _, each in container_statuses(self.source.get("status")):
+            if isinstance(state := each.get("state"), dict) and isinstance(waiting := state.get("waiting"), dict):
+                if (reason := waiting.get("reason")) in _FAILURES:
+                    return str(reason)
         return ""
 
     @property
@@ -244,7 +245,7 @@ def _is_endless(spec: Field) -> bool:
 def read_pod(obj: Field, number: int) -> Pod:
     """Read a Pod object."""
     metadata = obj.need("metadata", "metadata with a name")
-    pod = _read(obj, namespace_of(metadata), object_name(metadata, number), number, created_at(metadata))
+    pod = _read(obj, metadata, namespace_of(metadata), object_name(metadata, number), number, created_at(metadata))
     phase = text_at(obj, "status", "phase")
     pod.node = text_at(pod.spec, "nodeName")
     pod.is_terminating = metadata.get("deletionTimestamp") is not None
@@ -261,7 +262,7 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
     """Return the pods of a pod set as one ``Pod``."""
     source = workload.source
     name = workload.name if len(workload.pod_sets) == 1 else f"{workload.name}-{pod_set.name}"
-    pod = _read(template, source.namespace, name, source.number, source.created)
+    pod = _read(template, template.get("metadata"), source.namespace, name, source.number, source.created)
     pod.is_template, pod.count, pod.workload, pod.role = True, pod_set.count, workload, pod_set.name
     if workload.finished:
         pod.state = PodState.SUCCEEDED
@@ -272,8 +273,8 @@ def template_pod(workload: Workload, pod_set: PodSet, template: Field) -> Pod:
     return pod
 
 
-def _read(obj: Field, namespace: str, name: str, number: int, created: int | None) -> Pod:
-    metadata, spec = obj.get("metadata"), obj.need("spec", "the pod's spec")
+def _read(obj: Field, metadata: Field | None, namespace: str, name: str, number: int, created: int | None) -> Pod:
+    spec = obj.need("spec", "the pod's spec")
     labels, annotations = texts(metadata, "labels"), texts(metadata, "annotations")
     scheduler = text_at(spec, "schedulerName")
     pod = Pod(obj, spec, namespace, name, number, created, labels, annotations, scheduler)

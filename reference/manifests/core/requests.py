@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
@@ -10,6 +11,7 @@ from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.parsing.document import Field
 
 CONTAINER_STATUSES: Final = ("containerStatuses", "initContainerStatuses")
+_BESIDE_CONTAINERS: Final = frozenset({"initContainers", "resources", "overhead"})
 
 
 def effective_request(spec: Field, status: Field | None = None) -> Resources:
@@ -21,6 +23,8 @@ def effective_request(spec: Field, status: Field | None = None) -> Resources:
     main = NOTHING
     for container in spec.need("containers", "a list of containers").elements():
         main += _resized(container, status)
+    if _BESIDE_CONTAINERS.isdisjoint(spec.mapping()):
+        return main
     sidecars, peak = NOTHING, NOTHING
     for container in spec.list_of("initContainers"):
         if container.optional("restartPolicy", Field.string, "") == "Always":
@@ -68,6 +72,14 @@ def _resized(container: Field, status: Field | None) -> Resources:
             actual = largest(_requests(each.get("resources")), kubernetes_resources(each.get("allocatedResources")))
             return actual if actual and is_resize_infeasible(status) else largest(wanted, actual)
     return wanted
+
+
+def container_statuses(status: Field | None) -> Iterator[tuple[str, dict[str, object]]]:
+    """Yield the plain status of each container of a pod, with the key of its list."""
+    stated = status.mapping() if status else {}
+    for key in CONTAINER_STATUSES:
+        for each in status.mappings_of(key) if status and key in stated else ():
+            yield key, each
 
 
 def is_resize_infeasible(status: Field) -> bool:

@@ -19,13 +19,15 @@ from reference.cluster import (
     InterPodConstraints,
     Resources,
 )
+from reference.cluster.node import interned
 from reference.manifests.core.constraints import on_node, read_constraints
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
 from reference.manifests.core.objects import CORE, texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
-from reference.manifests.core.requests import CONTAINER_STATUSES, effective_request, is_resize_infeasible
+from reference.manifests.core.requests import container_statuses, effective_request, is_resize_infeasible
+from reference.manifests.core.templates import mapping_at
 from reference.parsing.document import Field, ManifestError
 from reference.records import record
 
@@ -48,8 +50,7 @@ class Shape:
         own = self.constraints
         selector = tuple(sorted({*own.node_selector, *constraints.node_selector}))
         tolerations = tuple(dict.fromkeys(own.tolerations + constraints.tolerations))
-        merged = replace(own, node_selector=selector, tolerations=tolerations)
-        return replace(self, constraints=merged)
+        return replace(self, constraints=interned(replace(own, node_selector=selector, tolerations=tolerations)))
 
 
 class Shapes:
@@ -68,12 +69,12 @@ class Shapes:
 
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
-        if pod not in self._shapes:
+        if (shape := self._shapes.get(pod)) is None:
             shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
             if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
                 shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
             self._shapes[pod] = shape
-        return self._shapes[pod]
+        return shape
 
     def drop_rules(self, pod: Pod) -> None:
         """Keep only the request of a pod whose other fields cannot be read."""
@@ -97,11 +98,21 @@ class Shapes:
     def common(self, pods: Sequence[Pod]) -> Shape:
         """Return the shape of interchangeable pods, with the labels that all of them have."""
         shape = self.of(pods[0])
-        others = (each for pod in pods if (each := self.of(pod).neighbours.labels) is not shape.neighbours.labels)
+        others = [each for pod in pods if (each := self.of(pod).neighbours.labels) is not shape.neighbours.labels]
+        if not others:
+            return shape
         labels = set(shape.neighbours.labels).intersection(*others)
         if len(labels) == len(shape.neighbours.labels):
             return shape
         return replace(shape, neighbours=replace(shape.neighbours, labels=tuple(sorted(labels))))
+
+    def constraints(self, spec: Field) -> Constraints:
+        """Return the node constraints of a pod spec."""
+        raw = spec.mapping()
+        key = _encode((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
+        if (found := self._constraints.get(key)) is None:
+            found = self._constraints[key] = read_constraints(spec, self._notices)
+        return found
 
     @cached_property
     def _selected(self) -> set[str]:
@@ -118,11 +129,8 @@ class Shapes:
         if key not in self._requests:
             self._requests[key] = effective_request(spec, status), read_host_ports(spec)
         request, ports = self._requests[key]
-        key = _encode((raw.get("nodeSelector"), raw.get("tolerations"), raw.get("affinity")))
-        if key not in self._constraints:
-            self._constraints[key] = read_constraints(spec, self._notices)
-        constraints = self._constraints[key]
-        affinity: dict[str, object] = spec.optional("affinity", Field.mapping, {})
+        constraints = self.constraints(spec)
+        affinity = mapping_at(spec, "affinity") if "affinity" in raw else {}
         between_pods = affinity.get("podAffinity"), affinity.get("podAntiAffinity"), raw.get(_RULES[1])
         key = _encode((namespace, labels, ports, between_pods))
         if key not in self._neighbours:
@@ -141,9 +149,8 @@ def _request_key(spec: Field, status: Field | None) -> bytes:
         for each in spec.mappings_of(key) if key in raw else ():
             values += each.get("name"), each.get("resources"), each.get("restartPolicy"), each.get("ports")
     if status is not None:
-        for key in CONTAINER_STATUSES:
-            for each in status.mappings_of(key):
-                actual = each.get("resources"), each.get("allocatedResources")
-                if any(actual):
-                    values += key, each.get("name"), actual, is_resize_infeasible(status)
+        for key, each in container_statuses(status):
+            actual = each.get("resources"), each.get("allocatedResources")
+            if any(actual):
+                values += key, each.get("name"), actual, is_resize_infeasible(status)
     return _encode(values)

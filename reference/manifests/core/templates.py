@@ -22,6 +22,12 @@ def section(field: Field, *path: str) -> Field:
     return Field(field.document, field.path + path, {} if value is None else value)
 
 
+def mapping_at(field: Field, *path: str) -> dict[str, object]:
+    """Return the plain value of ``section``."""
+    value = field.peek(*path)
+    return value if type(value) is dict else {} if value is None else section(field, *path).mapping()
+
+
 def text_at(field: Field, *path: str) -> str:
     """Return the text at ``path``, or the empty string."""
     value = field.peek(*path)
@@ -60,9 +66,8 @@ def extended(field: Field, path: Sequence[str], items: Sequence[object]) -> Fiel
 def with_labels(template: Field, labels: Mapping[str, str], **defaults: str) -> Field:
     """Return a template with more labels. ``defaults`` fill the fields of its spec that are empty."""
     spec = template.need("spec", "the spec of the pods")
-    unset = {key: value for key, value in defaults.items() if value and not text_at(spec, key)}
-    metadata = section(template, "metadata")
-    labelled = {**metadata.mapping(), "labels": {**section(metadata, "labels").mapping(), **labels}}
+    unset = {key: value for key, value in defaults.items() if value and not text_at(spec, key)} if defaults else {}
+    labelled = {**mapping_at(template, "metadata"), "labels": {**mapping_at(template, "metadata", "labels"), **labels}}
     return patched(template, metadata=labelled, spec={**spec.mapping(), **unset})
 
 

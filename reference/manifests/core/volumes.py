@@ -60,7 +60,9 @@ def volume_ties(spec: Field, namespace: str, index: Index) -> tuple[Field | None
 
     Also return whether it has local data: a directory of its node, or a claim whose volume is not in the input.
     """
-    near, is_local = None, any("hostPath" in each for each in spec.mappings_of("volumes"))
+    if not (volumes := spec.mappings_of("volumes")):
+        return None, False
+    near, is_local = None, any("hostPath" in each for each in volumes)
     for name in _claims(spec).values():
         if (rules := _claim_rules(name, namespace, index)) is None:
             is_local = True

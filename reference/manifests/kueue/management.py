@@ -36,6 +36,10 @@ def pod_group(pod: Pod) -> str | None:
     return pod.labels.raw.get(POD_GROUP) or pod.annotations.raw.get(POD_GROUP)
 
 
+def _names_queue(pod: Pod) -> bool:
+    return bool((pod.workload and pod.workload.labels.raw.get(QUEUE_NAME)) or pod.labels.raw.get(QUEUE_NAME))
+
+
 class Management:
     """Kueue's choice for each pod."""
 
@@ -47,7 +51,7 @@ class Management:
 
     def is_addressed(self, pod: Pod) -> bool:
         """Return whether the pod asks for Kueue, even if Kueue ignores it."""
-        return pod.label(QUEUE_NAME) is not None or self.unit(pod) is not None
+        return _names_queue(pod) or self.unit(pod) is not None
 
     def unit(self, pod: Pod) -> Unit | None:
         """Return what Kueue queues for this pod, or None if it ignores the pod."""
@@ -56,7 +60,7 @@ class Management:
             return Unit.POD
         if self._groups.owning(pod) or WORKLOAD in pod.annotations:
             return Unit.JOB if job else Unit.POD
-        if not (self._defaulted or self._config.manages_unlabelled or pod.label(QUEUE_NAME)):
+        if not (self._defaulted or self._config.manages_unlabelled or _names_queue(pod)):
             return None
         if job is not None and self._is_enabled(job.source.kind):
             is_new = job.suspended or not is_stored(job.source.field)

@@ -43,6 +43,8 @@ def scheduled(adapter: Adapter, key: str = "jobTemplate", *, copies_labels: bool
 def with_schedule(run: Workload, index: Index) -> Workload:
     """Return an existing run with the caveats of the object that has created it."""
     source = run.source
+    if source.metadata.peek("ownerReferences") is None:
+        return run
     owners = (index.find(source.group, *each, source.namespace) for each in source.owners() if each[0] in RUN_KINDS)
     caveats = [caveat for cron in filter(None, owners) for caveat in _replaced_runs(cron)]
     return replace(run, caveats=(*run.caveats, *caveats)) if caveats else run

@@ -27,7 +27,7 @@ MAX_FAILED_INDEXES: Final = "maxFailedIndexes"
 def job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a Job, with the gang that ``spec.scheduling`` asks for."""
     spec = obj.field.need("spec", "a spec with a pod template")
-    finished = any(map(obj.has_condition, ("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")))
+    finished = obj.has_condition("Complete", "Failed", "SuccessCriteriaMet", "FailureTarget")
     succeeded = 0 if finished else whole_number(obj.status.get("succeeded"), 0)
     request, caveats = _pod_group(obj, spec)
     ended = succeeded + (0 if finished else _failed_indexes(obj.status))
@@ -48,23 +48,29 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
 
 def _failed_indexes(status: Field) -> int:
     """Count the indexes that get no more pods. They are listed as in ``1,3-5``."""
-    ranges = re.findall(r"([0-9]{1,10})(?:-([0-9]{1,10}))?", text_at(status, "failedIndexes"))
+    if not (text := text_at(status, "failedIndexes")):
+        return 0
+    ranges = re.findall(r"([0-9]{1,10})(?:-([0-9]{1,10}))?", text)
     return sum(max(int(last or first) - int(first), 0) + 1 for first, last in ranges)
 
 
 def job_controller(spec: Field, failed: int = 0) -> Controller:
     """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
-    codes = EVICTION_CODES if spec.get("podFailurePolicy") else EVICTION_CODES[:1]
-    outcomes = [_after_eviction(spec, code, failed) for code in codes]
+    rules, template = section(spec, "podFailurePolicy").list_of("rules"), section(spec, "template")
+    if not rules:
+        return _after_eviction(spec, "", failed)
+    actions = (
+        next((text_at(each, "action") for each in rules if _matches_eviction(each, template, code)), "")
+        for code in EVICTION_CODES
+    )
+    outcomes = [_after_eviction(spec, action, failed) for action in actions]
     if outcomes[0] == outcomes[-1]:
         return outcomes[0]
     tolerated = min(each.tolerated_losses for each in outcomes if each != Controller())
     return Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule="podFailurePolicy", tolerated_losses=tolerated)
 
 
-def _after_eviction(spec: Field, exit_code: int, failed: int) -> Controller:
-    rules, template = section(spec, "podFailurePolicy").list_of("rules"), section(spec, "template")
-    action = next((text_at(each, "action") for each in rules if _matches_eviction(each, template, exit_code)), "")
+def _after_eviction(spec: Field, action: str, failed: int) -> Controller:
     if action == "FailJob":
         return Controller(on_pod_loss=PodLoss.ABORT, loss_rule=FAIL_JOB)
     per_index = spec.get("backoffLimitPerIndex")

@@ -48,20 +48,21 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     selector, is_mpi = {_PREFIX + "job-name": obj.name}, obj.kind == "MPIJob"
     role_label = "job-role" if is_mpi and text_at(obj.field, "apiVersion") != "kubeflow.org/v1" else "replica-type"
     found: list[tuple[Field, PodSet]] = []
-    for kind, replica in obj.spec.need(REPLICA_SPECS[obj.kind], "the replica types").members():
+    spec = obj.spec
+    for kind, replica in spec.need(REPLICA_SPECS[obj.kind], "the replica types").members():
         name = kind.lower()
         role = {_PREFIX + role_label: name}
         count = whole_number(replica.get("replicas"), 0 if is_mpi and name == "worker" else 1)
         template = pod_template(replica, selector | role)
         if obj.kind in _PORTS:
             template = with_port(template, *_PORTS[obj.kind])
-        is_late = name == "launcher" and text_at(obj.spec, "launcherCreationPolicy") == "WaitForWorkersReady"
+        is_late = name == "launcher" and text_at(spec, "launcherCreationPolicy") == "WaitForWorkersReady"
         found.append((replica, PodSet(name, count, template, selector=role, starts_late=is_late)))
     pod_sets = unique(sorted(found, key=lambda pair: pair[1].name), "replica type")
-    if (elastic := at(obj.spec, "elasticPolicy", "minReplicas")) is not None:
+    if (elastic := at(spec, "elasticPolicy", "minReplicas")) is not None:
         workers = max(whole_number(elastic, 1) - sum(each.count for each in pod_sets if each.name != "worker"), 0)
         pod_sets = tuple(replace(each, elastic_minimum=workers) if each.name == "worker" else each for each in pod_sets)
-    policy = section(obj.spec, "runPolicy", "schedulingPolicy")
+    policy = section(spec, "runPolicy", "schedulingPolicy")
     minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
     classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
     gang = GangRequest(
@@ -71,17 +72,17 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         policy.get("priorityClass") or next(filter(None, classes), None),
         policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index),
     )
-    suspended = section(obj.spec, "runPolicy").optional("suspend", Field.boolean, False)
-    finished = any(map(obj.has_condition, ("Succeeded", "Failed")))
+    suspended = section(spec, "runPolicy").optional("suspend", Field.boolean, False)
+    finished = obj.has_condition("Succeeded", "Failed")
     # MPI workers and parameter servers never exit by themselves.
     has_servers = any(each.count and each.name == ("worker" if is_mpi else "ps") for each in pod_sets)
-    cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
+    cleanup = text_at(spec, "runPolicy", "cleanPodPolicy") or text_at(spec, "cleanPodPolicy")
     # mpi-operator applies the TTL to the launcher alone.
-    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
+    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(spec, "runPolicy", _TTL) is not None
     keeps_failed = cleanup in ("", "None") and not expires
     keeps_pods, doubts = has_servers and keeps_failed, tuple(_elasticity(obj, pod_sets))
     controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, keeps_failed_pods=keeps_failed)
-    if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
+    if spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
