@@ -20,6 +20,7 @@ from gangproof.systems import default_policy, installation_caveats, profile_of, 
 from reference.cluster import PODS, Caveat, Cluster, Node
 from reference.cluster.edits import leaves
 from reference.cluster.features import RULES, Feature, features, reduce_to
+from reference.cluster.flavors import Flavors
 from reference.cluster.status import Lifetime
 from reference.errors import InputError, sample
 from reference.framework import Policy, PolicyLike, get_policy, policy_names
@@ -29,7 +30,6 @@ from reference.parsing.files import find_files
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
-from reference.simulation.scheduler import SchedulerError
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.settings_file import read_settings
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
@@ -103,13 +103,12 @@ def simulate_cluster(
     else:
         workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
     scheduler: OnlineScheduler
-    start: SnapshotRun | None = None
     if in_model and (is_live or _adapter_differs(reduced, chosen, options, workload)):
         present = reduced if is_live else _without_waiting(reduced)
         analysis = Analysis(present, *in_model)
         if policy == default_policy(reduced) and not options:
             caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
-        may_evict = analysis.rules is None or analysis.rules.evicts()
+        may_evict = _may_lose_services(analysis, workload, given.settings)
         start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
         if not start.jobs and not workload.jobs and trace is None:
             others = [*start.held, *(f"{name} never ends" for name in start.staying)]
@@ -137,17 +136,7 @@ def simulate_cluster(
     if scaling and any(near.required for job in workload.jobs for near in job.application.all_topology):
         warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
     started = time.monotonic()
-    try:
-        run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
-    except SchedulerError:
-        fixed = (*empty.running, *empty.foreign)
-        if not (in_model and start and start.scheduler.has_lost(fixed)):
-            raise
-        # A job has taken the room of a service, so that room must count as capacity.
-        model = Analysis(present, *in_model).model
-        start = from_snapshot(model, given.generator.duration_ms, seed, may_evict=True)
-        autoscaler = RayAutoscaler(scaling) if scaling else None
-        run = simulate(start.cluster, workload, start.scheduler, given.settings, autoscaler)
+    run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
     seconds = time.monotonic() - started
     if log is not None:
         head = {"policy": policy, "order": order, "strict": strict, "seed": seed}
@@ -200,6 +189,29 @@ def _adapter_differs(
         return False
     rules = Analysis(cluster, policy.name, options).rules
     return rules is None or rules.evicts()
+
+
+def _may_lose_services(analysis: Analysis, workload: Workload, settings: Settings) -> bool:
+    """Return whether a service may be evicted or lose its node, so that a job can take its room."""
+    rules, cluster = analysis.rules, analysis.cluster
+    if rules is None or rules.evicts():
+        return True
+    # A node returns with the pods that are outside the queues, but without the others.
+    loses_nodes = settings.node_mtbf_ms or any(not change.node for change in workload.node_changes)
+    if loses_nodes and any(pod.lifetime is not Lifetime.BATCH for pod in cluster.running):
+        return True
+    if (kueue := cluster.settings.kueue) is None or not rules.evicts_outside_queues:
+        return False
+    # Kueue's rules ask only whether a gang of the snapshot can lose a part of its pods.
+    services = [pod for pod in (*cluster.running, *cluster.foreign) if pod.lifetime is not Lifetime.BATCH]
+    names, flavors = {pod.application for pod in services}, Flavors(kueue)
+    queued = [each for each in kueue.workloads if each.name in names]
+    if any(kueue.preempts or each.is_evicted for each in queued):
+        return True
+    new = map(flavors.workload, (*cluster.applications, *(job.application for job in workload.jobs)))
+    highest = max((own.pod_priority for each in (*kueue.workloads, *new) for own in each.pod_sets), default=0)
+    victims = (*(pod.priority for pod in services), *(own.pod_priority for each in queued for own in each.pod_sets))
+    return any(priority < highest for priority in victims)
 
 
 def _without_waiting(cluster: Cluster) -> Cluster:

@@ -58,8 +58,10 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
             jobs.append(Job(app, 0, (duration,) * len(app.task_groups), has_controller=True))
         elif name in state.running:
             ends[name] = _TERMINATION_MS if pods and all(pod.is_terminating for pod in pods) else duration
-    # A placeholder timeout may release the pods of a service.
-    settled = [pods for pods in map(state.pods_of, staying) if not any(pod.is_placeholder for pod in pods)]
+    # A timeout may release the pods of a service.
+    timed = {*model.active_deadlines(state), *(state.gangs[each.gang].workload for each in model.timers(state))}
+    settled = [state.pods_of(name) for name in staying if name not in timed]
+    settled = [pods for pods in settled if not any(pod.is_placeholder for pod in pods)]
     cluster, fixed = model.cluster, {pod.name for pods in settled for pod in pods}
     fixed |= {pod.name for pod in cluster.foreign if pod.name not in state.others}
     moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, RunningPod
@@ -70,11 +70,6 @@ class DynamicsScheduler:
         """When each workload's active deadline passes."""
         self._expired: set[str] = set()
         self._cycles: Iterator[State] | None = None
-
-    def has_lost(self, pods: Iterable[RunningPod]) -> bool:
-        """Return whether one of these pods is no longer on its node."""
-        bound = {(pod.name, pod.node) for pod in (*self._state.pods.values(), *self._state.base.foreign)}
-        return any((pod.name, pod.node) not in bound for pod in pods)
 
     def _change(self, state: State) -> None:
         # The history would grow with every event. A scheduler reads only the counted timeouts of its gangs.

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from lost_pod_objects import kueue_queues
+from lost_pod_objects import kueue_queues, running_workload, waiting_job
 from review_objects import node, obj, queue, resource_quota, written, yunikorn_conf
 from test_controllers_and_time import (
     CLASSES,
@@ -50,6 +50,18 @@ def web(cpu, **more):
 def test_a_simulated_kueue_job_takes_the_room_of_a_service(tmp_path):
     objects = [node(4), CLASSES, kueue_queues(), web(3, priority="lo"), queued(job("j", 3, 1, "hi"))]
     assert simulate_cluster(written(tmp_path / "c.json", objects)).run.metrics.finished == 1
+
+
+def test_a_simulated_job_takes_the_room_of_a_service_that_has_lost_its_node(tmp_path):
+    path = written(tmp_path / "c.json", [*running_workload("StatefulSet", "yunikorn"), waiting_job("yunikorn", 4)])
+    settings = tmp_path / "settings.json"
+    settings.write_text('{"gangproof": "simulation/v1", "failures": {"node_mtbf_ms": 1000000}}')
+    assert simulate_cluster(path, settings=settings).run.metrics.admitted == 1
+
+
+def test_the_room_of_a_service_that_must_stay_is_no_capacity(tmp_path):
+    path = written(tmp_path / "c.json", [node(4), kueue_queues(), web(3), queued(job("j", 1))])
+    assert simulate_cluster(path).run.metrics.utilisation["vcore"] == 1
 
 
 @pytest.mark.parametrize(
