@@ -3,7 +3,7 @@
 # float: seconds only
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
@@ -62,8 +62,11 @@ class Arrivals:
         """Whether the shapes and the idle cluster are all that there will be."""
         gangs = self.cluster.gangs()
         services_wait = any(gangs[app.name].lifetime in _KEEPING for app in self.cluster.applications)
-        has_quota = any(each.definition.namespace in self.cluster.quota_namespaces for each in self._batch)
-        return not services_wait and not has_quota and all(map(_can_be_copied, self._batch))
+        return not services_wait and not self.has_quota(self._batch) and all(map(_can_be_copied, self._batch))
+
+    def has_quota(self, gangs: Iterable[GangStatus]) -> bool:
+        """Return whether a ResourceQuota may refuse copies of these gangs. ``with_copies`` applies none."""
+        return any(each.definition.namespace in self.cluster.quota_namespaces for each in gangs)
 
     @property
     def may_run_in_part(self) -> bool:

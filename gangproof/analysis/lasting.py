@@ -62,9 +62,10 @@ class _Prover:
             if (found := self._verified(question, copies)).verdict is Verdict.VIOLATED:
                 like = sample([f"{count} like {name}" for name, count in copies.items()])
                 first = replace(found.violations[0], in_snapshot=False)
-                return Result(
-                    question, Verdict.VIOLATED, f"when new gangs arrive ({like}), {first.summary}", violations=(first,)
-                )
+                text = f"when new gangs arrive ({like}), {first.summary}"
+                if self._arrivals.has_quota(self._arrivals.shapes[name] for name in copies):
+                    return Result(question, Verdict.UNKNOWN, f"unless a ResourceQuota refuses them: {text}")
+                return Result(question, Verdict.VIOLATED, text, violations=(first,))
         return Result(question, Verdict.UNKNOWN, "no proof for any number of gangs was found, and no run against it")
 
     def _proof(self, question: Question) -> str:

@@ -76,6 +76,14 @@ def test_a_resource_quota_that_more_gangs_would_reach_leaves_no_proof(tmp_path):
     assert [each.verdict for each in found.lasting if each.question is Question.NEVER_STARTS] == [Verdict.UNKNOWN]
 
 
+@pytest.mark.parametrize(("namespace", "expected"), [("default", Verdict.UNKNOWN), ("other", Verdict.VIOLATED)])
+def test_copies_that_a_resource_quota_may_refuse_are_no_evidence(namespace, expected, tmp_path):
+    """It takes three of these gangs to deadlock."""
+    quota = obj("v1", "ResourceQuota", "q", metadata={"namespace": namespace}, spec={"hard": {"count/jobs.batch": "2"}})
+    found = gangproof.load(saved(tmp_path, [node(9), queue_of(5, 0), quota, yunikorn_job("g", 3)])).cluster
+    assert lasting(found, [deadlock(found)])[0].verdict is expected
+
+
 @pytest.mark.parametrize("others", [2, pytest.param(100, marks=pytest.mark.slow)])
 def test_a_fix_is_found_in_its_own_pool_and_known_to_last_only_there(others, tmp_path):
     def in_pool(name, pods, queue, pool):
