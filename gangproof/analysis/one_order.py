@@ -68,7 +68,9 @@ def pending_timeouts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> 
         yield from failing_starts(model, next(model.cycles(model.snapshot)), admitted)
 
 
-def early_deadlines(cluster: Cluster, run: PolicyRun, later: Mapping[str, tuple[str, ...]]) -> Iterator[Caveat]:
+def early_deadlines(
+    cluster: Cluster, run: PolicyRun, scheduler: Scheduler, later: Mapping[str, tuple[str, ...]]
+) -> Iterator[Caveat]:
     """Name the gangs whose controller gives them up before a placeholder timeout that the run has let pass.
 
     ``later`` has the gangs that start after timeouts, each with the gangs that time out first.
@@ -76,15 +78,15 @@ def early_deadlines(cluster: Cluster, run: PolicyRun, later: Mapping[str, tuple[
     pending = run.placement.pending.items()
     expired = [name for name, why in pending if isinstance(why, Reason) and why.code is ReasonCode.PLACEHOLDER_TIMEOUT]
     waits = {**{name: (name,) for names in (expired, *later.values()) for name in names}, **later}
-    gangs = cluster.gangs() if waits else {}
-
-    def deadline(name: str) -> int:
-        controller = gangs[name].controller
-        return controller.deadline_seconds if controller and not controller.keeps_failed_pods else 0
-
-    for name, earlier in sorted(waits.items()):
-        timeouts = ((each, gangs[each].definition.placeholder_timeout_seconds) for each in earlier)
-        seconds = max(n if each == name else min(n, deadline(each) or n) for each, n in timeouts)
-        if 0 < deadline(name) < seconds:
-            text = f"{name} fails at its deadline ({deadline(name)} s), before the timeout shown here ({seconds} s)"
+    if not waits or not any(each.controller for each in cluster.statuses):
+        return
+    model, gangs = Model(cluster, scheduler), cluster.gangs()
+    # A scheduler without timers, because a gang's shorter placeholder timeout would hide its deadline.
+    timers = Model(cluster, Scheduler(scheduler.policy)).timers(next(model.cycles(model.snapshot)))
+    deadlines = {each.gang: each.seconds for each in timers}
+    for name in sorted(waits.keys() & deadlines.keys()):
+        timeouts = ((each, gangs[each].definition.placeholder_timeout_seconds) for each in waits[name])
+        seconds = max(n if each == name else min(n, deadlines.get(each, n)) for each, n in timeouts)
+        if deadlines[name] < seconds:
+            text = f"{name} fails at its deadline ({deadlines[name]} s), before the timeout shown here ({seconds} s)"
             yield Caveat(DEADLINE, text, name)

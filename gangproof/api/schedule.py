@@ -105,7 +105,7 @@ def schedule(
     snapshot, later, notes = loaded.cluster, scheduler.timeouts_before(loaded.cluster, run), list[Caveat]()
     if not refusals:
         notes += (*quota_races(snapshot, run), *partial_starts(snapshot, run, scheduler))
-        notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, later))
+        notes += (*pending_timeouts(snapshot, run, scheduler), *early_deadlines(snapshot, run, scheduler, later))
     return Scheduled(
         run.policy,
         run.placement,

@@ -194,31 +194,36 @@ class Node(_Available):
 
     def why_not(self, constraints: Constraints) -> str | None:
         """Return the first rule that excludes this node for a pod, if any. Resources are not checked."""
-        if not self.schedulable and not any(t.tolerates(CORDON) for t in constraints.tolerations):
-            return "node is cordoned"
-        if (reason := self.why_not_selected(constraints)) is not None:
-            return reason
-        for taint in self.taints:
-            if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
-                continue
-            if not any(t.tolerates(taint) for t in constraints.tolerations):
-                return f"taint {taint_text(taint)} is not tolerated"
-        return None
+        return _in_words(self._obstacle(constraints))
 
     def why_not_selected(self, constraints: Constraints) -> str | None:
         """Like ``why_not``, but check only nodeSelector and required node affinity."""
-        for key, value in constraints.node_selector:
-            if self.labels.get(key) != value:
-                return f"nodeSelector {key}={value} does not match"
+        return _in_words(self._obstacle(constraints, ignores_taints=True))
+
+    def admits(self, constraints: Constraints) -> bool:
+        """Return whether the constraints allow this node. Resources are not checked."""
+        return self._obstacle(constraints) is None
+
+    def _obstacle(self, constraints: Constraints, ignores_taints: bool = False) -> str | tuple[str, str] | Taint | None:
+        """A selector or a taint is returned as it is, because most callers need no text."""
+        if not (self.schedulable or ignores_taints or any(t.tolerates(CORDON) for t in constraints.tolerations)):
+            return "node is cordoned"
+        for label in constraints.node_selector:
+            if self.labels.get(label[0]) != label[1]:
+                return label
         terms = constraints.affinity_terms
         # an empty term matches no node (Kubernetes: "empty or null term matches no objects")
         if terms and not any(term and all(r.matches(self.labels) for r in term) for term in terms):
             return "required node affinity does not match"
+        for taint in () if ignores_taints else self.taints:
+            if taint.effect is TaintEffect.PREFER_NO_SCHEDULE:
+                continue
+            if not any(t.tolerates(taint) for t in constraints.tolerations):
+                return taint
         return None
 
-    def admits(self, constraints: Constraints) -> bool:
-        """Return whether the constraints allow this node. Resources are not checked."""
-        for key, value in constraints.node_selector:  # the usual reason, which needs no text here
-            if self.labels.get(key) != value:
-                return False
-        return self.why_not(constraints) is None
+
+def _in_words(obstacle: str | tuple[str, str] | Taint | None) -> str | None:
+    if isinstance(obstacle, tuple):
+        return f"nodeSelector {obstacle[0]}={obstacle[1]} does not match"
+    return f"taint {taint_text(obstacle)} is not tolerated" if isinstance(obstacle, Taint) else obstacle

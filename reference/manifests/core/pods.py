@@ -194,7 +194,7 @@ class Pod:
     def _never_exits(self) -> bool:
         """Idle workers are removed when another role ends, so all roles must be idle."""
         pod_sets = self.workload.pod_sets if self.workload else ()
-        return _is_endless(self.spec) and all(_is_endless(section(each.template, "spec")) for each in pod_sets)
+        return is_endless(self.spec) and all(is_endless(section(each.template, "spec")) for each in pod_sets)
 
     @property
     def is_scheduler_final(self) -> bool:
@@ -235,7 +235,8 @@ class Pod:
         return own or (self.workload.source.annotations().first(*keys) if self.workload else None)
 
 
-def _is_endless(spec: Field) -> bool:
+def is_endless(spec: Field) -> bool:
+    """Return whether a container of a pod spec never exits, and no deadline ends the pod."""
     for each in spec.mappings_of("containers"):
         if Command.ENDLESS in recognised(each):
             return spec.get("activeDeadlineSeconds") is None

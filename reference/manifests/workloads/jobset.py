@@ -9,6 +9,7 @@ from typing import Final
 from reference.cluster.controller import REPLICATED_JOB, Controller, Dependency, Needs, PodLoss, either
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.pods import is_endless
 from reference.manifests.core.templates import (
     at,
     exclusive,
@@ -18,7 +19,6 @@ from reference.manifests.core.templates import (
 )
 from reference.manifests.workloads.base import MAX_GROUPS, PodSet, Workload, unique
 from reference.manifests.workloads.job import FAIL_JOB, MAX_FAILED_INDEXES, job_controller, job_labels, parallel_pods
-from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
@@ -40,8 +40,8 @@ def with_job_set(workload: Workload, definition: Field) -> Workload:
     controller = _controller(definition, pod_sets)
     if dependencies := tuple(_dependencies(definition, pod_sets)):
         controller = replace(controller, depends_on=dependencies, job_set=workload.full_name)
-    is_endless = not workload.finished and _never_succeeds(definition, controller.depends_on)
-    return replace(workload, pod_sets=pod_sets, controller=controller, is_open_ended=is_endless)
+    is_open_ended = not workload.finished and _never_succeeds(definition, controller.depends_on)
+    return replace(workload, pod_sets=pod_sets, controller=controller, is_open_ended=is_open_ended)
 
 
 def _controller(definition: Field, pod_sets: Sequence[PodSet]) -> Controller:
@@ -115,9 +115,7 @@ def _never_succeeds(definition: Field, dependencies: Sequence[Dependency]) -> bo
 
 
 def _never_exits(job: Field) -> bool:
-    pod = section(job, "template", "spec")
-    has_deadline = any(each.get("activeDeadlineSeconds") is not None for each in (job, pod))
-    return not has_deadline and any(Command.ENDLESS in recognised(each) for each in pod.mappings_of("containers"))
+    return job.get("activeDeadlineSeconds") is None and is_endless(section(job, "template", "spec"))
 
 
 def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:

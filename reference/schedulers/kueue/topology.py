@@ -8,6 +8,8 @@ from dataclasses import replace
 
 from reference.cluster import PODS, Cluster, Constraints, Node, Reason, ReasonCode, Resources
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
+from reference.cluster.gang import with_one_pod
+from reference.cluster.node import NODE_LOSS
 from reference.cluster.settings.kueue import Domain, PodSet, PodSetAssignment, ResourceFlavor, TopologyRequest, Workload
 from reference.errors import sample
 from reference.framework.scores import HOSTNAME
@@ -15,7 +17,6 @@ from reference.framework.scores import HOSTNAME
 Path = tuple[str, ...]
 """A domain, as its label values from the widest level down."""
 Admission = tuple[PodSetAssignment, ...]
-_NOT_READY = ("node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable")
 
 
 class _Leaves:
@@ -45,7 +46,7 @@ class _Leaves:
                 path = self.of_host[labels[HOSTNAME]] = tuple(labels[level] for level in flavor.levels)
                 # An unavailable node has no capacity, but pods that were assigned to it still wait for it.
                 capacity = self.capacity[path]
-                if node.schedulable and not any(taint.key in _NOT_READY for taint in node.taints):
+                if node.schedulable and not any(taint.key in NODE_LOSS for taint in node.taints):
                     capacity.update({PODS: 2**31, **free[node.name]})
                     self.of_node[node.name], self._nodes[path] = path, node
 
@@ -59,7 +60,7 @@ class _Leaves:
 
     def room(self, pod_set: PodSet, taken: Sequence[Mapping[Path, Counter[str]]], *, if_empty: bool) -> dict[Path, int]:
         """Return how many pods each leaf holds beside ``taken``. A search for victims changes few leaves at a time."""
-        request = [(name, amount) for name, amount in _pod(pod_set.request) if amount > 0]
+        request = [(name, amount) for name, amount in with_one_pod(pod_set.request).items() if amount > 0]
 
         def fitting(path: Path, usages: Sequence[Mapping[Path, Counter[str]]]) -> int:
             capacity, used = self.capacity[path], [each[path] for each in usages if path in each]
@@ -134,7 +135,7 @@ class Topologies:
         found: list[_Usage] = []
         for pod_set, assignment in zip(workload.pod_sets, admission, strict=False):
             for leaves in self._of(assignment)[:1] if assignment.domains else ():
-                pod = _pod(pod_set.request)
+                pod = list(with_one_pod(pod_set.request).items())
                 found += ((leaves, _path(each), pod, each.count) for each in assignment.domains)
         self._usages[workload.name] = admission, found
         return found
@@ -279,12 +280,8 @@ class _Search:
         return Reason(text, code, needed=count, available=most, **details)
 
 
-def _pod(request: Resources) -> list[tuple[str, int]]:
-    return list({**request, PODS: request.amount(PODS) + 1}.items())
-
-
 def _pods(pod_set: PodSet, count: int) -> Counter[str]:
-    return Counter({name: amount * count for name, amount in _pod(pod_set.request)})
+    return Counter({name: amount * count for name, amount in with_one_pod(pod_set.request).items()})
 
 
 def _path(domain: Domain) -> Path:
