@@ -12,11 +12,11 @@ from reference.cluster import Application, Cluster, GangState, GangStatus, Node,
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime, required_pods
+from reference.manifests.core.pods import LASTING
 
 if TYPE_CHECKING:
     from ortools.sat.python.cp_model import CpModel, IntVar
 
-_KEEPING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 _MAX_GANGS: Final = 10**6
 _MAX_COUNTED_SHAPES: Final = 24
 _WORK_LIMIT: Final = 0.5
@@ -41,7 +41,7 @@ class Arrivals:
         return [
             g
             for g in gangs
-            if g.definition.task_groups and not g.hold and g.lifetime not in _KEEPING and g.definition.queue
+            if g.definition.task_groups and not g.hold and g.lifetime not in LASTING and g.definition.queue
         ]
 
     @cached_property
@@ -61,7 +61,7 @@ class Arrivals:
     def is_complete(self) -> bool:
         """Whether the shapes and the idle cluster are all that there will be."""
         gangs = self.cluster.gangs()
-        services_wait = any(gangs[app.name].lifetime in _KEEPING for app in self.cluster.applications)
+        services_wait = any(gangs[app.name].lifetime in LASTING for app in self.cluster.applications)
         return not services_wait and not self.has_quota(self._batch) and all(map(_can_be_copied, self._batch))
 
     def has_quota(self, gangs: Iterable[GangStatus]) -> bool:
@@ -83,7 +83,7 @@ class Arrivals:
     def idle(self) -> Cluster:
         """The cluster with only the work that may keep its resources."""
         cluster = self.cluster
-        ending = {pod.name for pod in cluster.running if pod.lifetime not in _KEEPING}
+        ending = {pod.name for pod in cluster.running if pod.lifetime not in LASTING}
         ending |= {pod.name for pod in cluster.foreign if pod.lifetime is Lifetime.BATCH}
         ending |= {pod.name for pod in (*cluster.running, *cluster.foreign) if pod.is_terminating}
         cluster = without_pods(cluster, ending)

@@ -14,10 +14,9 @@ from gangproof.remedies.pods import closest, intended
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Risk, Setting, number, one_of, switch
 from reference.cluster import GangState, GangStatus, ReasonCode
-from reference.cluster.status import Lifetime
 from reference.errors import sample
 from reference.manifests.core.objects import CORE, Object
-from reference.manifests.core.pods import SCHEDULER_NAMES
+from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import ABANDONED
 from reference.manifests.kueue.management import QUEUE_NAME
@@ -262,9 +261,8 @@ def cleanups(scope: Scope) -> Iterator[Setting]:
 def blockers(scope: Scope) -> Iterator[Setting]:
     """Yield the deletion of other gangs that hold resources and do not finish."""
     bound = scope.cluster.pods_by_gang()
-    lasting = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
     others = {each.name: each for each in scope.holders}
-    others |= {name: each for name, each in scope.statuses.items() if each.lifetime in lasting and name in bound}
+    others |= {name: each for name, each in scope.statuses.items() if each.lifetime in LASTING and name in bound}
     queues = {gang.queue for gang in scope.gangs}
     names = sorted(
         others.keys() - scope.causes.keys(), key=lambda name: (others[name].definition.queue not in queues, name)

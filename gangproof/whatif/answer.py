@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from gangproof.analysis.diagnosis import Diagnosis
+from gangproof.render.answers.solver import MOVE
 from gangproof.render.answers.views import At, View, each
 from gangproof.render.change import Change
 from gangproof.whatif.api import GangAnswer, WhatIf
@@ -48,8 +49,7 @@ _START = View(
     "earliest latest assumed_running",
     durations=_durations,
 )
-_MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", "to": "target"})
-_MOVES = View("Moves", "The fewest pods to move so that the gang fits.", "fits is_proved", moves=each("moves", _MOVE))
+_MOVES = View("Moves", "The fewest pods to move so that the gang fits.", "fits is_proved", moves=each("moves", MOVE))
 _GANG = View(
     "GangAnswer",
     "A submitted or named gang. starts means that it runs, or starts with nothing else happening.",

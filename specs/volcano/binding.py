@@ -314,8 +314,8 @@ class SpecReplayer:
         shared = (subject.configuration, *subject.nodes, *scheduler.queues.values(), *subject.jobs.values(), *tasks)
         return copy.deepcopy(scheduler, {id(each): each for each in shared})
 
-    def _point(self, base: Scheduler, session: tuple[Call, ...], is_over: bool = False) -> Point:
-        return Point(base, session, observed(self.subject, base, None, is_over=is_over))
+    def _point(self, base: Scheduler, session: tuple[Call, ...]) -> Point:
+        return Point(base, session, observed(self.subject, base, None))
 
     def _happen(self, scheduler: Scheduler, action: str, arguments: tuple[str, ...]) -> Record:
         """Apply the event for an action between sessions."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Application, Cluster, GangStatus, InterPodConstraints, RunningPod, TaskGroup
-from reference.cluster.controller import DRIVER_LABEL
+from reference.cluster.controller import DRIVER_LABEL, JOB_LABELS
 from reference.cluster.status import Lifetime
 
 _NEED_ALL_PODS: Final = frozenset(
@@ -33,11 +33,6 @@ _LATE_GROUPS: Final = {"submitter": "RayJob", "submittergroup": "RayJob", "launc
 _LATE_PODS: Final = {"Spark driver": "executor", "RayJob": "submitter", "MPIJob": "launcher"}
 _VOLCANO_JOB: Final = "volcano.sh/job-name"
 _PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", _VOLCANO_JOB})
-_JOB_LABELS: Final = (
-    ("training.kubeflow.org/job-name",),
-    ("jobset.sigs.k8s.io/jobset-name",),
-    ("leaderworkerset.sigs.k8s.io/name", "leaderworkerset.sigs.k8s.io/group-index"),
-)
 
 
 def elastic_jobs(cluster: Cluster) -> set[str]:
@@ -117,7 +112,7 @@ def labelled_jobs(cluster: Cluster) -> list[LabelledJob]:
 
 def _labelled(pod: InterPodConstraints, namespace: str) -> str:
     labels = pod.label_map
-    names = ("-".join(labels[key] for key in keys) for keys in _JOB_LABELS if all(key in labels for key in keys))
+    names = ("-".join(labels[key] for key in keys) for keys in JOB_LABELS if all(key in labels for key in keys))
     return next((f"{namespace}/{name}" for name in names), "")
 
 

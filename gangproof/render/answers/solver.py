@@ -41,7 +41,7 @@ def _placed_snapshot(result: Placed) -> SnapshotSummary:
 
 
 _PHASE = View("Phase", "One objective. sense is maximise or minimise.", "name sense value bound proven")
-_MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", "to": "target"})
+MOVE = View("Move", "A running pod to move first.", "pod", **{"from": "source", "to": "target"})
 PLACE = View(
     "PlaceAnswer",
     """objective and bound are weights of admitted gangs, and gap is (bound - objective) / bound.
@@ -51,7 +51,7 @@ PLACE = View(
     At(_placed_snapshot, SNAPSHOT),
     pending=owned_pending,
     phases=each("phases", _PHASE),
-    moves=each("placement.moves", _MOVE),
+    moves=each("placement.moves", MOVE),
 )
 
 

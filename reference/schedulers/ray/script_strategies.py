@@ -93,9 +93,9 @@ class _Around:
                     yield from [{"op": "cloud_instance_gone", "id": each.cloud_instance}] * 4
                 yield {"op": "terminate_error", "cloud_instance": each.cloud_instance}
 
-    def _cloud(self, node_type: str, running: bool = True, kind: str = "WORKER") -> Json:
+    def _cloud(self, node_type: str, running: bool = True) -> Json:
         name = f"c{self._made}"
-        return {"op": "cloud_instance", "id": name, "type": node_type, "running": running, "kind": kind}
+        return {"op": "cloud_instance", "id": name, "type": node_type, "running": running, "kind": "WORKER"}
 
     def _clouds(self) -> Iterator[Json]:
         used = {node.cloud_instance for node in self._world.gcs.nodes.values()}
