@@ -308,5 +308,5 @@ def runs_in_stages(cluster: Cluster, gang: GangStatus) -> bool:
 
 
 def _fits_a_node(cluster: Cluster, group: TaskGroup) -> bool:
-    nodes = (node for node in cluster.nodes if node.counted(group.pod_resource).fits_in(node.capacity))
-    return any(node.admits(group.constraints) for node in nodes)
+    size, constraints = group.pod_resource, group.constraints
+    return any(node.admits(constraints) and node.counted(size).fits_in(node.capacity) for node in cluster.nodes)

@@ -67,11 +67,8 @@ class YuniKornRules(Rules):
         sizes = {group.pod_resource for group in app.task_groups} | {
             p.resources for p in self.inventory.pods.get(victim, ())
         }
-        return any(
-            self.may_evict(preemptor, group.pod_resource, Victim(app.queue, min(self.priorities(victim)), size))
-            for group in preemptor.task_groups
-            for size in sizes
-        )
+        lowest, asks = min(self.priorities(victim)), {group.pod_resource for group in preemptor.task_groups}
+        return any(self.may_evict(preemptor, ask, Victim(app.queue, lowest, size)) for ask in asks for size in sizes)
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
         leaf = self.inventory.pods[owner][0].queue
