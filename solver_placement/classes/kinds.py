@@ -74,7 +74,7 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
     alike: dict[object, tuple[NodeKind, list[str]]] = {}
     for node in sorted(cluster.nodes, key=lambda n: n.name):
         free = _free(node, total(used_on[node.name]))
-        labels = frozenset((k, v) for k, v in node.labels.items() if k in asked)
+        labels = frozenset([pair for pair in node.labels.items() if pair[0] in asked])
         held_here = {name: tuple(sorted(held)) for name, held in shares[node.name].items()}
         crowded = [name for name, held in held_here.items() if held and _crowded(held, free.get(name) or 0)]
         free = {**free, **dict.fromkeys(crowded, 0)}
@@ -89,7 +89,9 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
             bool(crowded),
             detail.node_tags.get(node.name),
         )
-        alike.setdefault(key, (NodeKind(node, free, held_here, (), key[-1], bool(crowded)), []))[1].append(node.name)
+        if (found := alike.get(key)) is None:
+            found = alike[key] = NodeKind(node, free, held_here, (), key[-1], bool(crowded)), []
+        found[1].append(node.name)
     return [replace(kind, names=tuple(names)) for kind, names in alike.values()]
 
 

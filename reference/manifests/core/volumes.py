@@ -38,6 +38,8 @@ def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: b
 
     Pass ``restricts_nodes=False`` for Kueue, which chooses flavors and domains without looking at volumes.
     """
+    if pod.peek("spec", "volumes") is None and pod.peek("spec") is not None:
+        return pod
     spec, applied = section(pod, "spec"), set[int]()
     for position, name in _claims(spec).items():
         claim = index.find(*CLAIM, name, namespace)

@@ -136,11 +136,12 @@ def _scaled(obj: Object, spec: Field, name: str, index: Index) -> Field:
 
 def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] = ()) -> Workload:
     selector, system = {"ray.io/cluster": name}, _system(obj, spec)
+    own, inherited = obj.labels(), _inherited(obj)
     autoscales = spec.optional("enableInTreeAutoscaling", Field.boolean, False)
 
     def pod_set(group_name: str, node_type: str, group: Field, count: int, minimum: int | None) -> PodSet:
         role = {"ray.io/group": group_name}
-        labels = {**_inherited(obj), **selector, **role, "ray.io/node-type": node_type, "ray.io/is-ray-node": "yes"}
+        labels = {**inherited, **selector, **role, "ray.io/node-type": node_type, "ray.io/is-ray-node": "yes"}
         labels = {**texts(group, "labels").raw, **labels, "ray.io/identifier": f"{name}-{node_type}"}
         return PodSet(group_name, count, with_port(pod_template(group, labels), "metrics", 8080), minimum, role)
 
@@ -160,10 +161,10 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
     if autoscales:
         stated = at(spec, "autoscalerOptions", "resources")
         head = _with(head, "containers", {"name": "autoscaler", "resources": stated.value if stated else _AUTOSCALER})
-    if "kueue.x-k8s.io/queue-name" not in obj.labels():  # Kueue charges no quota for this container
+    if "kueue.x-k8s.io/queue-name" not in own:  # Kueue charges no quota for this container
         workers = [_with(each, "initContainers", _WAIT_FOR_HEAD) for each in workers]
-    priority = obj.labels().first("ray.io/priority-class-name")
-    is_gang = system not in ("yunikorn", "coscheduling") or _GANG in obj.labels().raw
+    priority = own.first("ray.io/priority-class-name")
+    is_gang = system not in ("yunikorn", "coscheduling") or _GANG in own.raw
     return Workload(
         obj,
         obj.name,
@@ -196,7 +197,9 @@ def _system(obj: Object, spec: Field) -> str:
 
 
 def _topology(obj: Object) -> Field | None:
-    mode = obj.labels().first("volcano.sh/network-topology-mode")
-    tier = obj.labels().raw.get("volcano.sh/network-topology-highest-tier-allowed", "")
+    labels = obj.labels()
+    if (mode := labels.first("volcano.sh/network-topology-mode")) is None:
+        return None
+    tier = labels.raw.get("volcano.sh/network-topology-highest-tier-allowed", "")
     highest = int(tier) if re.fullmatch("[0-9]{1,9}", tier) else tier or None
-    return Field(mode.document, mode.path, {"mode": mode.value, "highestTierAllowed": highest}) if mode else None
+    return Field(mode.document, mode.path, {"mode": mode.value, "highestTierAllowed": highest})

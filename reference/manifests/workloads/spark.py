@@ -124,8 +124,9 @@ def _template(spec: Field, role: str) -> Field:
 
 def _prefixed(spec: Field, prefix: str) -> dict[str, str]:
     """Return the settings of sparkConf below ``spark.kubernetes.PREFIX``."""
-    prefix, settings = f"spark.kubernetes.{prefix}", section(spec, "sparkConf").members()
-    return {key.removeprefix(prefix): value.scalar() for key, value in settings if key.startswith(prefix)}
+    prefix, settings = f"spark.kubernetes.{prefix}", section(spec, "sparkConf")
+    keys = [key for key in settings.mapping() if key.startswith(prefix)]
+    return {key.removeprefix(prefix): value.scalar() for key in keys if (value := settings.get(key))}
 
 
 def _resources(spec: Field, role: str) -> dict[str, dict[str, str]]:

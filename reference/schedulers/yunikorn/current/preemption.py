@@ -175,7 +175,9 @@ class _Candidates:
     def __iter__(self) -> Iterator[Request]:
         for leaf, ceiling in self._ceilings.items():
             for app in leaf.applications.values():
-                yield from (pod for pod in app.allocations.values() if pod.priority <= ceiling and self._is_free(pod))
+                for pod in app.allocations.values():
+                    if pod.priority <= ceiling and self._is_free(pod):
+                        yield pod
 
     @cached_property
     def exist(self) -> bool:
