@@ -266,7 +266,10 @@ class Outlooks:
         analysis = self._analysis
         with contextlib.suppress(Exhausted):
             if unsure := [n for n in analysis.waiting(self._budget) if self._support.against_start(n)]:
-                names = set(analysis.suspects(self._budget, unsure).gangs) - set(analysis.suspects(self._budget).gangs)
+                names = set(analysis.suspects(self._budget, unsure).gangs)
+                if searched := names.intersection(analysis.suspects(self._budget).gangs):  # in runs where those start
+                    parts = (part.gangs for part in analysis.parts(analysis.start))
+                    names -= searched.difference(*(own for own in parts if not own.isdisjoint(unsure)))
                 return dict.fromkeys(names, f"{listed(unsure)} may never start, and keep what it needs")
         return {}
 

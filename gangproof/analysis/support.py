@@ -22,6 +22,7 @@ PATIENCE_MINUTES: Final = 5
 EXPECTED_RIVAL: Final = "expected rival"
 """The subject of a caveat about a gang that may lose its room to ``Cluster.expected``, unless it starts at once."""
 EXPECTED_PREEMPTOR: Final = "expected preemptor"
+OVERDUE_EVICTION: Final = "overdue eviction"
 
 _HARMLESS: Final = frozenset({
     # These change only the order of gangs, or the choice of nodes or victims.
@@ -67,7 +68,7 @@ _PROTECTING: Final = ("plugin cdp", "plugin PreemptionToleration")
 """These can save a pod from eviction, so they matter only to a gang that may evict one."""
 _FILTERING: Final = ("plugin deviceshare", "plugin resourcequota", "plugin sla")
 """These can keep a gang waiting, but choose no victims."""
-_FREEING: Final = ("eviction outcome", "preemption.delay", "quota-only resource")
+_FREEING: Final = ("eviction outcome", "preemption.delay", "quota-only resource", OVERDUE_EVICTION)
 """With these, a gang may end that holds its room for ever in the model."""
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
@@ -186,7 +187,7 @@ class Support:
             if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
                 return f"its pods are created only after those of {other}, which is on hold: {hold}"
         for each in (each for own in self._caveats.values() for each in own):
-            may_not_evict = each.subject == "release blocks" and reason.code is ReasonCode.PREEMPTED
+            may_not_evict = each.subject in ("release blocks", OVERDUE_EVICTION) and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (each.subject in _FREEING and (each.gang == name or not is_hopeless)):
                 return each.text
         for each in self._about(name):

@@ -243,7 +243,7 @@ class Forecast:
 
     def part_with(self, gangs: Collection[str]) -> Part | None:
         """Return the part of the cluster that these gangs can affect, unless that is all of it."""
-        return part_of(self._analysis.model, gangs)
+        return part_of(self._analysis, gangs)
 
     def doubted(self) -> dict[str, Reason]:
         """Return the pending gangs that a known fault of the scheduler's release may block, with their causes."""

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable
 from dataclasses import dataclass
 
-from gangproof.analysis.verification.parts import split
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.edits import delete
 from gangproof.editing.source import Source
 from gangproof.editing.work import work_of
-from reference.dynamics import Model
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
 
@@ -34,10 +33,11 @@ class Part:
         return source.changed(map(delete, (*(each.field for each in gone), *nodes)))
 
 
-def part_of(model: Model, names: Collection[str]) -> Part | None:
+def part_of(analysis: Analysis, names: Collection[str]) -> Part | None:
     """Return the part with these gangs, or None if that is the whole cluster."""
+    model = analysis.model
     state, inside, others = model.snapshot, set[str](), set[Hashable]()
-    for part in split(model, state, with_copies=True):
+    for part in analysis.parts(state, with_copies=True):
         if part.gangs.isdisjoint(names):
             others |= part.places
         else:

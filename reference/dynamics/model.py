@@ -52,8 +52,6 @@ class Model:
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
         """Called before the scheduler runs. It may raise an exception to stop a search."""
-        self.evictable: Callable[[], Collection[str]] = frozenset
-        """Returns the bound pods that may be evicted, and then compete for nodes that they do not hold."""
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}

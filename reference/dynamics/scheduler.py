@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from reference.cluster import Caveat, Cluster, Placement, Reason, Settings
+from reference.cluster import Application, Caveat, Cluster, Placement, Reason, Settings
 from reference.dynamics.state import Gang, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.causes import causes_of
@@ -114,6 +114,10 @@ class Scheduler:
         racing = self.racing(state, names)
         workloads = {state.gangs[name].workload for name in racing}
         return ((first, state.with_absent(workloads - {state.gangs[first].workload})) for first in racing)
+
+    def eviction_delay(self, cluster: Cluster, app: Application) -> int | None:
+        """Return the seconds after which it has tried to evict pods for a gang, if it does so at a known time."""
+        return None
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         """Return the gangs to which a run gives quota, in order."""

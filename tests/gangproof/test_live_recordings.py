@@ -15,10 +15,11 @@ AFTER_A_TIMEOUT = "yunikorn-7088"
 """Another of its gangs lost the race for the freed room, which one run cannot grade."""
 BEHIND_RESERVATIONS = "yunikorn-9009"
 BEHIND_A_LOOP = "volcano-9093"
+HAS_EVICTED = "yunikorn-12038"
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP)
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED)
 ]
 
 
@@ -49,6 +50,13 @@ def test_work_in_an_eviction_loop_may_finish():
     answer = score.ask("explain-pending", recording["snapshot"])
     found = {each["gang"]: each["outlook"] for each in answer["pending"]}
     assert [found[gang] for gang in (*recording["gangs"], "ml/etl")] == ["unknown", "unknown", "stuck"]
+
+
+def test_an_eviction_that_is_overdue_is_not_promised():
+    """Each pod of ``vision`` has used its one preemption, which freed too little."""
+    (recording,) = (each for each in RECORDINGS if each["id"] == HAS_EVICTED)
+    answer = score.ask("explain-pending", recording["snapshot"])
+    assert {each["gang"]: each["outlook"] for each in answer["pending"]} == dict.fromkeys(recording["gangs"], "unknown")
 
 
 def run(real, **seen):

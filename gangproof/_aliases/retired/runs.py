@@ -140,7 +140,7 @@ def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[]
 
 def quota(rules: Rules, runs: Runs) -> Result:
     """Decide whether a queue can exceed its maximum. Raises Exhausted."""
-    return safety.quota(rules, current.Runs(runs.analysis.model, runs.budget))
+    return safety.quota(runs.analysis, rules, runs.budget)
 
 
 class Drivers:

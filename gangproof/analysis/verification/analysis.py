@@ -6,16 +6,17 @@ from __future__ import annotations
 import contextlib
 import functools
 import pkgutil
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.support import Support
+from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.forecast import Forecast
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
+from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import EVICTIONS, Races, Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.analysis.verification.stranded import mark_stranded
@@ -48,7 +49,6 @@ class Analysis:
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
-        self.model.evictable = lambda: self.victims.evictable if self.rules else ()
         self.forecast = Forecast(self)
         self._races: dict[Rules, Races] = {}
         self._suspects: Suspects | None = None
@@ -90,15 +90,30 @@ class Analysis:
         return tuple(expected_caveats(self)) if self.cluster.expected else ()
 
     def contradictions(self, budget: Budget) -> tuple[Caveat, ...]:
-        """Return the starts that the snapshot contradicts. From now on, ``support`` allows for them."""
+        """Return the starts and evictions that the snapshot contradicts. From now on, ``support`` allows for them."""
 
         def starting() -> set[str]:
             present = self.present(budget)
             return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
 
         if self._contradictions is None:
-            self._contradictions = self.support.contradictions(starting)
+            self._contradictions = (*self.support.contradictions(starting), *self._overdue_evictions(budget))
         return self._contradictions
+
+    def _overdue_evictions(self, budget: Budget) -> Iterator[Caveat]:
+        """Name the gangs that evict at once in the model, although the scheduler has had the time and has not."""
+        cluster, delay = self.cluster, self.model.scheduler.eviction_delay
+        refused = (gang for gang in cluster.statuses if gang.message and gang.definition.created and cluster.taken_at)
+        ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
+        if not ages or (self.rules and not self.rules.evicts()):
+            return
+        present = self.present(budget)
+        for name in sorted(ages.keys() & {each.preemptor for each in self.first_cycle.evictions}):
+            is_overdue = ages[name] > (delay(cluster, cluster.gangs()[name].definition) or 60 * PATIENCE_MINUTES)
+            # A gang that counting clears starts later without the evictions too.
+            if is_overdue and (present.has_started(name) or present.failed or self.suspects(budget).gangs):
+                text = f"the evictions that would make room for {name} have not happened in {ages[name]} s"
+                yield Caveat(OVERDUE_EVICTION, text, name)
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""
@@ -181,6 +196,10 @@ class Analysis:
         """What evictions may do to the workloads. It needs ``rules``."""
         assert self.rules is not None
         return Victims(self.model, self.rules)
+
+    def parts(self, state: State, *, with_copies: bool = False) -> list[Part]:
+        """Return the independent parts of a state."""
+        return split(self.model, state, self.victims.evictable if self.rules else (), with_copies=with_copies)
 
     def crowded_out(self, budget: Budget) -> list[str]:
         """Return the gangs that counting clears only while the services keep their nodes."""

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, may_stay
-from gangproof.analysis.verification.parts import Part, isolated, split
+from gangproof.analysis.verification.parts import Part, isolated
 from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, NOT_SUBMITTED, TOO_LARGE, Order, Runs
 from gangproof.analysis.verification.victims import crowding
@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 _MAX_TIE_STATES: Final = 2_000
 """Ties multiply the runs, and must leave time for the other outlooks."""
+_TYPICAL: Final = (Order.TOGETHER, Order.OLDEST_FIRST, Order.NEWEST_FIRST)
 _QUIET_RUNS: Final = 12
 """Random orders are tried until this many in a row leave no further gang waiting."""
 _CYCLES_PER_RUN: Final = 50
@@ -141,7 +142,7 @@ class Forecast:
         self.endangered.update(dict.fromkeys(self._analysis.crowded_out(budget), crowding("it needs")))
         try:
             todo = set(self.sample(names, budget))
-            parts = [part for part in split(self._model, self._analysis.start) if part.gangs & todo] if todo else []
+            parts = [part for part in self._analysis.parts(self._analysis.start) if part.gangs & todo] if todo else []
             for part in sorted(parts, key=lambda part: len(part.workloads)):
                 self._examine_part(part, sorted(part.gangs & todo), budget)
             unproved = todo - self.proved - self.hopeless
@@ -167,19 +168,25 @@ class Forecast:
             if suspects:
                 self._wander(state, sorted(suspects), budget)
             if is_small:
-                self._explore(runs, state, part, names)
+                self._explore(runs, [state], part, names)
                 self.proved.update(name for name in names if name not in suspects)
                 if self._model.scheduler.tied_nodes(state):
                     ties = Runs(self._model, budget.share(_MAX_TIE_STATES))
-                    self._explore(ties, state, part, sorted(suspects), with_ties=True)
+                    self._explore(ties, [state], part, sorted(suspects), with_ties=True)
                 self.proved.update(names)
         if is_small:
             with contextlib.suppress(Exhausted):
                 turns = Runs(self._model, budget.share(analysis.spare_cycles))
-                self._try_alternatives(turns, state, part, [name for name in names if name not in self.hopeless])
+                others = list(self._alternatives(turns, state, part))
+                hopeful = [name for name in names if name not in self.hopeless]
+                for other, order in itertools.product(others, _TYPICAL):
+                    if unsettled := [name for name in hopeful if not outcomes.is_settled(name)]:
+                        outcomes.follow(turns, turns.play(other, order), unsettled)
                 exposed = suspects.union(analysis.exposed(budget))
-                if starting := [name for name in names if name in exposed and name in outcomes.good]:
-                    self._explore(turns, state, part, starting, with_pod_orders=True)
+                starting = [name for name in names if name in exposed and name in outcomes.good]
+                for starts in ([state], others) if starting else ():
+                    turns.budget = budget.share(analysis.spare_cycles) if starts is others else turns.budget
+                    self._explore(turns, starts, part, starting, with_pod_orders=True)
         if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
             self._model.scheduler.requests_race
         ):
@@ -190,21 +197,23 @@ class Forecast:
     def covers(self, names: Collection[str], budget: Budget) -> bool:
         """Return whether every order has been tried for these gangs, with more effort than an outlook gets."""
         self.examine(self._analysis.waiting(budget), budget)
+        todo = set(names) - self.proved - self.outcomes.bad.keys()
         try:
-            self._explore_parts(set(names) - self.proved - self.outcomes.bad.keys(), budget)
+            for runs, state, part in self._parts_with(todo, budget):
+                self._explore(runs, [state], part, sorted(part.gangs & todo))
         except Exhausted:
             return False
         return True
 
     def seek_start(self, name: str, budget: Budget) -> None:
-        """Try every order of ending pods for a gang that has started in no run. Raises Exhausted."""
-        self._explore_parts({name}, budget, with_pod_orders=True)
+        """Try every first state and order of ending pods for a gang that has started in no run. Raises Exhausted."""
+        for runs, state, part in self._parts_with({name}, budget):
+            self._explore(runs, [state, *self._alternatives(runs, state, part)], part, [name], with_pod_orders=True)
 
-    def _explore_parts(self, names: set[str], budget: Budget, **choices: bool) -> None:
+    def _parts_with(self, names: set[str], budget: Budget) -> Iterator[tuple[Runs, State, Part]]:
         start = self._analysis.start
-        for part in (part for part in split(self._model, start) if part.gangs & names):
-            runs = Runs(self._model, budget.share(_MAX_TIE_STATES))
-            self._explore(runs, isolated(self._model, start, part), part, sorted(part.gangs & names), **choices)
+        for part in (part for part in self._analysis.parts(start) if part.gangs & names):
+            yield Runs(self._model, budget.share(_MAX_TIE_STATES)), isolated(self._model, start, part), part
 
     def _shuffle(self, names: set[str], budget: Budget) -> None:
         """Placeholders block each other when room becomes free bit by bit, which the typical orders miss.
@@ -245,26 +254,24 @@ class Forecast:
             if unsettled := [name for name in names if not self.outcomes.is_settled(name)]:
                 self.outcomes.follow(runs, states, unsettled)
 
-    def _explore(self, runs: Runs, state: State, part: Part, names: list[str], **choices: bool) -> None:
+    def _explore(self, runs: Runs, starts: list[State], part: Part, names: list[str], **choices: bool) -> None:
         unsettled = [name for name in names if not self.outcomes.is_settled(name)]
 
         def is_open(each: State) -> bool:
             return not all(map(each.has_started, unsettled))
 
-        for each in runs.explore([state], part.workloads, is_open, as_observed=True, **choices):
+        for each in runs.explore(starts, part.workloads, is_open, as_observed=True, **choices) if starts else ():
             self.outcomes.add(runs, each, unsettled)
             unsettled[:] = [name for name in unsettled if not self.outcomes.is_settled(name)]
             if not unsettled:
                 break
 
-    def _try_alternatives(self, runs: Runs, state: State, part: Part, names: list[str]) -> None:
-        """Try the first states that the snapshot cannot tell from ``state``."""
-        waiting = [name for name in part.gangs if name in state.gangs and state.gangs[name].left]
+    def _alternatives(self, runs: Runs, state: State, part: Part) -> Iterator[State]:
+        """Yield the first states that the snapshot cannot tell from ``state``."""
+        waiting = sorted(name for name in part.gangs if name in state.gangs and state.gangs[name].left)
         for other in (*self._model.scheduler.alternatives(state, waiting), *self._after_teardown(runs, state)):
             late = [gang.name for gangs in other.absent.values() for gang in gangs]
-            for order in (Order.TOGETHER, Order.OLDEST_FIRST, Order.NEWEST_FIRST):
-                if unsettled := [name for name in names if not self.outcomes.is_settled(name)]:
-                    self.outcomes.follow(runs, runs.play(other, order, [(), late] if late else ()), unsettled)
+            yield runs.submit(runs.settle(other), late) if late else other
 
     def _after_teardown(self, runs: Runs, state: State) -> Iterator[State]:
         """A victim's controller may delete its other pods before the preemptor is bound, which then has more choice."""

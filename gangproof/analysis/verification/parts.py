@@ -25,9 +25,9 @@ class Part:
     """The names of its nodes, and its quotas."""
 
 
-def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part]:
+def split(model: Model, state: State, evictable: Collection[str] = (), *, with_copies: bool = False) -> list[Part]:
     """Return the parts of a state. A running workload can be in several, because it ends regardless of them.
-    One that may be evicted returns, and so connects all the nodes that it can use.
+    One with an ``evictable`` pod returns, and so connects all the nodes that it can use.
 
     ``with_copies`` gives parts that stay apart however many copies of their gangs arrive, running ones included.
     """
@@ -41,7 +41,6 @@ def split(model: Model, state: State, *, with_copies: bool = False) -> list[Part
             parts = _merged(parts, Part({gang.name for gang in waiting}, {name}, places))
         else:
             running.append(name)
-    evictable = model.evictable() if parts else ()
     for name in running if evictable else ():
         if any(pod.name in evictable for pod in state.pods_of(name)):
             kinds = (*_kinds(members[name]), *map(_kind, state.members[name][1]))

@@ -12,7 +12,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.forecast import Outcomes
 from gangproof.analysis.verification.inventory import listed, needs_peers, prefixed, violation
-from gangproof.analysis.verification.parts import isolated, split
+from gangproof.analysis.verification.parts import isolated
 from gangproof.analysis.verification.results import Event, Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import EVICTIONS
 from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs, cause_of, without_arrivals
@@ -240,17 +240,17 @@ class Progress:
         """Yield the search of each part that has one of these gangs. One that is not needed gets a small budget."""
         budget = self._budget if is_needed else self._budget.share(self._analysis.spare_cycles)
         runs = Runs(self._model, budget)
-        for states, own in every_run(runs, gangs, until_started=until_started):
+        for states, own in every_run(self._analysis, runs, gangs, until_started=until_started):
             yield runs, states, own
 
 
 def every_run(
-    runs: Runs, gangs: Collection[str], *, until_started: bool = True
+    analysis: Analysis, runs: Runs, gangs: Collection[str], *, until_started: bool = True
 ) -> Iterator[tuple[Iterator[State], set[str]]]:
     """Yield the idle states of each part that has one of ``gangs``, with the part's gangs. Smaller parts go first."""
     model = runs.model
     first = model.unsubmitted()
-    for part in sorted(split(model, first), key=lambda part: len(part.workloads)):
+    for part in sorted(analysis.parts(first), key=lambda part: len(part.workloads)):
         if not part.gangs.isdisjoint(gangs):
             # Later arrivals are the youngest, but in the snapshot a gang may be older than one that holds pods.
             starts = [isolated(model, each, part) for each in (first, model.initial)]

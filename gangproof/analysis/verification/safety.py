@@ -22,9 +22,9 @@ MAX_THREATS: Final = 12
 """How many pairs of preemptor and victim get runs of their own."""
 
 
-def quota(rules: Rules, runs: Runs) -> Result:
+def quota(analysis: Analysis, rules: Rules, budget: Budget) -> Result:
     """Decide whether maxima and guarantees are honoured. Raises Exhausted."""
-    question, cluster = Question.QUOTA, rules.inventory.cluster
+    question, cluster, runs = Question.QUOTA, rules.inventory.cluster, Runs(analysis.model, budget)
     if found := [*rules.exceeded(), *impossible_guarantees(cluster)]:
         return Result.violated(question, *found)
     if not any(queue.maximum or queue.guaranteed or queue.limits for queue in cluster.queues):
@@ -40,7 +40,8 @@ def quota(rules: Rules, runs: Runs) -> Result:
     waves = [[a.name for a in cluster.applications if f"{a.queue}.".startswith(f"{queue}.")] for queue in exposed]
     first = runs.model.unsubmitted()
     plays = (runs.play(state, waves=[wave]) for wave in waves for state in (first, runs.drained(first)))
-    every = (states for states, _ in every_run(runs, [name for wave in waves for name in wave], until_started=False))
+    gangs = [name for wave in waves for name in wave]
+    every = (states for states, _ in every_run(analysis, runs, gangs, until_started=False))
     for state in itertools.chain.from_iterable(itertools.chain(plays, every)):
         for each in exceeded(runs.model.cluster_of(state)):
             text = f"the configured plugins allow a run in which {each.summary}"
@@ -142,7 +143,7 @@ def _eviction_states(
         waves = [[victim], [name for name in left if name != preemptor], [preemptor]]
         yield from itertools.islice(runs.play(state, waves=waves), len(waves))
     preemptors = {name for name, _ in analysis.rules.threats()}
-    for states, _ in every_run(runs, {*preemptors, *singly}, until_started=False):
+    for states, _ in every_run(analysis, runs, {*preemptors, *singly}, until_started=False):
         yield from states
 
 

@@ -15,7 +15,6 @@ from gangproof.analysis.verification.progress import Progress
 from gangproof.analysis.verification.qualification import qualified
 from gangproof.analysis.verification.results import Question, Result, Verdict, Verification
 from gangproof.analysis.verification.rules import Races, Rules
-from gangproof.analysis.verification.runs import Runs
 from gangproof.systems import PROFILES
 from reference.cluster import Cluster
 from reference.cluster.status import Lifetime
@@ -70,7 +69,7 @@ class _Verifier:
         """Yield the searches that together decide a question. ``parts`` has the results of the earlier ones."""
         analysis, races = self._analysis, self._races
         if question is Question.QUOTA:
-            yield lambda: safety.quota(self._rules, Runs(analysis.model, budget))
+            yield lambda: safety.quota(analysis, self._rules, budget)
             return
         if question is Question.BELOW_MINIMUM:
             yield lambda: safety.below_minimum(analysis, budget, races[0].after_evictions(budget) if races else ())

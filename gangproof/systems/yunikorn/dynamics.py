@@ -10,8 +10,9 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age, seen_gangs
-from reference.cluster import Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
+from reference.cluster import Application, Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
@@ -24,7 +25,7 @@ from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.batch import NAME, placement_of
 from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.gangs import Step as CoreStep
-from reference.schedulers.yunikorn.current.snapshot import SnapshotGangs
+from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS, SnapshotGangs
 from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
@@ -128,6 +129,9 @@ class YuniKornScheduler(Scheduler):
         seen = seen_gangs(state.base)
         if holding := {gang.name for gang in gangs if gang.pods} - seen:  # it is not known for how long
             yield replace(state, memory=Reservations(seen | holding))
+        running = {gang.name for gang in gangs if gang.runs_pods} & seen  # their waiting pods may be replacements
+        if running and seen.intersection(names) - running:
+            yield replace(state, memory=Reservations(seen - running))
         yield from (each for _, each in self.head_starts(state, names))
 
     def racing(self, state: State, names: Collection[str]) -> list[str]:
@@ -138,6 +142,11 @@ class YuniKornScheduler(Scheduler):
         times = sorted((gang.definition.created, gang.name) for gang in new if gang.definition.created)
         close = (pair for pair in itertools.pairwise(times) if pair[1][0] - pair[0][0] <= _SECOND)
         return list(dict.fromkeys(name for pair in close for _, name in pair))
+
+    def eviction_delay(self, cluster: Cluster, app: Application) -> int:
+        """A pod evicts only once, even if that has freed too little, and a snapshot does not show whether it has."""
+        properties = dict(cluster.settings.yunikorn.queues) if cluster.settings.yunikorn else {}
+        return (properties.get(app.queue, DEFAULT_PROPERTIES).preemption_delay_ms + 2 * SHIM_INTERVAL_MS) // 1000
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         return cluster.settings.yunikorn.without_placeholders if cluster.settings.yunikorn else ()

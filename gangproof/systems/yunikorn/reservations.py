@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Hashable, Mapping
+from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
@@ -34,6 +34,8 @@ class Reservations:
     """By gang and task group, how many pending asks have preempted. An ask does so only once."""
     counted: frozenset[str] = frozenset()
     """The gangs that have had placeholders. They count against maxapplications even after they lose them."""
+    blocked: frozenset[tuple[tuple[str, str], int]] = frozenset()
+    """By gang and task group, the pods without a placeholder. They wait until the pending placeholders are used."""
 
     @classmethod
     def of(cls, run: Gangs, before: Hashable = None) -> Reservations:
@@ -53,8 +55,13 @@ class Reservations:
             n for n in apps if apps[n].reservations and not apps[n].allocations
         }
         counted |= before.counted & partition.root.allocating_accepted if isinstance(before, Reservations) else set()
+        blocked = _blocked(asks, dict(before.blocked) if isinstance(before, Reservations) else {})
         return cls(
-            frozenset(asks), frozenset(nodes), frozenset(preempted.items()), frozenset(counted if has_limit else ())
+            frozenset(asks),
+            frozenset(nodes),
+            frozenset(preempted.items()),
+            frozenset(counted if has_limit else ()),
+            frozenset(blocked),
         )
 
     def restore(self, run: Gangs, cluster: Cluster) -> None:
@@ -70,11 +77,25 @@ class Reservations:
         for (name, group), count in self.preempted:
             for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][:count]:
                 each.triggered_preemption = True
+        for (name, group), count in self.blocked:  # the other gangs reserve nodes first
+            for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][-count:]:
+                each.created = 0
         for name, group, node in sorted(self.nodes):
             ask = next((each for each in asks.get(name, ()) if each.task_group == group), None)
             if ask and node in partition.nodes.index:
                 asks[name].remove(ask)
                 _reserve(run, ask, node)
+
+
+def _blocked(
+    asks: Mapping[str, list[Request]], before: Mapping[tuple[str, str], int]
+) -> Iterator[tuple[tuple[str, str], int]]:
+    """In the next cycle, the gang asks for pods in the place of its pending placeholders."""
+    real = Counter((name, ask.task_group) for name, own in asks.items() for ask in own if not ask.placeholder)
+    for (name, group), count in real.items():
+        placeholders = sum(ask.placeholder and ask.task_group == group for ask in asks[name])
+        if 0 < (extra := count - placeholders if placeholders else before.get((name, group), 0)) < count:
+            yield (name, group), extra
 
 
 def seen_gangs(cluster: Cluster) -> frozenset[str]:

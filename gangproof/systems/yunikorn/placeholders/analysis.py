@@ -248,7 +248,7 @@ class Placeholders:
 
     @cached_property
     def _interleavings(self) -> Interleavings:
-        return Interleavings(self._analysis.model, self._witnesses, self._rejected, evicts=self._rules.evicts())
+        return Interleavings(self._analysis, self._witnesses, self._rejected, evicts=self._rules.evicts())
 
     def after_evictions(self, budget: Budget) -> Iterator[State]:
         """Yield the state after each eviction between single requests. Raises Exhausted."""

@@ -5,20 +5,21 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
 
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.parts import Part, split
+from gangproof.analysis.verification.parts import Part
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE, Runs
 from gangproof.systems.yunikorn.placeholders.witnesses import Witnesses
 from reference.cluster import GangStyle
-from reference.dynamics import Action, Event, Model, State
+from reference.dynamics import Action, Event, State
 
 
 class Interleavings:
     """A search that later questions continue. The ``rejected`` gangs never ask for a node."""
 
-    def __init__(self, model: Model, witnesses: Witnesses, rejected: Collection[str], *, evicts: bool) -> None:
-        self._model, self._witnesses, self._rejected, self._evicts = model, witnesses, rejected, evicts
-        self._parts = sorted(split(model, witnesses.first), key=lambda part: -len(part.workloads))
+    def __init__(self, analysis: Analysis, witnesses: Witnesses, rejected: Collection[str], *, evicts: bool) -> None:
+        self._model, self._witnesses, self._rejected, self._evicts = analysis.model, witnesses, rejected, evicts
+        self._parts = sorted(analysis.parts(witnesses.first), key=lambda part: -len(part.workloads))
         self._stack: list[tuple[Part, State]] = []
         self._seen: set[Hashable] = set()
         self._found: list[State] = []

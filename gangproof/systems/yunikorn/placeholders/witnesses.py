@@ -56,7 +56,7 @@ class Witnesses:
     def in_every_order(self, gangs: Collection[str], budget: Budget) -> Iterator[State]:
         """Yield the states at rest of all runs in which each gang makes its requests at once."""
         runs = Runs(self._model, budget)
-        for states, _ in every_run(runs, gangs):
+        for states, _ in every_run(self._analysis, runs, gangs):
             yield from (state for state in map(without_arrivals, states) if self._is_at_rest(runs, state))
 
     @cached_property
