@@ -9,7 +9,7 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from gangproof.systems.yunikorn.reservations import Reservations, reserve_by_age, seen_gangs
+from gangproof.systems.yunikorn.reservations import Reservations, after_evictions, reserve_by_age, seen_gangs
 from reference.cluster import Application, Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
@@ -133,6 +133,9 @@ class YuniKornScheduler(Scheduler):
         if running and seen.intersection(names) - running:
             yield replace(state, memory=Reservations(seen - running))
         yield from (each for _, each in self.head_starts(state, names))
+        if len(gangs) > 1:
+            hidden = after_evictions(state.base, (gang.left for gang in gangs if gang.left))
+            yield from (replace(state, memory=each) for each in hidden)
 
     def racing(self, state: State, names: Collection[str]) -> list[str]:
         seen = seen_gangs(state.base)

@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Final
 
-from reference.cluster import NOTHING, Cluster, Resources, RunningPod, total
+from reference.cluster import NOTHING, Application, Cluster, Resources, RunningPod, total
+from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.gangs import Gangs
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
@@ -105,6 +106,22 @@ def seen_gangs(cluster: Cluster) -> frozenset[str]:
     seen = {each.name for each in cluster.statuses if each.message or each.name in reserving}
     newest = max((app.created for app in cluster.applications if app.name in seen), default=0)
     return frozenset(seen.union(app.name for app in cluster.applications if 0 < app.created < min(newest, old)))
+
+
+def after_evictions(cluster: Cluster, apps: Iterable[Application]) -> Iterator[Reservations]:
+    """Yield the reservations that each seen gang may have made in the moment when an eviction gave it headroom."""
+    settings, seen = cluster.settings.yunikorn or YuniKornSettings(), seen_gangs(cluster)
+    guaranteed = {q.name for q in cluster.queues if any(each.guaranteed for each in cluster.queues.path(q.name))}
+    preemptors = (pod for pod in cluster.running if settings.preemption and pod.queue in guaranteed)
+    latest = max((pod.started for pod in preemptors), default=0) - RESERVATION_DELAY_MS * 1000
+    for app in (each for each in apps if each.name in seen and 0 < each.created <= latest):
+        taken: dict[str, str] = {}
+        for group in app.task_groups:
+            usable = (n for n in cluster.nodes if n.name not in taken and n.schedulable and n.admits(group.constraints))
+            large = (node.name for node in usable if node.counted(group.pod_resource).fits_in(node.capacity))
+            taken.update(dict.fromkeys(itertools.islice(large, group.max_pods), group.name))
+        if taken:
+            yield Reservations(seen, frozenset((app.name, group, node) for node, group in taken.items()))
 
 
 def _old(cluster: Cluster) -> int:
