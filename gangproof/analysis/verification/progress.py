@@ -324,7 +324,10 @@ def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str]
     if is_changed or any(first.pods_of(name) != state.pods_of(name) for name in workloads):
         return False
     if grown := {name for name in state.members if len(state.pods_of(name)) > len(first.pods_of(name))}:
-        without = Runs(analysis.model, budget).settle(state.without_workloads(grown).changed())
+        try:
+            without = Runs(analysis.model, budget).settle(state.without_workloads(grown).changed())
+        except Exhausted:
+            return False  # the violation stands without this claim
         if any(len(without.pods_of(name)) > len(state.pods_of(name)) for name in workloads):
             return False  # they are stuck only because others got the room first
     is_lost = any(why is not NOT_SUBMITTED for why in state.failed.values())
