@@ -10,7 +10,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.holders import Holder
 from reference.cluster import Caveat, Cluster, Placement, Reason
@@ -32,6 +32,9 @@ class Outlook(enum.Enum):
     EXTERNAL = "external"
     """The scheduler does not consider it until a user or a controller acts, or it needs a node to recover."""
     UNKNOWN = "unknown"
+
+
+BLOCKED: Final = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
 
 
 @dataclass(frozen=True, slots=True)

@@ -72,6 +72,7 @@ _FREEING: Final = ("eviction outcome", "preemption.delay", "quota-only resource"
 """With these, a gang may end that holds its room for ever in the model."""
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
+ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 _BEHIND_OTHERS: Final = (ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)
 _NOT_ENQUEUED: Final = (ReasonCode.OVERCOMMIT, ReasonCode.QUOTA_HELD)
 NODE_CONDITIONS: Final = frozenset(
@@ -262,7 +263,7 @@ def is_permanent(hold: Reason) -> bool:
 
 def is_deliberate(hold: Reason) -> bool:
     """Return whether a user or a controller keeps the gang back on purpose."""
-    return hold.code in (ReasonCode.GATED, ReasonCode.SUSPENDED) and "check" not in hold.details
+    return hold.code in ON_PURPOSE and "check" not in hold.details
 
 
 def unhealthy_nodes(cluster: Cluster) -> list[str]:

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.editing.edits import END, address
 from gangproof.editing.source import Source
@@ -27,7 +28,6 @@ from gangproof.fixes.trials import Goal, Obstacle, OutOfTime, Trial, Trials
 from gangproof.remedies.nodes import room
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting
-from reference.cluster import ReasonCode
 from reference.errors import InputError, sample
 from reference.manifests import System
 
@@ -48,7 +48,6 @@ _WORK_FOR_WAITING: Final = 2_000
 """In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
 _SERIOUS: Final = frozenset(_SERIOUS_FIRST[:2])
-_ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 
 _Values = tuple[tuple[Setting, int], ...]
 """Settings with their steps. Step 0 leaves a setting as it is."""
@@ -131,7 +130,7 @@ def _goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal
             for name, each in before.diagnoses.items()
             if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in before.leaks)
         ]
-        blocked.sort(key=lambda each: (each.reason.code in _ON_PURPOSE, -gangs[each.gang].definition.priority))
+        blocked.sort(key=lambda each: (each.reason.code in ON_PURPOSE, -gangs[each.gang].definition.priority))
         yield from (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)
 
 

@@ -7,7 +7,8 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.diagnosis import BLOCKED, Diagnosis
+from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Event, Question, Violation
 from gangproof.fixes import Problem
 from gangproof.review.build import Review
@@ -22,8 +23,6 @@ _TITLES: Final = {
     Question.NEVER_STARTS: ("A gang can wait forever", "A gang cannot start"),
 }
 """For a possible run, and for the snapshot itself."""
-_BLOCKED: Final = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
-_ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,7 +73,7 @@ def actions(review: Review) -> Iterator[Action]:
             )
     groups: dict[ReasonCode, list[Diagnosis]] = {}
     for each in (row.diagnosis for row in review.waiting if row.diagnosis and row.gang.name not in covered):
-        if each.outlook in _BLOCKED and each.reason.code not in _ON_PURPOSE:
+        if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
             groups.setdefault(each.reason.code, []).append(each)
     for code, own in groups.items():
         shown = next((each for each in own if each.gang in problems and problems[each.gang].fixes), own[0])

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import ignores_released_argument
-from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
@@ -32,7 +32,6 @@ if TYPE_CHECKING:
     from gangproof.systems.ray.demand import RayAnalysis
 
 QUICK_FIX_SECONDS = 20.0
-_HOPELESS = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
 MAX_EXPLAINED = 5
 """The number of pending gangs, oldest first, that get corrections."""
 
@@ -219,7 +218,7 @@ def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result
         return result
     own = [diagnoses[name] for name in result.gangs if name in diagnoses]
     is_certain = any(each.in_snapshot for each in result.violations) or (
-        result.question is not Question.BELOW_MINIMUM and any(each.outlook in _HOPELESS for each in own)
+        result.question is not Question.BELOW_MINIMUM and any(each.outlook in BLOCKED for each in own)
     )
     timeouts = sorted({name for each in own for name in each.after_timeouts})
     return replace(result, depends_on_order=not is_certain, after_timeouts=tuple(timeouts))

@@ -35,11 +35,10 @@ from reference.cluster import (
 )
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.progress import partly_placed
-from reference.cluster.status import Lifetime
 from reference.errors import sample
 from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.manifests.core.objects import CORE, is_stored
-from reference.manifests.core.pods import Pod
+from reference.manifests.core.pods import LASTING, Pod
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
@@ -108,7 +107,7 @@ class YuniKornRemedies(Remedies):
     def _running_in(self, queue: Queue) -> tuple[int, int]:
         """Return the numbers of applications that finish, and of those that may not."""
         inside = [pod for pod in self.scope.cluster.running if f"{pod.queue}.".startswith(f"{queue.name}.")]
-        staying = {pod.application for pod in inside if pod.lifetime in (Lifetime.SERVICE, Lifetime.UNCERTAIN)}
+        staying = {pod.application for pod in inside if pod.lifetime in LASTING}
         return len({pod.application for pod in inside} - staying), len(staying)
 
     def safeguards(self) -> Iterator[Setting]:
