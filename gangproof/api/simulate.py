@@ -196,9 +196,10 @@ def _may_lose_services(analysis: Analysis, workload: Workload, settings: Setting
     rules, cluster = analysis.rules, analysis.cluster
     if rules is None or rules.evicts():
         return True
-    # A node returns with the pods that are outside the queues, but without the others.
+    # A node returns with the pods that are outside the queues, unless their controller has given up the workload.
     loses_nodes = settings.node_mtbf_ms or any(not change.node for change in workload.node_changes)
-    if loses_nodes and any(pod.lifetime is not Lifetime.BATCH for pod in cluster.running):
+    fragile = (*cluster.running, *(pod for pod in cluster.foreign if pod.controller))
+    if loses_nodes and any(pod.lifetime is not Lifetime.BATCH for pod in fragile):
         return True
     if (kueue := cluster.settings.kueue) is None or not rules.evicts_outside_queues:
         return False

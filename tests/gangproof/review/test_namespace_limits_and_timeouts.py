@@ -59,6 +59,20 @@ def test_a_simulated_job_takes_the_room_of_a_service_that_has_lost_its_node(tmp_
     assert simulate_cluster(path, settings=settings).run.metrics.admitted == 1
 
 
+def test_a_simulated_job_takes_the_room_of_an_endless_job_that_fails_with_another_node(tmp_path):
+    containers = [{"name": "c", "resources": {"requests": {"cpu": "3"}}, "command": ["sleep", "infinity"]}]
+    spec = {"containers": containers, "restartPolicy": "Never"}
+    endless = obj("batch/v1", "Job", "s", spec={"parallelism": 2, "backoffLimit": 0, "template": {"spec": spec}})
+    owner = {"ownerReferences": [{"apiVersion": "batch/v1", "kind": "Job", "name": "s", "controller": True}]}
+    pods = [obj("v1", "Pod", f"s-{name}", owner, spec={**spec, "nodeName": name}) for name in ("n1", "n2")]
+    size = {"allocatable": {"cpu": "4", "pods": "99"}}
+    nodes = [obj("v1", "Node", name, status=size) for name in ("n1", "n2")]
+    path = written(tmp_path / "c.json", [nodes, yunikorn_conf(a=99), endless, pods, waiting_job("yunikorn", 4)])
+    settings = tmp_path / "settings.json"
+    settings.write_text('{"gangproof": "simulation/v1", "failures": {"node_mtbf_ms": 300000}}')
+    assert simulate_cluster(path, settings=settings).run.metrics.admitted == 1
+
+
 def test_the_room_of_a_service_that_must_stay_is_no_capacity(tmp_path):
     path = written(tmp_path / "c.json", [node(4), kueue_queues(), web(3), queued(job("j", 1))])
     assert simulate_cluster(path).run.metrics.utilisation["vcore"] == 1
