@@ -175,18 +175,7 @@ class Forecast:
                     self._explore(ties, [state], part, sorted(suspects), with_ties=True)
                 self.proved.update(names)
         if is_small:
-            with contextlib.suppress(Exhausted):
-                turns = Runs(self._model, budget.share(analysis.spare_cycles))
-                others = list(self._alternatives(turns, state, part))
-                hopeful = [name for name in names if name not in self.hopeless]
-                for other, order in itertools.product(others, _TYPICAL):
-                    if unsettled := [name for name in hopeful if not outcomes.is_settled(name)]:
-                        outcomes.follow(turns, turns.play(other, order), unsettled)
-                exposed = suspects.union(analysis.exposed(budget))
-                starting = [name for name in names if name in exposed and name in outcomes.good]
-                for starts in ([state], others) if starting else ():
-                    turns.budget = budget.share(analysis.spare_cycles) if starts is others else turns.budget
-                    self._explore(turns, starts, part, starting, with_pod_orders=True)
+            self._try_alternatives(state, part, names, suspects, budget)
         if (stuck := [name for name in names if name not in outcomes.good and name not in self.hopeless]) and (
             self._model.scheduler.requests_race
         ):
@@ -265,6 +254,23 @@ class Forecast:
             unsettled[:] = [name for name in unsettled if not self.outcomes.is_settled(name)]
             if not unsettled:
                 break
+
+    def _try_alternatives(self, state: State, part: Part, names: list[str], suspects: set[str], budget: Budget) -> None:
+        """Try the other first states, and other orders of ending pods, as far as the spare cycles go."""
+        analysis, outcomes = self._analysis, self.outcomes
+        runs, others, starting = Runs(self._model, budget.share(analysis.spare_cycles)), list[State](), list[str]()
+        with contextlib.suppress(Exhausted):
+            others += self._alternatives(runs, state, part)
+            for other, order in itertools.product(others, _TYPICAL):
+                if unsettled := [n for n in names if n not in self.hopeless and not outcomes.is_settled(n)]:
+                    outcomes.follow(runs, runs.play(other, order), unsettled)
+        with contextlib.suppress(Exhausted):
+            exposed = suspects.union(analysis.exposed(budget))
+            starting = [name for name in names if name in exposed and name in outcomes.good]
+        for starts in ([state], others) if starting else ():
+            with contextlib.suppress(Exhausted):
+                runs.budget = budget.share(analysis.spare_cycles)
+                self._explore(runs, starts, part, starting, with_pod_orders=True)
 
     def _alternatives(self, runs: Runs, state: State, part: Part) -> Iterator[State]:
         """Yield the first states that the snapshot cannot tell from ``state``."""
