@@ -107,13 +107,26 @@ class Analysis:
         ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
         if not ages or (self.rules and not self.rules.evicts()):
             return
-        present = self.present(budget)
-        for name in sorted(ages.keys() & {each.preemptor for each in self.first_cycle.evictions}):
-            is_overdue = ages[name] > (delay(cluster, cluster.gangs()[name].definition) or 60 * PATIENCE_MINUTES)
-            # A gang that counting clears starts later without the evictions too.
-            if is_overdue and (present.has_started(name) or present.failed or self.suspects(budget).gangs):
+        self.present(budget)
+        preemptors = sorted(ages.keys() & {each.preemptor for each in self.first_cycle.evictions})
+        for name in preemptors:
+            if ages[name] > (delay(cluster, cluster.gangs()[name].definition) or 60 * PATIENCE_MINUTES):
                 text = f"the evictions that would make room for {name} have not happened in {ages[name]} s"
-                yield Caveat(OVERDUE_EVICTION, text, name)
+                yield from (Caveat(OVERDUE_EVICTION, text, each) for each in self._relying_on(name, budget))
+
+    def _relying_on(self, preemptor: str, budget: Budget) -> list[str]:
+        """Return the gangs whose answers may change if a gang does not evict."""
+        present, start = self.present(budget), self.start
+        starting = [n for n, gang in start.gangs.items() if gang.left and n != preemptor and present.has_started(n)]
+        with contextlib.suppress(Exhausted):
+            if starting:
+                quiet = replace(start.gangs[preemptor], left=None, waiting={}, uncreated={})
+                without = Runs(self.model, budget).settle(start.with_gangs([quiet]).changed())
+                starting = [name for name in starting if not without.has_started(name)]
+            is_needed = starting or present.has_started(preemptor) or present.failed or self.suspects(budget).gangs
+            if not is_needed and not self.alone(preemptor, budget).evictions:
+                return []  # it starts once the victims have finished
+        return [preemptor, *starting]
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""

@@ -81,6 +81,7 @@ class Reservations:
         for (name, group), count in self.blocked:  # the other gangs reserve nodes first
             for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][-count:]:
                 each.created = 0
+                partition.applications[each.application].waiting.sort(key=lambda ask: ask.order)
         for name, group, node in sorted(self.nodes):
             ask = next((each for each in asks.get(name, ()) if each.task_group == group), None)
             if ask and node in partition.nodes.index:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 import pytest
-from review_objects import node, pod, queue, volcano_conf, volcano_group, yunikorn_conf, yunikorn_pod
+from review_objects import node, obj, pod, queue, volcano_conf, volcano_group, written, yunikorn_conf, yunikorn_pod
 
 from gangproof import compare, explain_pending, schedule, simulate_cluster, what_if
 from gangproof.analysis.verification import Question, verify
@@ -76,3 +76,55 @@ def test_no_fix_claims_to_start_it(tmp_path):
     fixes = [fix for problem in find_fixes(path).problems for fix in problem.fixes]
     assert {name for fix in fixes for name in (*fix.gains, *fix.unblocks)} == {"default/big"}
     assert not [each for fix in fixes for each in fix.verdicts if each[2].name == "HOLDS"]
+
+
+def guaranteed(cpus):
+    leaves = [{"name": "a"}, {"name": "b", "resources": {"guaranteed": {"vcore": cpus}}}, {"name": "c"}]
+    conf = {"partitions": [{"name": "default", "queues": [{"name": "root", "submitacl": "*", "queues": leaves}]}]}
+    return obj("v1", "ConfigMap", "yunikorn-configs", data={"queues.yaml": json.dumps(conf)})
+
+
+def refused(app, leaf, groups=(("w", 1, 1),), **spec):
+    """The pods of task groups, given as name, pods and CPUs. With a node, they run."""
+    declared = json.dumps([{"name": name, "minMember": n, "minResource": {"cpu": str(cpu)}} for name, n, cpu in groups])
+    condition = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": "no room"}
+    status = {"phase": "Running"} if "nodeName" in spec else {"phase": "Pending", "conditions": [condition]}
+    found = []
+    for name, cpu in ((name, cpu) for name, count, cpu in groups for _ in range(count)):
+        notes = {"yunikorn.apache.org/task-groups": declared, "yunikorn.apache.org/task-group-name": name}
+        metadata = {"labels": {"applicationId": app, "queue": f"root.{leaf}"}}
+        metadata["annotations"] = notes if groups[0][1] > 1 or groups[1:] else {}
+        containers = [{"name": "c", "resources": {"requests": {"cpu": str(cpu)}}}]
+        own = {"containers": containers, "schedulerName": "yunikorn", "restartPolicy": "Never", **spec}
+        found.append(obj("v1", "Pod", f"{app}-{len(found)}", metadata, spec=own, status=status))
+    return found
+
+
+def service(cpus):
+    return refused("service", "a", [("w", 1, cpus)], nodeName="n1", restartPolicy="Always")
+
+
+@pytest.mark.parametrize("time_limit", [10, 1e-6])
+def test_waiting_is_not_promised_to_a_gang_whose_eviction_of_a_service_is_overdue(tmp_path, time_limit):
+    batch = refused("batch", "b", nodeName="n1")
+    path = snapshot(tmp_path, [node(2), guaranteed(3), *service(1), *batch, *refused("h", "b", [("w", 2, 1)])])
+    found = {each.gang: each.outlook.value for each in explain_pending(path, time_limit=time_limit).pending}
+    assert found == {"h": "unknown"}
+    assert verify(load(path).cluster)[Question.NEVER_STARTS].verdict.name == "UNKNOWN"
+
+
+def test_the_room_of_an_overdue_eviction_is_promised_to_no_other_gang(tmp_path):
+    objects = [node(3), guaranteed(3), *service(3), *refused("h", "b"), *refused("other", "c")]
+    report = explain_pending(snapshot(tmp_path, objects, is_late=False))
+    assert [each.outlook.value for each in report.pending] == ["unknown", "unknown"]
+
+
+def test_a_gang_of_two_roles_whose_placeholder_is_preempted_starts_later(tmp_path):
+    batch = {**pod("batch"), "spec": {"containers": [{"name": "c", "resources": {"requests": {"cpu": "4"}}}]}}
+    batch["spec"] |= {"nodeName": "n1", "restartPolicy": "Never"}
+    gang, preemptor = refused("g", "a", [("x", 2, 2), ("y", 2, 1)]), refused("h", "b", [("w", 1, 2)])
+    objects = [{**each, "status": {}} for each in (*gang, *preemptor)]
+    for each, second in zip(objects, ["00"] * len(gang) + ["10"], strict=True):
+        each["metadata"]["creationTimestamp"] = f"2026-01-31T12:00:{second}Z"
+    report = explain_pending(written(tmp_path / "c.json", [node(6), guaranteed(2), batch, objects]))
+    assert {each.gang: each.outlook.value for each in report.pending} == {"g": "wait"}
