@@ -318,14 +318,15 @@ class Outlooks:
         return self._model.timers(self._present)
 
     def _start_during_backoff(self, name: str) -> State | None:
-        """A controller that a ResourceQuota refuses backs off, so a gang may be enqueued and get that room first."""
-        model, start, quotas = self._model, self._analysis.start, set(self._model.admission.quotas_of(name))
-        if not quotas or name in self._forecast.hopeless or model.scheduler.may_create(start, start.gangs[name]):
+        """A controller that a ResourceQuota refuses backs off, so another gang may get its room or its share first."""
+        model, start = self._model, self._analysis.start
+        due = (g for g in start.gangs.values() if g.uncreated and model.scheduler.may_create(start, g))
+        rivals = [gang for gang in due if model.admission.quotas_of(gang.name)]
+        if not rivals or name in self._forecast.hopeless or start.gangs[name] in rivals:
             return None
-        refused = (g for g in start.gangs.values() if g.uncreated and model.scheduler.may_create(start, g))
-        if not (rivals := [gang for gang in refused if quotas.intersection(model.admission.quotas_of(gang.name))]):
-            return None
-        states = self._runs.play(start.with_gangs(replace(gang, uncreated={}) for gang in rivals))
+        unseen = {g.workload for g in rivals if not (g.waiting or g.status.holds_quota or start.pods_of(g.workload))}
+        late = start.with_gangs(replace(gang, uncreated={}) for gang in rivals)
+        states = self._runs.play(late.without_workloads(unseen - {start.gangs[name].workload}))
         return next((state for state in states if state.has_started(name)), None)
 
     def _rare_start(self, name: str) -> State | None:

@@ -103,7 +103,7 @@ class Scheduler:
 
     def alternatives(self, state: State, names: Collection[str]) -> Iterable[State]:
         """Return other first states that a snapshot cannot tell from this one, and that differ for these gangs."""
-        return ()
+        return (each for _, each in self.head_starts(state, names))
 
     def racing(self, state: State, names: Collection[str]) -> Sequence[str]:
         """Return those of these gangs that it has yet to see, and may see in any order."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
+from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
 from functools import partial
 
@@ -26,6 +26,18 @@ class VolcanoScheduler(Scheduler):
             return tuple(app.name for app in run.cluster.applications if "allocate" in settings.actions)
         steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
         return tuple(dict.fromkeys(step.job for step in steps))
+
+    def racing(self, state: State, names: Collection[str]) -> list[str]:
+        """A PodGroup stays Inqueue for a session after its pods are bound, and until then its quota counts twice."""
+        return [name for name in names if not state.gangs[name].status.holds_quota] if _outdated(state) else []
+
+    def head_starts(self, state: State, names: Collection[str]) -> Iterator[tuple[str, State]]:
+        if self.racing(state, names):
+            base = replace(state.base, settings=_without_status(state.base.settings, outdated := _outdated(state)))
+            yield outdated[0], replace(state, base=base)
+
+    def key(self, state: State) -> Hashable:
+        return tuple(_outdated(state))
 
     def may_create(self, state: State, gang: Gang) -> bool:
         """The Job controller waits until the PodGroup is enqueued."""
@@ -56,7 +68,19 @@ class VolcanoScheduler(Scheduler):
         """The snapshot's phase and pending pods are out of date for a gang whose pods have changed."""
         settings = after.base.settings
         names = {name for name in changed if name in before.gangs and before.gangs[name].pods != after.gangs[name].pods}
-        if not settings.volcano or not names:
-            return settings
-        groups = (replace(g, phase="", pending=()) if g.name in names else g for g in settings.volcano.pod_groups)
-        return replace(settings, volcano=replace(settings.volcano, pod_groups=tuple(groups)))
+        return _without_status(settings, names)
+
+
+def _without_status(settings: Settings, names: Collection[str]) -> Settings:
+    if not settings.volcano or not names:
+        return settings
+    groups = (replace(g, phase="", pending=()) if g.name in names else g for g in settings.volcano.pod_groups)
+    return replace(settings, volcano=replace(settings.volcano, pod_groups=tuple(groups)))
+
+
+def _outdated(state: State) -> list[str]:
+    """Return the PodGroups of a snapshot with a time that are about to become Running."""
+    volcano = state.base.settings.volcano if state.base.taken_at else None
+    groups = (each.name for each in volcano.pod_groups if each.phase == "Inqueue") if volcano else ()
+    gangs = (state.gangs[name] for name in groups if name in state.gangs)
+    return [gang.name for gang in gangs if gang.pods and gang.has_minimum]

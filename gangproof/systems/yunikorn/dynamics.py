@@ -132,7 +132,7 @@ class YuniKornScheduler(Scheduler):
         running = {gang.name for gang in gangs if gang.runs_pods} & seen  # their waiting pods may be replacements
         if running and seen.intersection(names) - running:
             yield replace(state, memory=Reservations(seen - running))
-        yield from (each for _, each in self.head_starts(state, names))
+        yield from super().alternatives(state, names)
         if len(gangs) > 1:
             hidden = after_evictions(state.base, (gang.left for gang in gangs if gang.left))
             yield from (replace(state, memory=each) for each in hidden)
