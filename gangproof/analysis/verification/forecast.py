@@ -205,19 +205,21 @@ class Forecast:
             yield Runs(self._model, budget.share(_MAX_TIE_STATES)), isolated(self._model, start, part), part
 
     def _shuffle(self, names: set[str], budget: Budget) -> None:
-        """Placeholders block each other when room becomes free bit by bit, which the typical orders miss.
+        """Placeholders and evictions can block gangs when room becomes free bit by bit, which typical orders miss.
 
         Once gangs are seen to get stuck, random orders are tried until they stop finding more. If there is no time for
         that, no gang is cleared that the stuck ones could block.
         """
         analysis, outcomes, spare = self._analysis, self.outcomes, self._analysis.spare_cycles
-        if names.isdisjoint(analysis.exposed(budget)):
+        is_exposed = not names.isdisjoint(analysis.exposed(budget))
+        if not is_exposed and analysis.eviction_gap is not EVICTIONS:
             return
-        has_time = 4 * spare >= _CYCLES_PER_RUN
-        runs, quiet, watched = Runs(self._model, budget.share(4 * spare)), 0, sorted(names)
+        cycles = 4 * spare if is_exposed else spare  # a cycle with evictions costs more
+        has_time = cycles >= _CYCLES_PER_RUN
+        runs, quiet, watched = Runs(self._model, budget.share(cycles)), 0, sorted(names)
         with contextlib.suppress(Exhausted):
             while has_time and quiet < _QUIET_RUNS:
-                if (known := len(outcomes.bad.keys() & watched)) and spare >= _CYCLES_PER_RUN // 2:
+                if (known := len(outcomes.bad.keys() & watched)) and is_exposed and spare >= _CYCLES_PER_RUN // 2:
                     runs.budget = budget
                 if unsettled := [name for name in watched if not outcomes.is_settled(name)]:
                     outcomes.follow(runs, runs.play(self._first_sampled(runs), Order.SHUFFLED), unsettled)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import gzip
 from dataclasses import replace
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -28,6 +30,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.status import Lifetime
+from reference.manifests import load
 
 CPU, POD = Resources(vcore=1000), Resources(vcore=1000, pods=1)
 QUEUES = QueueTree(Queue("root", children=(Queue("root.a"),), is_parent=True))
@@ -105,3 +108,11 @@ def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
             assert not any(map(state.has_started, names)), seed
         blocked += len(names)
     assert blocked
+
+
+def test_an_eviction_loop_that_only_some_orders_reach_is_found_among_many_gangs(tmp_path):
+    """The cluster is synthetic, and too large to explore. The typical orders of endings let both gangs start."""
+    packed = Path(__file__).parents[2] / "data" / "busy-volcano.json.gz"
+    (path := tmp_path / "c.json").write_bytes(gzip.decompress(packed.read_bytes()))
+    found = diagnose(load(path).cluster, "volcano", time_limit=300)
+    assert {each.gang for each in found if each.depends_on_order} >= {"team-01/pytorch-67", "team-06/pytorch-59"}
