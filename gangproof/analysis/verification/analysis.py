@@ -103,30 +103,31 @@ class Analysis:
     def _overdue_evictions(self, budget: Budget) -> Iterator[Caveat]:
         """Name the gangs that evict at once in the model, although the scheduler has had the time and has not."""
         cluster, delay = self.cluster, self.model.scheduler.eviction_delay
-        refused = (gang for gang in cluster.statuses if gang.message and gang.definition.created and cluster.taken_at)
+        refused = [gang for gang in cluster.statuses if gang.message and gang.definition.created and cluster.taken_at]
         ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
         if not ages or (self.rules and not self.rules.evicts()):
             return
         self.present(budget)
-        preemptors = sorted(ages.keys() & {each.preemptor for each in self.first_cycle.evictions})
-        for name in preemptors:
-            if ages[name] > (delay(cluster, cluster.gangs()[name].definition) or 60 * PATIENCE_MINUTES):
-                text = f"the evictions that would make room for {name} have not happened in {ages[name]} s"
-                yield from (Caveat(OVERDUE_EVICTION, text, each) for each in self._relying_on(name, budget))
+        old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
+        overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
+        for name in self._relying_on(overdue, old, budget) if overdue else ():
+            late = name if name in overdue else overdue[0]
+            text = f"the evictions that would make room for {late} have not happened in {ages[late]} s"
+            yield Caveat(OVERDUE_EVICTION, text, name)
 
-    def _relying_on(self, preemptor: str, budget: Budget) -> list[str]:
-        """Return the gangs whose answers may change if a gang does not evict."""
+    def _relying_on(self, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
+        """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""
         present, start = self.present(budget), self.start
-        starting = [n for n, gang in start.gangs.items() if gang.left and n != preemptor and present.has_started(n)]
+        others = [n for n, g in start.gangs.items() if g.left and n not in preemptors and present.has_started(n)]
         with contextlib.suppress(Exhausted):
-            if starting:
-                quiet = replace(start.gangs[preemptor], left=None, waiting={}, uncreated={})
-                without = Runs(self.model, budget).settle(start.with_gangs([quiet]).changed())
-                starting = [name for name in starting if not without.has_started(name)]
-            is_needed = starting or present.has_started(preemptor) or present.failed or self.suspects(budget).gangs
-            if not is_needed and not self.alone(preemptor, budget).evictions:
-                return []  # it starts once the victims have finished
-        return [preemptor, *starting]
+            if others:
+                waiting = (start.gangs[name] for name in old if name in start.gangs)
+                quiet = (replace(gang, left=None, waiting={}, uncreated={}) for gang in waiting)
+                without = Runs(self.model, budget).settle(start.with_gangs(quiet).changed())
+                others = [name for name in others if not without.has_started(name)]
+            if not (others or present.failed or self.suspects(budget).gangs):  # the rest starts when the victims end
+                return [name for name in preemptors if present.has_started(name) or self.alone(name, budget).evictions]
+        return [*preemptors, *others]
 
     def rules_for(self, cluster: Cluster) -> Rules:
         """Return the rules of the profile for a variant of the snapshot."""

@@ -113,10 +113,11 @@ def test_waiting_is_not_promised_to_a_gang_whose_eviction_of_a_service_is_overdu
     assert verify(load(path).cluster)[Question.NEVER_STARTS].verdict.name == "UNKNOWN"
 
 
-def test_the_room_of_an_overdue_eviction_is_promised_to_no_other_gang(tmp_path):
-    objects = [node(3), guaranteed(3), *service(3), *refused("h", "b"), *refused("other", "c")]
-    report = explain_pending(snapshot(tmp_path, objects, is_late=False))
-    assert [each.outlook.value for each in report.pending] == ["unknown", "unknown"]
+@pytest.mark.parametrize("preemptors", ["h", "hk"])
+def test_the_room_of_an_overdue_eviction_is_promised_to_no_other_gang(tmp_path, preemptors):
+    waiting = [pod for name in preemptors for pod in refused(name, "b")] + refused("other", "c")
+    report = explain_pending(snapshot(tmp_path, [node(3), guaranteed(3), *service(3), *waiting], is_late=False))
+    assert [each.outlook.value for each in report.pending] == ["unknown"] * len(waiting)
 
 
 def test_a_gang_of_two_roles_whose_placeholder_is_preempted_starts_later(tmp_path):
