@@ -10,10 +10,9 @@ from collections.abc import Sequence
 
 from reference.cluster import Node
 from reference.cluster.reasons import Reason, ReasonCode
-from reference.schedulers.yunikorn.current import releases, timers
+from reference.schedulers.yunikorn.current import cycle, releases, timers
 from reference.schedulers.yunikorn.current.allocate import place, recover
 from reference.schedulers.yunikorn.current.application import Application, Request
-from reference.schedulers.yunikorn.current.cycle import try_normal, try_placeholder, try_reserved
 from reference.schedulers.yunikorn.current.messages import (
     AcceptedApplication,
     AddApplication,
@@ -233,7 +232,7 @@ class Partition(PartitionState):
 
     def schedule(self) -> Result | None:
         """Run one cycle, and return its allocation or replacement, or None."""
-        result = try_reserved(self) or try_placeholder(self) or try_normal(self)
+        result = cycle.try_reserved(self) or cycle.try_placeholder(self) or cycle.try_normal(self)
         self.settle()
         return result
 
