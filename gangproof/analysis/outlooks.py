@@ -268,8 +268,9 @@ class Outlooks:
             if unsure := [n for n in analysis.waiting(self._budget) if self._support.against_start(n)]:
                 names = set(analysis.suspects(self._budget, unsure).gangs)
                 if searched := names.intersection(analysis.suspects(self._budget).gangs):  # in runs where those start
+                    staying = [name for name in unsure if self._support.may_stay_pending(name)]
                     parts = (part.gangs for part in analysis.parts(analysis.start))
-                    names -= searched.difference(*(own for own in parts if not own.isdisjoint(unsure)))
+                    names -= searched.difference(*(own for own in parts if not own.isdisjoint(staying)))
                 return dict.fromkeys(names, f"{listed(unsure)} may never start, and keep what it needs")
         return {}
 
@@ -318,15 +319,14 @@ class Outlooks:
         return self._model.timers(self._present)
 
     def _start_during_backoff(self, name: str) -> State | None:
-        """A controller that a ResourceQuota refuses backs off, so another gang may get its room or its share first."""
-        model, start = self._model, self._analysis.start
-        due = (g for g in start.gangs.values() if g.uncreated and model.scheduler.may_create(start, g))
-        rivals = [gang for gang in due if model.admission.quotas_of(gang.name)]
-        if not rivals or name in self._forecast.hopeless or start.gangs[name] in rivals:
+        """A controller that a ResourceQuota refuses backs off, so a gang may be enqueued and get that room first."""
+        model, start, quotas = self._model, self._analysis.start, set(self._model.admission.quotas_of(name))
+        if not quotas or name in self._forecast.hopeless or model.scheduler.may_create(start, start.gangs[name]):
             return None
-        unseen = {g.workload for g in rivals if not (g.waiting or g.status.holds_quota or start.pods_of(g.workload))}
-        late = start.with_gangs(replace(gang, uncreated={}) for gang in rivals)
-        states = self._runs.play(late.without_workloads(unseen - {start.gangs[name].workload}))
+        refused = (g for g in start.gangs.values() if g.uncreated and model.scheduler.may_create(start, g))
+        if not (rivals := [gang for gang in refused if quotas.intersection(model.admission.quotas_of(gang.name))]):
+            return None
+        states = self._runs.play(start.with_gangs(replace(gang, uncreated={}) for gang in rivals))
         return next((state for state in states if state.has_started(name)), None)
 
     def _rare_start(self, name: str) -> State | None:

@@ -114,6 +114,10 @@ class Support:
         caveats = (each for each in self._about(gang) if not (at_once and each.subject == EXPECTED_RIVAL))
         return next((each.text for each in caveats if self.may_block(each, gang)), "")
 
+    def may_stay_pending(self, gang: str) -> bool:
+        """Return whether something may block the gang without ending it. A terminated Job gives up what it holds."""
+        return any(each.subject != "refused pods" and self.may_block(each, gang) for each in self._about(gang))
+
     def may_block(self, caveat: Caveat, name: str) -> bool:
         """Return whether what a caveat describes could keep the gang from starting."""
         subject, gang = caveat.subject, self._gangs[name]

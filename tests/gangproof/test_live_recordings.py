@@ -16,11 +16,10 @@ AFTER_A_TIMEOUT = "yunikorn-7088"
 BEHIND_RESERVATIONS = "yunikorn-9009"
 BEHIND_A_LOOP = "volcano-9093"
 HAS_EVICTED = "yunikorn-12038"
-DURING_A_BACKOFF = "volcano-14038"
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED, DURING_A_BACKOFF)
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED)
 ]
 
 
@@ -58,12 +57,6 @@ def test_an_eviction_that_is_overdue_is_not_promised():
     (recording,) = (each for each in RECORDINGS if each["id"] == HAS_EVICTED)
     answer = score.ask("explain-pending", recording["snapshot"])
     assert {each["gang"]: each["outlook"] for each in answer["pending"]} == dict.fromkeys(recording["gangs"], "unknown")
-
-
-def test_a_gang_may_get_its_share_while_a_refused_job_of_another_namespace_backs_off():
-    (recording,) = (each for each in RECORDINGS if each["id"] == DURING_A_BACKOFF)
-    (gang,) = (name for name, real in recording["gangs"].items() if real == "starts-later")
-    assert score.diagnosis_of(score.ask("explain-pending", recording["snapshot"]), gang)["depends_on_order"]
 
 
 def run(real, **seen):

@@ -16,6 +16,7 @@ from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, NOT_SUBMITT
 from gangproof.analysis.verification.victims import crowding
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.dynamics import State
+from reference.dynamics.pods import is_held
 
 if TYPE_CHECKING:
     from gangproof.analysis.verification.analysis import Analysis
@@ -266,6 +267,9 @@ class Forecast:
             for other, order in itertools.product(others, _TYPICAL):
                 if unsettled := [n for n in names if n not in self.hopeless and not outcomes.is_settled(n)]:
                     outcomes.follow(runs, runs.play(other, order), unsettled)
+            if late := self._backing_off(state):
+                hopeful = [name for name in names if name not in self.hopeless]
+                outcomes.follow(runs, runs.play(state.with_absent(late)), hopeful)
         with contextlib.suppress(Exhausted):
             exposed = suspects.union(analysis.exposed(budget))
             starting = [name for name in names if name in exposed and name in outcomes.good]
@@ -280,6 +284,13 @@ class Forecast:
         for other in (*self._model.scheduler.alternatives(state, waiting), *self._after_teardown(runs, state)):
             late = [gang.name for gangs in other.absent.values() for gang in gangs]
             yield runs.submit(runs.settle(other), late) if late else other
+
+    def _backing_off(self, state: State) -> list[str]:
+        """Return the workloads all of whose pods a ResourceQuota has refused. Others may start before they retry."""
+        due = (gang for gang, *_ in self._model.controllers.due(state) if self._model.admission.quotas_of(gang.name))
+        unseen = {gang.name for gang in due if not (gang.waiting or gang.status.holds_quota or is_held(gang))}
+        names = {state.gangs[name].workload for name in unseen}
+        return sorted(n for n in names if not state.pods_of(n) and all(g.name in unseen for g in state.members[n][0]))
 
     def _after_teardown(self, runs: Runs, state: State) -> Iterator[State]:
         """A victim's controller may delete its other pods before the preemptor is bound, which then has more choice."""
