@@ -456,7 +456,7 @@ class Outlooks:
                 break
             state, fired = self._model.expire(state, timer), (*fired, timer.gang)
             others = (gang for gang in state.gangs.values() if gang.name != name and gang.lacks_pods)
-            quiet = state.with_gangs(replace(gang, left=None, waiting={}, uncreated={}) for gang in others)
+            quiet = state.with_gangs(gang.without_requests() for gang in others)
             if self._runs.settle(quiet).has_started(name):
                 return fired
         return ()
@@ -557,7 +557,7 @@ class Outlooks:
         together = start.without_workloads(start.members.keys() - staying - {gang.workload}).changed()
         # The rivals may get all their pods while the room of this one is still taken.
         own = together.gangs[name]
-        before = self._runs.settle(together.with_gangs([replace(own, left=None, waiting={}, uncreated={})]))
+        before = self._runs.settle(together.with_gangs([own.without_requests()]))
         if name in before.gangs and has_grown(self._runs.settle(before.with_gangs([own]).changed())):
             return grows
         why = f"{listed(rivals)}, which will not finish"

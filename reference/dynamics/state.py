@@ -66,6 +66,10 @@ class Gang:
         real = {pod.task_group for pod in self.pods if not pod.is_placeholder}
         return bool(real and real - launchers(replace(self.status, definition=self.definition)))
 
+    def without_requests(self) -> Gang:
+        """Return the gang as one that keeps its bound pods and asks for no more."""
+        return replace(self, left=None, waiting={}, uncreated={})
+
     def submitted_as(self, number: int) -> Gang:
         """Return the gang at another position in the order of submission."""
         status = replace(self.status, definition=replace(self.status.definition, submitted=number))

@@ -122,7 +122,7 @@ class Analysis:
         with contextlib.suppress(Exhausted):
             if others:
                 waiting = (start.gangs[name] for name in old if name in start.gangs)
-                quiet = (replace(gang, left=None, waiting={}, uncreated={}) for gang in waiting)
+                quiet = (gang.without_requests() for gang in waiting)
                 without = Runs(self.model, budget).settle(start.with_gangs(quiet).changed())
                 others = [name for name in others if not without.has_started(name)]
             if not (others or present.failed or self.suspects(budget).gangs):  # the rest starts when the victims end

@@ -300,7 +300,7 @@ class Runs:
         state = state.without_workloads({*state.members, *state.absent} - staying - {workload})
         state = state.without_pods({n for n, (own, pod) in state.others.items() if is_spare(pod) and own != workload})
         idle = (g for g in state.gangs.values() if g.workload != workload and (g.waiting or g.uncreated))
-        state = state.with_gangs(replace(gang, left=None, waiting={}, uncreated={}) for gang in idle)
+        state = state.with_gangs(gang.without_requests() for gang in idle)
         return state.without_pods({pod.name for pods in state.ending for pod in pods}).changed()
 
 
