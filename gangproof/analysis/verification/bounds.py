@@ -200,11 +200,12 @@ class Room:
         shapes = {shape for claim in claims for shape, _ in claim.asks}
         return len(shapes) > 1 or any(each.neighbours for each in shapes) or bool(self.short_of_quota(claims, claims))
 
-    def behind_reservations(self, claims: Sequence[Claim]) -> list[Claim]:
+    def behind_reservations(self, claims: Sequence[Claim], stuck: Collection[str] = ()) -> list[Claim]:
         """Return the claims that may find no node if each pod that a stuck claim lacks reserves one.
 
         A pod keeps its reservation if it lacks quota or a rule between pods stops it. Otherwise it lacks room there,
-        so it wastes fewer slots than it would take, and only on a node that has pods.
+        so it wastes fewer slots than it would take, and only on a node that has pods. The claims in ``stuck`` may wait
+        for other reasons.
         """
         # A reservation does not count among the applications of a user.
         ungated = {c: replace(c, quotas=tuple(q for q in c.quotas if not q.whose)) for c in claims}
@@ -214,7 +215,8 @@ class Room:
             shapes = {shape: None for each in claims for shape, _ in each.asks}
             rivals = [ungated[each] for each in claims]
             short = {n for shape in shapes for n in self._reserved_out(shape, shapes, rivals, no_quota)}
-            if len(kept := [each for each in claims if each.name in short or each.name in no_quota]) == len(claims):
+            names = {*short, *no_quota, *stuck}
+            if len(kept := [each for each in claims if each.name in names]) == len(claims):
                 return kept if short else []
             claims = kept
 

@@ -41,6 +41,8 @@ class Rules:
     """Whether it binds a gang's minimum all at once."""
     picks_victims_at_random = False
     evicts_outside_queues = False
+    has_local_evictions = False
+    """Whether an eviction affects only the gangs that share a node or a quota with the victim or the preemptor."""
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory

@@ -31,6 +31,8 @@ class Suspects:
     blocked: tuple[str, ...]
     holders: tuple[str, ...]
     """The workloads that may keep a part of their pods for ever."""
+    reserving: tuple[str, ...] = ()
+    """The workloads whose waiting pods may keep free nodes from others."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,13 +53,17 @@ class Proof(ABC):
     def suspects(self, blocked: Collection[str] = ()) -> Suspects:
         """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start."""
 
+    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
+        """Like ``suspects``, if no timeout passes."""
+        return self.suspects(blocked)
+
     @cached_property
     def exposed(self) -> tuple[str, ...]:
         """The gangs that may have to wait for the timeout of gangs that block each other's placeholders."""
         return ()
 
-    def can_grow(self, gang: str) -> bool:
-        """Return whether a gang that has started is sure to find room for another pod beside the services."""
+    def can_grow(self, gang: str, holders: Collection[str] = ()) -> bool:
+        """Return whether a started gang is sure to find room for another pod beside the services and ``holders``."""
         return False
 
 
@@ -84,11 +90,15 @@ class Counting(Proof):
         timed = {each.claim.name for each in self._all if each.has_timer}
         return self._fixed_point((), timed).gangs if timed else ()
 
-    def can_grow(self, gang: str) -> bool:
+    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
+        return self._fixed_point(blocked, set(self._now.left))
+
+    def can_grow(self, gang: str, holders: Collection[str] = ()) -> bool:
         app, workload = self._now.left[gang], self._state.gangs[gang].workload
         pods = [pod for pod in self._state.pods_of(workload) if pod.name not in self._fixed]
         claim = replace(self._room.claim(gang, lambda group: max(group.min_member, 1)), bound=pods)
-        short = self._rules.short_of_quota(self._room, [claim], []) | self._room.short_of_nodes([claim])
+        rivals = [each.holding for each in self._all if each.holding and each.workload in holders]
+        short = self._rules.short_of_quota(self._room, [claim], rivals) | self._room.short_of_nodes([claim], rivals)
         return not short and self._rules.is_regular(app)
 
     def _fixed_point(self, forced: Collection[str], lasting: set[str]) -> Suspects:
@@ -102,7 +112,7 @@ class Counting(Proof):
             blocked = rules.short_of_quota(room, claims, rivals) | set(forced)
             for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - blocked):
                 is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
-                if not (is_alone and self._starts_alone(name)):
+                if not (is_alone and name in self._repeatable and self._starts_alone(name)):
                     blocked.add(name)
             blocked |= (refused := self._refused(entries, blocked))
             names = blocked | rules.not_admitted([each.name for each in claims if each.name not in blocked], blocked)
@@ -119,6 +129,18 @@ class Counting(Proof):
                 holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
                 return Suspects(tuple(order), tuple(n for n in order if n in blocked), tuple(sorted(holders)))
             entries, holders = kept, remaining
+
+    @cached_property
+    def _repeatable(self) -> set[str]:
+        """The gangs for which one run beside the services stands for all. Others may have put pods elsewhere before."""
+        found = set()
+        for each in self._all:
+            shapes = {shape for shape, _ in each.claim.asks}
+            is_equal = len(shapes) == 1 and not any(s.neighbours and s.neighbours.has_required_rules for s in shapes)
+            is_free = is_equal and not self._now.left[each.claim.name].all_topology
+            if is_free or not (each.holding and (each.holding.asks or each.holding.held)):
+                found.add(each.claim.name)
+        return found
 
     def _may_stall(self, name: str) -> bool:
         """Return whether its late pods may never be created, although there is room for all its pods."""

@@ -20,6 +20,7 @@ class KubernetesRules(Rules):
     """kube-scheduler evicts single pods of a lower priority, unless their group has ``disruptionMode: all``."""
 
     evicts_outside_queues = True
+    has_local_evictions = True
 
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)

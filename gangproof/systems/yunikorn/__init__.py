@@ -6,6 +6,7 @@ PROFILE = Profile(
     "yunikorn",
     "yunikorn-current",
     rules="gangproof.systems.yunikorn.rules:YuniKornRules",
+    counting="gangproof.systems.yunikorn.counting:YuniKornCounting",
     remedies="gangproof.systems.yunikorn.remedies:YuniKornRemedies",
     arrivals="gangproof.systems.yunikorn.arrivals:YuniKornArrivals",
     scheduler="gangproof.systems.yunikorn.dynamics:YuniKornScheduler",

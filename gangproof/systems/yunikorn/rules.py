@@ -25,6 +25,7 @@ class YuniKornRules(Rules):
     """A pod within its queue's guarantee evicts pods of other queues that are above theirs."""
 
     is_atomic = False
+    has_local_evictions = True
 
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)

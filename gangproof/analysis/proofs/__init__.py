@@ -1,0 +1,1 @@
+"""Proofs that gangs start, and that no deadlock exists, in every order of events."""

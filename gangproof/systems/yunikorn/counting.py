@@ -1,0 +1,46 @@
+"""The proof by counting under YuniKorn, where a waiting pod can reserve a node."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from functools import cached_property
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.suspects import Counting, Suspects
+
+
+class YuniKornCounting(Counting):
+    """Also counts the nodes that are reserved for pods which cannot use them."""
+
+    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
+        forced, reserving = {*blocked, *self._outgrowing}, set[str]()
+        while True:
+            found = super().at_rest(forced)
+            reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
+            if reserving <= forced:
+                return replace(found, reserving=tuple(sorted({self._state.gangs[n].workload for n in reserving})))
+            forced |= reserving
+
+    @cached_property
+    def _outgrowing(self) -> set[str]:
+        """The gangs whose pods are larger than their placeholders, and may not find the difference."""
+        settings = self._now.cluster.settings.yunikorn
+        return {each.gang for each in settings.undersized} & self._rules.contended if settings else set()
+
+    @cached_property
+    def _asking(self) -> list[Claim]:
+        """The claims that may reserve nodes or wait for them. It is empty if no reservation can do harm."""
+        now = self._now
+        names = dict.fromkeys(n for n in now.left if n in now.waiting or n in now.coming if not self._rules.rejects(n))
+        return [*map(self._room.claim, names)] if self._may_reserve_in_vain(names) else []
+
+    def _may_reserve_in_vain(self, asking: Collection[str]) -> bool:
+        """Return whether a pod that finds no node may reserve one that another pod could use."""
+        room, now = Room(self._now, busy=True), self._now
+        claims = [room.claim(name) for name in now.left if name in asking or name not in now.waiting]
+        # Under a common maxapplications of 1, an application has no rival while it asks for nodes.
+        gates = {q for c in claims[:1] for q in c.quotas if q.applications == 1 and not q.whose} - room.overrun
+        are_apart = len({now.left[claim.name].counts_as for claim in claims}) == len(claims)
+        take_turns = are_apart and any(all(gate in claim.quotas for claim in claims) for gate in gates)
+        return room.may_idle(claims) and bool(room.short_of_nodes(claims, () if take_turns else claims))

@@ -1,0 +1,31 @@
+"""Builds a ``Prover`` from the model alone, without the search."""
+
+from __future__ import annotations
+
+import functools
+import pkgutil
+
+from gangproof.analysis.proofs.prover import Prover
+from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
+from gangproof.systems import PROFILES, scheduler_of
+from reference.cluster import Cluster
+from reference.cluster.features import reduce_with_caveats
+from reference.dynamics import Action, Event, Model
+
+
+def model_of(cluster: Cluster) -> Model:
+    return Model(cluster, scheduler_of(PROFILES[cluster.system].policy))
+
+
+def prover_of(cluster: Cluster) -> Prover:
+    profile, model = PROFILES[cluster.system], model_of(cluster)
+    reduced, _ = reduce_with_caveats(at_worst(model), model.scheduler.policy.supported(), profile.policy)
+
+    @functools.cache
+    def starts_alone(gang: str) -> bool:
+        state = model.initial
+        kept = {state.gangs[gang].workload, *(n for n in state.members if may_stay(model, n) and state.pods_of(n))}
+        alone = state.without_workloads(state.members.keys() - kept).changed()
+        return model.next_state(alone, Action(Event.CYCLE)).has_started(gang)
+
+    return Prover(model, pkgutil.resolve_name(profile.rules)(Inventory(reduced)), profile.counting, starts_alone)

@@ -1,0 +1,30 @@
+"""The proofs against exhaustive searches that share no code with them."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+from exhaustive_runs import DEADLOCK, START, violated
+from provers import prover_of
+from small_clusters import snapshot, with_spare_node
+
+from gangproof.analysis.verification.budget import Budget
+
+
+def proved(system: str, seed: int) -> set[str]:
+    """Return the verdicts that are proved for one cluster, after checking them."""
+    cluster = snapshot(system, Random(seed).choice, operators=seed % 3 == 2)
+    cluster = with_spare_node(cluster) if system == "yunikorn" and seed % 2 else cluster
+    prover, budget = prover_of(cluster), Budget(600, 0)
+    doubts = {START: prover.may_wait(budget, solve=cluster.gangs()), DEADLOCK: prover.may_deadlock(budget, solve=True)}
+    found = {question for question, names in doubts.items() if not names}
+    assert not found or found.isdisjoint(violated(cluster)[0]), seed
+    return found
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
+def test_no_run_violates_a_proved_verdict(system: str) -> None:
+    found = [proved(system, seed) for seed in range(25)]
+    assert {START, DEADLOCK} in found
+    assert {DEADLOCK} in found
