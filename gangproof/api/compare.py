@@ -71,7 +71,8 @@ def compare_policies(
     # Without --objective, priorities are either used or all equal.
     engines["the solver"] = supported_features(objectives or ("priority",))
     for who, known in engines.items():
-        cluster, dropped = reduce_with_caveats(cluster, known, who)
+        # A policy that cannot share devices takes whole ones, which is valid for the question and counts in its gap.
+        cluster, dropped = reduce_with_caveats(cluster, known | {Feature.DEVICES}, who)
         caveats += dropped
     runs: dict[str, PolicyRun] = {}
 

@@ -10,6 +10,7 @@ import enum
 from collections.abc import Iterator
 from dataclasses import replace
 
+from reference.cluster.cards import device_resources, rounded_up, with_whole_cards
 from reference.cluster.cluster import Cluster
 from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.gang import Application, TaskGroup
@@ -119,9 +120,10 @@ def refuse(cluster: Cluster, known: frozenset[Feature], who: str) -> None:
 def reduce_to(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[str, ...]]:
     """Return ``cluster`` without the rules that are not in ``known``, and a note on each.
 
-    Topology, reservations, user limits, node types, devices and rules between pods are dropped. The other features make
-    the gang stricter, so that a placement of the result is valid for the original. An elastic group keeps its minimum,
-    a composite keeps its first sufficient children, and a gang's own minimum raises the minima of its first groups.
+    Topology, reservations, user limits, node types and rules between pods are dropped. The other features make the gang
+    stricter, so that a placement of the result is valid for the original. An elastic group keeps its minimum, a
+    composite keeps its first sufficient children, a gang's own minimum raises the minima of its first groups, and a
+    share of a device becomes a whole device.
     """
     lost = _lost(features(cluster), known)
     return _without(cluster, lost), tuple(_note(feature, who) for feature in Feature if feature in lost)
@@ -154,8 +156,18 @@ def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
             nodes = tuple(replace(node, node_type="") if node.node_type else node for node in cluster.nodes)
             cluster = replace(cluster, nodes=nodes, node_types=())
         if Feature.DEVICES in lost:
-            cluster = replace(cluster, nodes=tuple(replace(n, devices=()) if n.devices else n for n in cluster.nodes))
+            cluster = _without_shares(cluster)
     return cluster
+
+
+def _without_shares(cluster: Cluster) -> Cluster:
+    names = device_resources(cluster.nodes)
+    return replace(
+        cluster,
+        nodes=tuple(replace(node, devices=()) if node.devices else node for node in cluster.nodes),
+        applications=tuple(with_whole_cards(app, names) for app in cluster.applications),
+        running=tuple(replace(pod, resources=rounded_up(pod.resources, names)) for pod in cluster.running),
+    )
 
 
 def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -> tuple[Cluster, tuple[Caveat, ...]]:
@@ -206,7 +218,7 @@ _CONSEQUENCES = {
     Feature.RESERVED: "other queues may use them",
     Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
     Feature.NODE_TYPES: "only existing nodes are used",
-    Feature.DEVICES: "a fractional request may span the devices of a node",
+    Feature.DEVICES: "a pod that asks for a share gets a whole device",
     Feature.POD_AFFINITY: "pods may be placed beside any others",
     Feature.SPREAD: "pods may be placed unevenly",
     Feature.FLAVORS: "the flavors are added up, and only bound pods use quota",

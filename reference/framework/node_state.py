@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Hashable, Mapping
 from typing import Final, Self
 
 from reference.cluster import MEMORY, PODS, VCORE, Cluster, Node, Resources
+from reference.cluster.cards import cards_of, short_of_cards
 
 DEFAULT_CPU: Final = 100
 DEFAULT_MEMORY: Final = 200 * 2**20
@@ -31,21 +32,34 @@ def short_of(request: Mapping[str, int], free: Mapping[str, int]) -> str | None:
 class NodeState:
     """The free resources of a node. It starts with ``Node.occupied`` taken, which covers the foreign pods.
 
-    ``cpu`` and ``memory`` are the sums of the ``non_zero`` requests.
+    ``cpu`` and ``memory`` are the sums of the ``non_zero`` requests. ``cards`` has those of ``Node.devices``.
     """
 
-    __slots__ = ("_key", "allocatable", "cpu", "free", "memory", "node")
+    __slots__ = ("_key", "allocatable", "cards", "cpu", "free", "memory", "node")
 
     def __init__(self, node: Node) -> None:
         self.node = node
         self.allocatable: dict[str, int] = dict(node.capacity.items())
         self.free: dict[str, int] = dict(node.available.items())
         self.cpu, self.memory = node.occupied.amount(VCORE), node.occupied.amount(MEMORY)
+        self.cards = cards_of(node)
         self._key: str | None = None
 
-    def change(self, request: Resources, count: int = 1) -> None:
-        """Add ``count`` pods with this request (``pods`` included), or remove them if it is negative."""
+    def short_of(self, request: Mapping[str, int]) -> str | None:
+        """Return the first resource of ``request`` that does not fit on the node or on its cards, or None."""
+        short = short_of(request, self.free)
+        return short_of_cards(request, self.cards) if self.cards and short is None else short
+
+    def change(self, request: Resources, count: int = 1, pod: Hashable = None) -> None:
+        """Add ``count`` pods with this request (``pods`` included), or remove them if it is negative.
+
+        ``pod`` identifies the pod, so that it frees the card that it took.
+        """
         self._key = None
+        if self.cards:
+            for name, cards in self.cards.items():
+                for _ in range(abs(count)):
+                    (cards.add if count > 0 else cards.remove)(request.amount(name), pod)
         free = self.free
         cpu, memory = DEFAULT_CPU, DEFAULT_MEMORY
         for name, amount in request.items():
@@ -73,7 +87,8 @@ class NodeState:
     def key(self) -> str:
         """Equal for nodes that no resource filter or score tells apart. A string, because its hash is cached."""
         if self._key is None:
-            self._key = sys.intern(repr((self.allocatable, self.cpu, self.memory, self.free)))
+            cards = [(name, own.free()) for name, own in self.cards.items()] if self.cards else None
+            self._key = sys.intern(repr((self.allocatable, self.cpu, self.memory, self.free, cards)))
         return self._key
 
     def copy(self) -> Self:
@@ -81,6 +96,7 @@ class NodeState:
         other = object.__new__(type(self))  # copy.copy takes five times as long
         other.node, other.allocatable, other.free = self.node, self.allocatable, dict(self.free)
         other.cpu, other.memory, other._key = self.cpu, self.memory, self._key
+        other.cards = self.cards and {name: own.copy() for name, own in self.cards.items()}
         return other
 
 
@@ -88,7 +104,7 @@ def node_states(cluster: Cluster) -> dict[str, NodeState]:
     """Return the state of every node with all bound pods counted."""
     states = {node.name: NodeState(node) for node in cluster.nodes}
     for pod in cluster.running:
-        states[pod.node].change(pod.resources)
+        states[pod.node].change(pod.resources, 1, pod.name)
     for pod in cluster.foreign:
         if pod.node in states:
             states[pod.node].itemise(pod.resources)

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
+import bisect
 import functools
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-MAX_STEPS = 20_000
-"""The step budget of one search."""
-
-MAX_SHARES = 400
-"""The most shares to search over. Each is a level of recursion."""
+from reference.cluster.cards import GaveUp, assign
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,45 +25,23 @@ class Devices:
         assert taken is not None, "overcommitted devices are not offered"
         return [self.size - load for load in taken]
 
+    def plus(self, amount: int, pods: int) -> Devices:
+        """Return the devices with ``pods`` more pods that each ask for ``amount``."""
+        whole, share = divmod(amount, self.size)
+        return Devices(self.count - whole * pods, self.size, (*self.held, *(share,) * pods) if share else self.held)
 
-class GaveUp(Exception):
-    """The search exceeded ``MAX_STEPS`` or ``MAX_SHARES``."""
+    def hold(self) -> bool:
+        """Return whether some arrangement holds the shares."""
+        return self.count >= 0 and loads(self.held, self.count, self.size) is not None
+
+    def room(self, amount: int, most: int) -> int:
+        """Return how many of ``most`` pods fit that each ask for ``amount``."""
+        return bisect.bisect_left(range(1, most + 1), True, key=lambda pods: not self.plus(amount, pods).hold())
 
 
 def arrange(shares: Sequence[int], devices: int, size: int) -> list[int] | None:
     """Return a device for each share, or None if they do not fit. Raises GaveUp."""
-    if len(shares) > MAX_SHARES:
-        raise GaveUp
-    order = sorted(range(len(shares)), key=lambda i: -shares[i])
-    free, at = [size] * devices, [0] * len(shares)
-    left = [0] * (len(shares) + 1)
-    for i in range(len(shares) - 1, -1, -1):
-        left[i] = left[i + 1] + shares[order[i]]
-    steps = 0
-
-    def put(i: int) -> bool:
-        nonlocal steps
-        steps += 1
-        if steps > MAX_STEPS:
-            raise GaveUp
-        if i == len(order):
-            return True
-        share = shares[order[i]]
-        if sum(f for f in free if f >= shares[order[-1]]) < left[i]:
-            return False
-        tried: set[int] = set()
-        # best fit first
-        for d in sorted(range(devices), key=lambda d: free[d]):
-            if free[d] >= share and free[d] not in tried:
-                tried.add(free[d])
-                free[d] -= share
-                at[order[i]] = d
-                if put(i + 1):
-                    return True
-                free[d] += share
-        return False
-
-    return at if put(0) else None
+    return assign(shares, [size] * devices)
 
 
 @functools.lru_cache(1 << 14)

@@ -12,7 +12,8 @@ from collections.abc import Iterator, Sequence
 import numpy as np
 import numpy.typing as npt
 
-from solver_placement.classes.arrange import Devices, GaveUp
+from reference.cluster.cards import GaveUp
+from solver_placement.classes.arrange import Devices
 from solver_placement.classes.problem import NodeClass, Pattern, Problem
 
 Amounts = npt.NDArray[np.int64]

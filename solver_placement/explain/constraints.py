@@ -13,6 +13,7 @@ from dataclasses import dataclass, field
 
 from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.amounts import resource_name, show
+from reference.cluster.cards import device_resources, has_shares
 from reference.cluster.edits import stays
 from reference.cluster.node import taint_text
 from reference.cluster.topology import TopologyConstraint
@@ -329,6 +330,8 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
             f"(largest pod {show(name, least)}); "
             f"{show(name, sum(room))} free, at most {show(name, max(room))} on one node"
         )
+        if name in device_resources(cluster.nodes) and has_shares(cluster):
+            text += "; a share must fit on one device"
         relax = f"add nodes with {resource_name(name, cluster.system)}, or use larger ones"
         if name != PODS and 0 < max(node.capacity.amount(name) for node in cluster.nodes) < least:
             relax = f"add nodes with at least {show(name, least)} {resource_name(name, cluster.system)} each"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
@@ -21,6 +22,7 @@ from reference.cluster import (
     Taint,
     TaskGroup,
 )
+from reference.cluster.node import DEVICE
 from reference.cluster.topology import TopologyConstraint
 
 Edit = Callable[[Cluster], Cluster]
@@ -196,11 +198,14 @@ def roomy(app: Application, resource: str) -> Edit:
         held: dict[str, int] = {}
         for pod in cluster.running:
             held[pod.node] = held.get(pod.node, 0) + pod.resources.amount(resource)
+        pods = Counter(pod.node for pod in cluster.running)
 
         def change(node: Node) -> Node:
             if resource == PODS and PODS not in node.capacity:
                 return node
             enough = node.occupied.amount(resource) + held.get(node.name, 0) + most
+            if resource in node.devices:  # a device for every share
+                enough = (enough // DEVICE + pods[node.name] + sum(g.max_pods for g in app.task_groups)) * DEVICE
             if node.capacity.amount(resource) >= enough:
                 return node
             return replace(node, capacity=raised(node.capacity, enough))

@@ -40,7 +40,7 @@ from solver_placement.reservations import with_reservations
 
 SUPPORTED_FEATURES = frozenset(
     {Feature.TOPOLOGY, Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE, Feature.RESERVED}
-    | {Feature.POD_AFFINITY, Feature.SPREAD, Feature.FLAVORS}
+    | {Feature.POD_AFFINITY, Feature.SPREAD, Feature.FLAVORS, Feature.DEVICES}
     | {Feature.PREFERRED_TOPOLOGY, Feature.PRIORITY, Feature.SHARES}
 )
 """Includes the soft features, which never block a gang."""

@@ -8,7 +8,7 @@ tried one by one.
 from __future__ import annotations
 
 import enum
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
@@ -16,6 +16,7 @@ import numpy.typing as npt
 
 from reference.cluster import Application
 from reference.cluster.placement import FlavorAssignment
+from solver_placement.classes.arrange import Devices
 from solver_placement.classes.neighbours import Apart, Even, Numbers, Together
 from solver_placement.effort import Effort
 from solver_placement.explain.ground import Mask, Near, Question
@@ -140,7 +141,15 @@ def fits_per_node(question: Question) -> Counts:
     for g, request in enumerate(question.requests):
         asked = request > 0
         room[g] = (question.free[:, asked] // request[asked]).min(axis=1) if len(question.free) else 0
+        _limit_by_devices(room[g], request, question.devices, question.app.task_groups[g].max_pods)
     return np.where(question.admits, room, 0)
+
+
+def _limit_by_devices(room: Counts, request: Counts, devices: Mapping[int, Mapping[int, Devices]], pods: int) -> None:
+    """Lower each node's ``room`` for a group of ``pods`` pods to what its devices hold."""
+    for n, own in devices.items():
+        for r in (r for r in own if request[r] and room[n]):
+            room[n] = own[r].room(int(request[r]), min(int(room[n]), pods))
 
 
 def _possible_domains(question: Question, fixed: Counts) -> list[list[int]] | None:
@@ -185,20 +194,23 @@ def _short(question: Question, need: Counts, admits: Mask) -> bool:
 def first_fit(question: Question) -> Counts | None:
     """Place each group's minimum on the fullest nodes, most constrained group first. Return None on failure."""
     fits = fits_per_node(question)
-    free = question.free.copy()
+    free, devices = question.free.copy(), dict(question.devices)
     counts = np.zeros_like(fits)
     for g in np.argsort(fits.sum(axis=1), kind="stable").tolist():
         request, left = question.requests[g], question.app.task_groups[g].min_member
         asked = request > 0
         room = np.where(question.admits[g], (free[:, asked] // request[asked]).min(axis=1), 0)
+        _limit_by_devices(room, request, devices, left)
         while left:
             able = np.flatnonzero((room > 0) & allowed(question.rules, g, counts))
             if not len(able):
                 return None
-            n = able[room[able].argmin()]
+            n = int(able[room[able].argmin()])
             take = 1 if any(g in rule.carriers for rule in question.rules) else min(left, int(room[n]))
             counts[g, n] += take
             free[n] -= take * request
+            if n in devices:
+                devices[n] = {r: own.plus(int(request[r]), take) for r, own in devices[n].items()}
             room[n] -= take
             left -= take
     return counts

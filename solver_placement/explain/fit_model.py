@@ -18,6 +18,7 @@ from solver_placement.effort import Effort
 from solver_placement.engine import Outcome, run
 from solver_placement.explain.ground import Question
 from solver_placement.explain.neighbours import levels
+from solver_placement.formulations.cpsat import add_devices
 from solver_placement.formulations.neighbour_rows import add_rules
 
 LinearExpr = cp_model.LinearExpr
@@ -87,14 +88,15 @@ def _members(model: cp_model.CpModel, app: Application) -> list[cp_model.IntVar]
 def _useful_nodes(question: Question) -> list[int]:
     """Return the nodes that admit a pod, keeping no more identical ones than the gang has pods."""
     most = sum(group.max_pods for group in question.app.task_groups)
-    seen: dict[tuple[bytes, ...], int] = {}
+    seen: dict[tuple[object, ...], int] = {}
     kept: list[int] = []
     tables = [near.domain for near in question.near] + [each.domain for r in question.rules for each in levels(r)]
     for n in range(question.free.shape[0]):
         if not question.admits[:, n].any():
             continue
         domains = np.array([domain[n] for domain in tables], np.int64)
-        signature = (question.free[n].tobytes(), question.admits[:, n].tobytes(), domains.tobytes())
+        devices = question.devices.get(n, {}).items()
+        signature = (question.free[n].tobytes(), question.admits[:, n].tobytes(), domains.tobytes(), *devices)
         seen[signature] = seen.get(signature, 0) + 1
         if seen[signature] <= most:
             kept.append(n)
@@ -107,6 +109,9 @@ def _capacities(
     units = [math.gcd(*column) or 1 for column in question.requests.T.tolist()]
     for n in nodes:
         here = [g for g in range(len(question.requests)) if (g, n) in cells]
+        for r, devices in question.devices.get(n, {}).items() if here else ():
+            pods = [(cells[g, n], int(question.requests[g, r]), question.app.task_groups[g].max_pods) for g in here]
+            add_devices(model, devices, pods)
         if len(here) < 2:
             continue  # the variable's upper bound is enough
         for r, unit in enumerate(units):

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 import numpy as np
 import numpy.typing as npt
 
 from reference.cluster import PODS, Application, Cluster, Queue, TaskGroup
-from reference.cluster.node import CORDON, taint_text
+from reference.cluster.cards import has_shares
+from reference.cluster.node import CORDON, DEVICE, taint_text
+from solver_placement.classes.arrange import Devices
 from solver_placement.classes.neighbours import Apart, Rule, Together
 from solver_placement.classes.problem import ProblemTooLarge
 from solver_placement.explain import edits
@@ -45,7 +47,7 @@ class Question:
 
     ``free`` is indexed by node and resource, and capped at the gang's total request. ``admits`` is indexed by group and
     node. ``ask[r]`` is the amount of resource r that the queues allow, and ``applications`` whether they allow another
-    application. ``rules`` are the inter-pod rules.
+    application. ``rules`` are the inter-pod rules. ``devices`` has, by node and resource, those on which shares count.
     """
 
     app: Application
@@ -56,6 +58,7 @@ class Question:
     ask: Amounts
     applications: bool
     rules: Sequence[Rule]
+    devices: Mapping[int, Mapping[int, Devices]] = field(default_factory=dict)
 
 
 class Ground:
@@ -77,6 +80,10 @@ class Ground:
         unlimited = [PODS not in node.capacity for node in nodes]
         if PODS in self.resources:
             self._available[unlimited, self.resources.index(PODS)] = LARGEST_AMOUNT
+        self._shares: dict[tuple[int, int], list[tuple[int, int]]] = {}
+        """By node and resource, the running shares, each after the number of its constraint."""
+        for n, node in enumerate(nodes) if has_shares(cluster) else ():
+            self._shares |= {(n, r): [] for r, name in enumerate(self.resources) if name in node.devices}
         self._held = self._running()
         self._forbidden = [self._forbids(each) for each in constraints]
         self._near = self._topologies()
@@ -98,9 +105,11 @@ class Ground:
         place = {node.name: n for n, node in enumerate(self.cluster.nodes)}
         held = {i: [[0] * len(self.resources) for _ in place] for i in numbers.values()}
         for pod in self.cluster.running:
-            row = held[numbers[owner(pod)]][place[pod.node]]
+            i, n = numbers[owner(pod)], place[pod.node]
             for r, name in enumerate(self.resources):
-                row[r] += pod.resources.amount(name)
+                held[i][n][r] += pod.resources.amount(name)
+                if (n, r) in self._shares and (share := pod.resources.amount(name) % DEVICE):
+                    self._shares[n, r].append((i, share))
         return {i: self._table(rows) for i, rows in held.items()}
 
     def _forbids(self, constraint: Constraint) -> Mask | None:
@@ -153,6 +162,7 @@ class Ground:
         for i, held in self._held.items():
             if i not in lifted:
                 free -= held
+        devices = self._devices(free, lifted)
         np.clip(free, 0, self.most, out=free)
         for i in lifted:
             if self.constraints[i].kind is Kind.NODE_CAPACITY:
@@ -179,7 +189,19 @@ class Ground:
         settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected or rule in begun]
         for g in range(len(admits)):
             admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
-        return Question(self.app, self.requests, free, admits, near, ask, applications, rules)
+        return Question(self.app, self.requests, free, admits, near, ask, applications, rules, devices)
+
+    def _devices(self, free: Amounts, lifted: frozenset[int]) -> dict[int, dict[int, Devices]]:
+        """Return the devices that are not held whole, but no more than the gang could use."""
+        unlimited = {c.what for i in lifted if (c := self.constraints[i]).kind is Kind.NODE_CAPACITY}
+        pods, found = sum(group.max_pods for group in self.app.task_groups), dict[int, dict[int, Devices]]()
+        for (n, r), shares in self._shares.items():
+            if self.resources[r] not in unlimited:
+                held = tuple(sorted(share for i, share in shares if i not in lifted))
+                count = min((int(free[n, r]) + sum(held)) // DEVICE, len(held) + pods + int(self.most[r]) // DEVICE)
+                own = Devices(count, DEVICE, held)
+                found.setdefault(n, {})[r] = own if own.hold() else Devices(0, DEVICE)
+        return found
 
     def _rules(self, lifted: frozenset[int]) -> Sequence[Rule]:
         if not any(c.kind in ON_NEIGHBOURS and i not in lifted for i, c in enumerate(self.constraints)):

@@ -9,6 +9,7 @@ from typing import Protocol
 
 from ortools.sat.python import cp_model
 
+from solver_placement.classes.arrange import Devices
 from solver_placement.classes.devices import device_rows
 from solver_placement.classes.problem import Packing, Problem, packing_of
 from solver_placement.engine import set_hint
@@ -106,26 +107,9 @@ class NodeModel:
             if sum(n * node.fits[t] for t, n in row.items()) > most:
                 self.model.add(LinearExpr.weighted_sum([here[t] for t in row], list(row.values())) <= most)
         for r, devices in enumerate(node.devices):
-            if devices is None:
-                continue
-            asked = {t: a for t in here if (a := self.problem.pods[t].request[r])}
-            shares: list[tuple[cp_model.LinearExprT, int, int]] = [
-                *((here[t], a, node.fits[t]) for t, a in asked.items() if a < devices.size),
-                *((n, a, n) for a, n in Counter(devices.held).items()),
-            ]
-            whole = [here[t] * (a // devices.size) for t, a in asked.items() if a >= devices.size]
-            flags = [self.model.new_bool_var("") for _ in range(devices.count)]
-            loads: list[list[cp_model.LinearExprT]] = [[] for _ in flags]
-            for count, a, most in shares:
-                each = [self.model.new_int_var(0, min(most, devices.size // a), "") for _ in flags]
-                self.model.add(LinearExpr.sum(each) == count)
-                for load, k in zip(loads, each, strict=True):
-                    load.append(k * a)
-            for load, flag in zip(loads, flags, strict=True):
-                self.model.add(LinearExpr.sum(load) <= devices.size * flag)
-            for one, two in pairwise(flags):
-                self.model.add_implication(two, one)
-            self.model.add(LinearExpr.sum(whole) + LinearExpr.sum(flags) <= devices.count)
+            if devices is not None:
+                pods = [(count, self.problem.pods[t].request[r], node.fits[t]) for t, count in here.items()]
+                add_devices(self.model, devices, pods)
 
     def weight(self) -> cp_model.LinearExprT:
         """Return the weight of the admitted gangs."""
@@ -177,3 +161,24 @@ class NodeModel:
         for c, here in zip(self.slots, pods, strict=True):
             slots[c].append(here)
         return self.problem.trim(packing_of(gangs, slots))
+
+
+def add_devices(model: cp_model.CpModel, devices: Devices, pods: Sequence[tuple[cp_model.IntVar, int, int]]) -> None:
+    """Require that the pods fit on ``devices``. Each entry has a pod count, the request, and the count's maximum."""
+    shares: list[tuple[cp_model.LinearExprT, int, int]] = [
+        *(each for each in pods if 0 < each[1] < devices.size),
+        *((n, a, n) for a, n in Counter(devices.held).items()),
+    ]
+    whole = [count * (a // devices.size) for count, a, _ in pods if a >= devices.size]
+    flags = [model.new_bool_var("") for _ in range(devices.count)]
+    loads: list[list[cp_model.LinearExprT]] = [[] for _ in flags]
+    for count, a, most in shares:
+        each = [model.new_int_var(0, min(most, devices.size // a), "") for _ in flags]
+        model.add(LinearExpr.sum(each) == count)
+        for load, k in zip(loads, each, strict=True):
+            load.append(k * a)
+    for load, flag in zip(loads, flags, strict=True):
+        model.add(LinearExpr.sum(load) <= devices.size * flag)
+    for one, two in pairwise(flags):
+        model.add_implication(two, one)
+    model.add(LinearExpr.sum(whole) + LinearExpr.sum(flags) <= devices.count)

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 import numpy as np
 from ortools.sat.python import cp_model
 
-from solver_placement.classes.arrange import GaveUp
+from reference.cluster.cards import GaveUp
 from solver_placement.classes.neighbours import Numbers
 from solver_placement.classes.problem import NodeClass, Packing, Pattern, Problem, packing_of
 from solver_placement.engine import set_hint

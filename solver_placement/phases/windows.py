@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 
 import numpy as np
 
-from solver_placement.classes.arrange import GaveUp
+from reference.cluster.cards import GaveUp
 from solver_placement.classes.devices import surely_arranged
 from solver_placement.classes.movers import NO_QUEUE
 from solver_placement.classes.problem import Packing, Pattern, pattern_of

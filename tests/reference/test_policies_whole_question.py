@@ -141,6 +141,14 @@ def spread_over_zones() -> Cluster:
     return Cluster(nodes, QUEUE, (replace(gang("a", "root.a", 3), task_groups=(group,)),))
 
 
+def halves_of_cards() -> Cluster:
+    """Four halves fill two cards. Rounded up, only two of them fit."""
+    (group,) = gang("a", "root.a", 1).task_groups
+    half = (replace(group, min_resource=Resources({"gpu": 500})),)
+    apps = tuple(replace(gang(name, "root.a", 1), task_groups=half) for name in "abcd")
+    return Cluster((Node("n", Resources({"gpu": 2000}), devices=("gpu",)),), QUEUE, apps)
+
+
 SHOWN: dict[Feature, Callable[[], Cluster]] = {
     Feature.TOPOLOGY: in_one_rack,
     Feature.PREFERRED_TOPOLOGY: near_each_other,
@@ -149,6 +157,7 @@ SHOWN: dict[Feature, Callable[[], Cluster]] = {
     Feature.COMPOSITE: one_of_two_groups,
     Feature.POD_AFFINITY: apart_from_each_other,
     Feature.SPREAD: spread_over_zones,
+    Feature.DEVICES: halves_of_cards,
     Feature.PRIORITY: the_later_is_dearer,
     Feature.USER_LIMITS: one_gang_for_each_user,
     Feature.SHARES: one_queue_weighs_three,

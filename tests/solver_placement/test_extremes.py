@@ -13,10 +13,11 @@ import pytest
 from test_dives import inputs
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
+from reference.cluster.cards import GaveUp
 from reference.validate import validate
 from reference.validate.gangs import shares_fit
 from solver_placement import METHODS, solve
-from solver_placement.classes.arrange import GaveUp, _by_completion, arrange
+from solver_placement.classes.arrange import _by_completion, arrange
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.effort import Effort
 from solver_placement.engine import Outcome, run

@@ -49,6 +49,7 @@ SUPPORTED_FEATURES: Final = frozenset(
         Feature.MIN_MEMBERS,
         Feature.COMPOSITE,
         Feature.PRIORITY,
+        Feature.DEVICES,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
     }

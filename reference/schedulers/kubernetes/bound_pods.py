@@ -93,7 +93,7 @@ class Tables:
         for name in [name for name in cache.pods if name not in found]:
             cache.remove(name)
         for pod, count in difference(self._summed, summed):
-            cache.infos[pod.node].change(pod.resources, count)
+            cache.infos[pod.node].change(pod.resources, count, pod.name)
             cache.changed_nodes.add(pod.node)
         self._summed = summed
         return found

@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import PODS, Reason, ReasonCode
 from reference.cluster.amounts import resource_name
-from reference.framework.node_state import short_of
 from reference.framework.reasons import node_count
 from reference.framework.scores import (
     intolerable_taints,
@@ -49,7 +48,7 @@ class Filters:
 
     def why_not(self, info: NodeInfo) -> str | None:
         """Return the first filter that rejects the node, or None."""
-        lacking = short_of(self.pod.spec.demand, info.free)
+        lacking = info.short_of(self.pod.spec.demand)
         rule = info.node.why_not(self.pod.spec.constraints) or (lacking and f"insufficient {lacking}")
         return rule or (self.around.why_not(info.node) if self.around else None)
 
@@ -124,7 +123,10 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
             left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
     around = Filters(snapshot, pod).around if left else None
     for info in left:
-        counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
+        if info.cards and (name := info.short_of(spec.demand)):
+            counts[f"no card has enough {resource_name(name)}"] += 1
+        else:
+            counts[(around.why_not(info.node) if around else None) or "reserved for a nominated pod"] += 1
     details: dict[str, int | str] = {"nodes": len(nodes)}
     for resource, free in sorted(lacking.items(), key=lambda item: (len(item[1]), item[0])):
         counts[f"insufficient {resource_name(resource)}"] = len(free)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Self
 
 from reference.cluster import Node
-from reference.framework.node_state import NodeState, short_of
+from reference.framework.node_state import NodeState
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 
 
@@ -22,16 +22,16 @@ class NodeInfo(NodeState):
     def add(self, pod: Pod) -> None:
         """Put ``pod`` on the node."""
         self.pods[pod.name] = pod
-        self.change(pod.spec.resources)
+        self.change(pod.spec.resources, 1, pod.name)
 
     def remove(self, pod: Pod) -> None:
         """Take ``pod`` off the node."""
         del self.pods[pod.name]
-        self.change(pod.spec.resources, -1)
+        self.change(pod.spec.resources, -1, pod.name)
 
     def has_room(self, spec: PodSpec) -> bool:
         """Run the NodeResourcesFit filter."""
-        return short_of(spec.demand, self.free) is None
+        return self.short_of(spec.demand) is None
 
     def copy(self) -> Self:
         """Return a copy that changes independently."""

@@ -13,7 +13,6 @@ from dataclasses import dataclass
 
 from reference.cluster import Constraints, Node, Reason
 from reference.framework.neighbourhood import Neighbourhood
-from reference.framework.node_state import short_of
 from reference.framework.scores import intolerable_taints, node_affinity_weight
 from reference.schedulers.kubernetes.api import Pod, PodSpec
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
@@ -250,7 +249,7 @@ class Snapshot:
         known = {} if self._journal else self._roomy
         if (found := known.get(key)) is None:
             infos = map(self.infos.__getitem__, self.sifted(spec.constraints)[0])
-            found = known[key] = [info for info in infos if short_of(spec.demand, info.free) is None]
+            found = known[key] = [info for info in infos if info.has_room(spec)]
         return found
 
     def buckets(self, spec: PodSpec) -> list[tuple[int, int] | None]:

@@ -30,6 +30,7 @@ SUPPORTED_FEATURES: Final = frozenset(
         Feature.SHARES,
         Feature.POD_AFFINITY,
         Feature.SPREAD,
+        Feature.DEVICES,
     }
 )
 """The cluster features that every edition supports."""

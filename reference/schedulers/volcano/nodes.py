@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import PODS, InterPodConstraints, Node, RunningPod
+from reference.cluster.cards import Cards, short_of_cards
 from reference.framework.neighbourhood import Neighbourhood
 from reference.framework.node_state import NodeState, short_of
 from reference.schedulers.volcano.amounts import Amounts, change
@@ -25,8 +26,8 @@ class NodeInfo:
     """
 
     __slots__ = (
-        "_amounts", "_around", "_differences", "_future", "allocatable", "idle", "name", "node", "pipelined",
-        "releasing", "state", "tasks",
+        "_amounts", "_around", "_differences", "_future", "_leaving", "allocatable", "idle", "name", "node",
+        "pipelined", "releasing", "state", "tasks",
     )  # fmt: skip
 
     def __init__(self, node: Node, around: Neighbourhood) -> None:
@@ -39,6 +40,8 @@ class NodeInfo:
         self.pipelined: Amounts = {}
         self.tasks: dict[str, Task] = {}
         self._differences: dict[str, int] = {}
+        self._leaving: list[RunningPod] = []
+        """The terminating pods of no job."""
         self._amounts = ""
         self._future: Amounts | None = None
 
@@ -47,14 +50,16 @@ class NodeInfo:
         """Equal for nodes that no resource filter or score tells apart."""
         if not self.releasing and not self.pipelined:
             return self.state.key
-        self._amounts = self._amounts or f"{self.state.key}{self.releasing}{self.pipelined}{self.scored().key}"
+        if not self._amounts:
+            cards = [own.free() for own in self.future_cards().values()]
+            self._amounts = f"{self.state.key}{self.releasing}{self.pipelined}{self.scored().key}{cards}"
         return self._amounts
 
     def scored(self) -> NodeState:
         """Return the node as the Kubernetes score plugins see it."""
         state = self.state.copy() if self._differences else self.state
         for name, sign in self._differences.items():
-            state.change(self.tasks[name].resreq, sign)
+            state.change(self.tasks[name].resreq, sign, name)
         return state
 
     def add(self, task: Task, *, is_victim: bool = False) -> None:
@@ -71,8 +76,9 @@ class NodeInfo:
         if is_counted:
             self.state.itemise(pod.resources)
         else:
-            self.state.change(pod.resources)
+            self.state.change(pod.resources, 1, pod.name)
         if pod.is_terminating:
+            self._leaving += [] if is_counted else [pod]
             _count(self.releasing, pod.resources, 1)
 
     def remove(self, task: Task) -> None:
@@ -92,17 +98,33 @@ class NodeInfo:
                 future.pop(PODS, None)
         return future
 
+    def future_cards(self, victims: Sequence[Task] = ()) -> Mapping[str, Cards]:
+        """Return the cards at the time of ``future``, and without ``victims``."""
+        if not (self.state.cards and (self.releasing or self.pipelined or victims)):
+            return self.state.cards
+        gone = (*victims, *(task for task in self.tasks.values() if task.status is TaskStatus.RELEASING))
+        requests = {pod.name: pod.resources for pod in self._leaving} | {task.name: task.resreq for task in gone}
+        found = {name: own.copy() for name, own in self.state.cards.items()}
+        for name, own in found.items():
+            for pod, request in requests.items():
+                own.remove(request.amount(name), pod)
+            for task in self.tasks.values():
+                if task.status is TaskStatus.PIPELINED:
+                    own.add(task.resreq.amount(name), task.name)
+        return found
+
     def future_idle(self, name: str) -> int:
         """Return one resource of ``future``."""
         return self.idle.get(name, 0) + self.releasing.get(name, 0) - self.pipelined.get(name, 0)
 
     def fits(self, resreq: Mapping[str, int]) -> bool:
         """Return whether the request fits now."""
-        return short_of(resreq, self.idle) is None
+        return self.state.short_of(resreq) is None
 
     def short_of(self, resreq: Mapping[str, int]) -> str | None:
         """Return the first resource that does not fit in ``future``, or None."""
-        return short_of(resreq, self.future())
+        short = short_of(resreq, self.future())
+        return short_of_cards(resreq, self.future_cards()) if self.state.cards and short is None else short
 
     def _change(self, task: Task, sign: int, is_victim: bool) -> None:
         status, self._amounts, self._future = task.status, "", None
@@ -114,7 +136,7 @@ class NodeInfo:
             return
         if status is TaskStatus.RELEASING:
             _count(self.releasing, task.resreq, sign)
-        self.state.change(task.resreq, sign)
+        self.state.change(task.resreq, sign, task.name)
 
 
 def _count(amounts: Amounts, by: Mapping[str, int], sign: int) -> None:

@@ -20,7 +20,7 @@ from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.reasons import why_pending, why_rejected, why_timed_out
 from reference.schedulers.yunikorn.state import ApplicationState, TrackedApplication
 
-SUPPORTED_FEATURES = frozenset({Feature.POD_AFFINITY, Feature.SPREAD})
+SUPPORTED_FEATURES = frozenset({Feature.POD_AFFINITY, Feature.SPREAD, Feature.DEVICES})
 """The supported cluster features."""
 
 

@@ -6,7 +6,8 @@ is forgotten with all its asks and pods, in any state.
 
 from __future__ import annotations
 
-from reference.cluster import Application, Cluster, Node
+from reference.cluster import Application, Cluster, Node, RunningPod
+from reference.cluster.cards import occupied_by
 from reference.schedulers.yunikorn.core import Core
 from reference.schedulers.yunikorn.events import Record
 from reference.schedulers.yunikorn.options import Options
@@ -21,8 +22,9 @@ class ChangingCore(Core):
         super().__init__(Cluster((), cluster.queues, ()), options)
         self.cluster = cluster
         self.queues = Queues(Cluster((), cluster.queues, (), cluster.running))
-        free = cluster.free_by_node()
-        self._start = {node.name: (node, free[node.name]) for node in cluster.nodes}
+        self._start = {node.name: (node, list[RunningPod]()) for node in cluster.nodes}
+        for pod in cluster.running:
+            self._start[pod.node][1].append(pod)
         self._there: dict[str, Node] = {}
 
     def know(self, application: Application) -> None:
@@ -31,8 +33,8 @@ class ChangingCore(Core):
 
     def add_node(self, node: Node) -> None:
         """Add a node. One of the initial cluster comes with its running pods."""
-        first, free = self._start.get(node.name, (None, None))
-        self.nodes.add(node, free if first is node and free is not None else node.available)
+        first, pods = self._start.get(node.name, (None, []))
+        self.nodes.add(occupied_by(node, pods) if first is node else node)
         self.queues.resize(node.capacity, 1)
         self._there[node.name] = node
         self.epoch += 1

@@ -12,7 +12,7 @@ import functools
 import heapq
 import itertools
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
@@ -87,7 +87,7 @@ class Nodes:
             self._enter(node)
         self._closed_at_start = frozenset(self.cordoned)
         for pod in running:
-            self._states[self.index[pod.node]].change(pod.resources)
+            self._states[self.index[pod.node]].change(pod.resources, 1, pod.name)
             self.around.change(pod.node, pod.neighbours, 1, pod.is_terminating)
         self._scores = [self._score(i) for i in range(len(self.nodes))]
         self._sorted = sorted(self._scores)
@@ -107,7 +107,7 @@ class Nodes:
 
     def occupy(self, pod: RunningPod, count: int) -> None:
         """Add (1) or remove (-1) a pod that stays for a whole run. Call it before any search."""
-        self._states[i := self.index[pod.node]].change(pod.resources, count)
+        self._states[i := self.index[pod.node]].change(pod.resources, count, pod.name)
         self._unsorted.add(i)
         self.around.change(pod.node, pod.neighbours, count, pod.is_terminating)
 
@@ -162,7 +162,7 @@ class Nodes:
     def fits(self, node: str, resources: Resources, constraints: Constraints) -> bool:
         """Return whether ``node`` admits the pod and has room for it."""
         i = self.index[node]
-        return self._admits(constraints)[i] and short_of(resources, self._free[i]) is None
+        return self._admits(constraints)[i] and self._states[i].short_of(resources) is None
 
     def suits(self, node: str, constraints: Constraints, neighbours: InterPodConstraints) -> bool:
         """Return whether the rules between pods allow the pod on ``node``."""
@@ -192,7 +192,7 @@ class Nodes:
             return looked is not None
         allowed = self._admits(constraints)
         for i in set(self._given[looked:]) - self._reserved:
-            if allowed[i] and short_of(resources, self._free[i]) is None:
+            if allowed[i] and self._states[i].short_of(resources) is None:
                 del self._no_room[pod]
                 return False
         self._no_room[pod] = len(self._given)
@@ -204,7 +204,7 @@ class Nodes:
         self._sort()
         for _, _, name, i in self._sorted:
             if allowed[i] and (scarce not in (free := frees[i]) or free[scarce] >= needed) and i not in self._reserved:
-                if short := short_of(request, free):
+                if short := self._states[i].short_of(request):
                     scarce, needed = short, request[short]
                 else:
                     yield name
@@ -300,10 +300,12 @@ class Nodes:
         self._allowed, self._siftings = {}, {}
         self._large_enough, self._admitting, self._usable = {}, {}, {}
 
-    def take(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> bool:
+    def take(
+        self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE, pod: Hashable = None
+    ) -> bool:
         """Add a pod to ``node``. Return True if that may satisfy the affinity or spread of a pod that failed."""
         i = self.index[node]
-        self._states[i].change(resources)
+        self._states[i].change(resources, 1, pod)
         self._touch(i)
         self._unsorted.add(i)
         self.around.change(node, neighbours, 1)
@@ -313,12 +315,14 @@ class Nodes:
         self._awaited -= met
         return bool(met)
 
-    def give(self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE) -> None:
+    def give(
+        self, node: str, resources: Resources, neighbours: InterPodConstraints = ALONE, pod: Hashable = None
+    ) -> None:
         """Remove a pod from ``node``, unless the node is gone."""
         i = self.index.get(node)
         if i is None:
             return
-        self._states[i].change(resources, -1)
+        self._states[i].change(resources, -1, pod)
         self._touch(i)
         self._unsorted.add(i)
         self._given.append(i)
@@ -343,7 +347,7 @@ class Nodes:
         reason = self.nodes[i].why_not(constraints)
         if reason is not None:
             return reason
-        short = short_of(resources, self._free[i])
+        short = self._states[i].short_of(resources)
         return None if short is None else f"not enough {short}"
 
     def why_none(
@@ -370,6 +374,8 @@ class Nodes:
             for i in usable:
                 if name := short_of(request, free := self._free[i]):
                     short.setdefault(name, []).append(free.get(name, 0))
+                elif self._states[i].cards and (name := self._states[i].short_of(request)):
+                    refused[f"no card has enough {resource_name(name, self.system)}"] += 1
                 else:
                     roomy.append(self.nodes[i])
             for name, amounts in short.items():

@@ -101,7 +101,7 @@ class PartitionState:
     def _hold(self, app: TrackedApplication, pod: Allocation) -> None:
         """Add ``pod`` to its application, node and queues."""
         (app.placeholders if pod.placeholder else app.reals)[pod.key] = pod
-        if self.nodes.take(pod.node, pod.resources, pod.neighbours):
+        if self.nodes.take(pod.node, pod.resources, pod.neighbours, pod.key):
             self.epoch += 1
         self.queues.take(app.leaf, pod.resources)
         if not app.counted:
@@ -121,7 +121,7 @@ class PartitionState:
         del (app.placeholders if pod.placeholder else app.reals)[pod.key]
         if pod.placeholder:
             self.times_released[pod.key] += 1
-        self.nodes.give(pod.node, pod.resources, pod.neighbours)
+        self.nodes.give(pod.node, pod.resources, pod.neighbours, pod.key)
         self.queues.give(app.leaf, pod.resources)
         self.epoch += 1
 

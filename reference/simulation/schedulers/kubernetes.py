@@ -43,7 +43,7 @@ class KubernetesScheduler:
     """An ``OnlineScheduler`` with the quotas of the cluster's queues. ``options`` are the fields of ``Options``."""
 
     name = "kubernetes"
-    knows = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.PRIORITY})
+    knows = frozenset({Feature.TOPOLOGY, Feature.ELASTIC, Feature.PRIORITY, Feature.DEVICES})
 
     def __init__(self, cluster: Cluster, **options: object) -> None:
         chosen = Options.of((cluster.settings.kubernetes or KubernetesSettings()).profile, options)

@@ -4,23 +4,25 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from reference.cluster import Cluster, Node, QueueTree, Resources
+from reference.cluster import Cluster, Node, QueueTree, Resources, RunningPod
 from reference.cluster import Queue as ClusterQueue
+from reference.cluster.cards import occupied_by
 
 
 class OwnNodes:
     """Keeps the cluster's running pods on its initial nodes, even after a removal."""
 
     def __init__(self, cluster: Cluster) -> None:
-        free = cluster.free_by_node()
         self._start = {node.name: node for node in cluster.nodes}
-        self._held = {node.name: node.available - free[node.name] for node in cluster.nodes}
+        self._pods: dict[str, list[RunningPod]] = {}
+        for pod in cluster.running:
+            self._pods.setdefault(pod.node, []).append(pod)
 
     def with_pods(self, node: Node) -> Node:
         """Return an initial node with its running pods as ``occupied``, and any other node unchanged."""
         if self._start.get(node.name) is not node:
             return node
-        return replace(node, occupied=node.occupied + self._held[node.name])
+        return occupied_by(node, self._pods.get(node.name, ()))
 
 
 def left_by_pods(cluster: Cluster) -> QueueTree:

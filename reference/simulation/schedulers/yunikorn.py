@@ -14,6 +14,7 @@ from dataclasses import replace
 from typing import Any
 
 from reference.cluster import Application, Cluster, Node
+from reference.cluster.features import Feature
 from reference.schedulers.yunikorn import ApplicationState, Event, EventName, Options, Outcome, Record
 from reference.schedulers.yunikorn.changing import ChangingCore
 from reference.schedulers.yunikorn.reasons import why_timed_out
@@ -28,6 +29,7 @@ class YuniKornScheduler:
     """``options`` as for ``reference.schedulers.yunikorn.Options``, ``strict`` False by default."""
 
     name = "yunikorn"
+    knows = frozenset({Feature.DEVICES})
 
     def __init__(self, cluster: Cluster, *, release_ms: int = 0, waiting_ms: int = 30_000, **options: object) -> None:
         self.core = ChangingCore(cluster, Options.of(cluster, options))

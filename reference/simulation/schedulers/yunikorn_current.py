@@ -19,7 +19,7 @@ class CurrentYuniKornScheduler:
     """An ``OnlineScheduler`` with the cluster's queues. Releasing a placeholder takes ``release_ms``."""
 
     name = NAME
-    knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS})
+    knows = frozenset({Feature.PRIORITY, Feature.USER_LIMITS, Feature.DEVICES})
 
     def __init__(self, cluster: Cluster, *, release_ms: int = 0, node_order: str = "") -> None:
         settings, order = cluster.settings.yunikorn or YuniKornSettings(), node_order or cluster.node_sort_policy

@@ -380,4 +380,4 @@ def test_no_time_is_unknown_and_not_an_answer() -> None:
 
 
 def test_of_all_rules_node_types_and_devices_are_not_known() -> None:
-    assert RULES - SUPPORTED_FEATURES == {Feature.NODE_TYPES, Feature.DEVICES, Feature.USER_LIMITS}
+    assert RULES - SUPPORTED_FEATURES == {Feature.NODE_TYPES, Feature.USER_LIMITS}

@@ -6,6 +6,7 @@ from collections.abc import Callable, Hashable, Iterable, Sequence
 from dataclasses import replace
 
 from reference.cluster import ANYWHERE, PODS, InterPodConstraints
+from reference.cluster.cards import short_of_cards
 from reference.framework.neighbourhood import Filter
 from reference.framework.node_state import short_of
 from reference.schedulers.volcano.amounts import change
@@ -61,7 +62,7 @@ def would_fit(task: Task, node: NodeInfo, victims: Sequence[Task]) -> bool:
         change(room, victim.resreq)
     if PODS not in node.idle:
         room.pop(PODS, None)
-    return short_of(task.resreq, room) is None
+    return not (short_of(task.resreq, room) or short_of_cards(task.resreq, node.future_cards(victims)))
 
 
 def own_filter(session: Session, pod: InterPodConstraints) -> Filter:

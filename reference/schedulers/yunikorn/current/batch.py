@@ -21,7 +21,7 @@ from reference.schedulers.yunikorn.options import NodeOrder, Options
 
 NAME: Final = "yunikorn-current"
 SUPPORTED_FEATURES: Final = frozenset(
-    {Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC}
+    {Feature.POD_AFFINITY, Feature.SPREAD, Feature.PRIORITY, Feature.USER_LIMITS, Feature.ELASTIC, Feature.DEVICES}
 )
 """The supported cluster features."""
 

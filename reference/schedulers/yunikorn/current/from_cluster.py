@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
-from dataclasses import fields, replace
+from dataclasses import fields
 from functools import cached_property
 
 from reference.cluster import NOTHING, PODS, Cluster, Node, Queue, Resources, RunningPod, total
+from reference.cluster.cards import occupied_by
 from reference.cluster.edits import difference
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, QueueProperties, YuniKornSettings
 from reference.schedulers.yunikorn.current.application import Application
@@ -85,7 +86,7 @@ class ClusterPartition(Partition):
         pods = self._away.pop(node.name, []) if self._first.get(node.name) is node else []
         held = total(pod.resources for pod in pods) if pods else NOTHING
         self._held_away -= held
-        added = super().add_node(replace(node, occupied=node.occupied + held) if pods else node)
+        added = super().add_node(occupied_by(node, pods))
         for pod in (*pods, *self._foreign.get(node.name, ())) if added and self._first.get(node.name) is node else ():
             self.nodes.around.change(node.name, pod.neighbours, 1, pod.is_terminating)
         return added

@@ -267,14 +267,14 @@ class PartitionState:
         self.until_pods_change.clear()
         request.node = node
         self.on_node[node][request.id] = request
-        if self.nodes.take(node, request.resources, request.neighbours):
+        if self.nodes.take(node, request.resources, request.neighbours, request.id):
             self.epoch += 1
 
     def take_off(self, request: Request) -> None:
         """Take ``request`` off its node, if both are still there."""
         self.until_pods_change.clear()
         if self.on_node.get(request.node, {}).pop(request.id, None) is not None:
-            self.nodes.give(request.node, request.resources, request.neighbours)
+            self.nodes.give(request.node, request.resources, request.neighbours, request.id)
             self.epoch += 1
 
     def add_usage(self, app: Application, resources: Resources) -> None:
@@ -343,7 +343,8 @@ class PartitionState:
 
     def swap(self, placeholder: Request, real: Request) -> None:
         """Replace ``placeholder`` with ``real`` on its node."""
-        if placeholder.resources == real.resources and placeholder.neighbours == real.neighbours:
+        is_same = placeholder.resources == real.resources and placeholder.neighbours == real.neighbours
+        if is_same and not self.nodes.around.nodes[real.node].devices:  # cards know their pods by name
             here = self.on_node[real.node]
             del here[placeholder.id]
             here[real.id] = real
