@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import replace
 
-from reference.cluster import Caveat, Cluster, Resources
+from reference.cluster import Caveat, Cluster, Effect, Resources
 from reference.cluster.flavors import Flavors
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import PodSetAssignment
@@ -43,7 +43,12 @@ def reservation_caveats(cluster: Cluster, released: Collection[str] = ()) -> Ite
     waiting = {app.name for app in cluster.applications}
     for each in cluster.settings.kueue.workloads if cluster.settings.kueue else ():
         if each.name in released:
-            yield Caveat("preemption", "the optimum keeps no room on nodes for this victim to restart", each.name)
+            yield Caveat(
+                "preemption",
+                "the optimum keeps no room on nodes for this victim to restart",
+                each.name,
+                effects=Effect.ASSUMES,
+            )
         elif each.name in waiting and any(pod_set.domains for pod_set in each.admission):
             yield Caveat(
                 "topologyAssignment", "the optimum may place its pods outside its topologyAssignment", each.name

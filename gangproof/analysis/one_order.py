@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, Reason, ReasonCode, total
+from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
 from reference.dynamics import Model, Scheduler, State
 from reference.dynamics.model import DEADLINE
 from reference.errors import sample
@@ -57,7 +57,7 @@ def failing_starts(model: Model, state: State, admitted: Collection[str]) -> Ite
     for timer in model.timers(state):
         if timer.name == DEADLINE and timer.gang in admitted:
             text = f"{timer.gang} starts, but fails at its deadline unless its other pods start too ({timer.seconds} s)"
-            yield Caveat(POD_LOSS, text, timer.gang)
+            yield Caveat(POD_LOSS, text, timer.gang, effects=Effect.NONE)
 
 
 def pending_timeouts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> Iterator[Caveat]:

@@ -24,7 +24,7 @@ from gangproof.analysis.verification.progress import condition, holders
 from gangproof.analysis.verification.runs import MAX_EXPLORED_GANGS, TOO_LARGE, Order, Runs, cause_of
 from gangproof.analysis.verification.stranded import after_bound_pods
 from gangproof.systems import stand_in_caveats
-from reference.cluster import Assignment, Caveat, GangStyle, Placement, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, Effect, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
@@ -104,7 +104,12 @@ class Outlooks:
         owners = analysis.cluster.owners()
         pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
         doomed = (
-            Caveat(POD_LOSS, f"{name} starts, but is evicted soon after, and its controller then gives it up", name)
+            Caveat(
+                POD_LOSS,
+                f"{name} starts, but is evicted soon after, and its controller then gives it up",
+                name,
+                effects=Effect.NONE,
+            )
             for name in sorted(admitted - present.gangs.keys())
         )
         placement = self._placement(admitted)

@@ -1,7 +1,7 @@
 """Decides whether the model supports an answer about a gang. Every command asks here.
 
-Whatever is not modelled arrives as a caveat. By default a caveat may block the gang that it names, or every gang if it
-names none, and then no reassuring answer is supported. The tables below list the caveats that are known to do less.
+Whatever is not modelled arrives as a caveat. Its effects say which answers it puts in doubt, for the gang that it
+names, or for every gang if it names none.
 """
 
 from __future__ import annotations
@@ -10,8 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
-from reference.cluster.features import Feature
+from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.node import NODE_LOSS
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
@@ -24,52 +23,8 @@ EXPECTED_RIVAL: Final = "expected rival"
 EXPECTED_PREEMPTOR: Final = "expected preemptor"
 OVERDUE_EVICTION: Final = "overdue eviction"
 
-_HARMLESS: Final = frozenset({
-    # These change only the order of gangs, or the choice of nodes or victims.
-    "affinity", "minimum", "minResource", "percentage-nodes-to-find", "percentageOfNodesToScore", "role minimum",
-    "victims", "spec.podManagementPolicy", "spec.initializer", "vcore in minResource",
-    *(f"plugin {name}" for name in (
-        "rescheduling", "task-topology", "LoadVariationRiskBalancing", "LowRiskOverCommitment",
-        "NodeResourcesAllocatable", "Peaks", "PodState", "QOSSort", "SySched",
-        "TargetLoadPacking", "TopologicalSort",
-    )),
-    "release victims",
-    # These describe something that the model has.
-    "container status", "spec.policies", "spec.runPolicy.cleanPodPolicy", "spec.shutdownAfterJobFinishes", "PodGroup",
-    "pod-group label", "spec.scheduling", "pod template", "--policy", "--system", "preemption loop", "pod loss",
-    "all pods", "spec.concurrencyPolicy", "lost nodes",
-    # EXPECTED_RIVAL names the gangs that this may block.
-    "expected pods",
-    # These can only add room, or concern gangs that run.
-    "node autoscaler", "plugin predicates", "tolerationSeconds", "foreign preemptor", "unenforced maximum",
-    "release admits", EXPECTED_PREEMPTOR,
-})  # fmt: skip
-_MODELLED_BY_CONTROLLER: Final = frozenset({
-    "elastic job", "job minimum", "launcher command", "spec.elasticPolicy", "spec.launcherCreationPolicy",
-    "spec.replicatedJobs.dependsOn", "spec.startupPolicy.startupPolicyOrder", "spec.tasks.dependsOn",
-})  # fmt: skip
-"""Harmless for a gang that has a ``Controller``. Older files have only the caveat."""
-_ASSUMED: Final = frozenset({
-    "CapacityScheduling", "cluster-info dump", "Coscheduling", "duplicate object", "ExtendedResourceToleration", "kind",
-    "KubeSchedulerConfiguration", "kueue-manager-config", "missing pods", "Namespace", "other schedulers", "preemption",
-    "profiles", "Queue", "queues.yaml", "replicas", "REST dump", "scheduler", "sidecar injection", "skipped files",
-    "status", "submitacl", "unreadable object", "usergroupresolver", "v1alpha1", "volcano-scheduler.conf",
-    "release", "yunikorn.apache.org/username", *(feature.value for feature in Feature),
-})  # fmt: skip
-"""The input lacks something, and the usual default stands in. The answer holds for that default."""
-_ASSUMED_KINDS: Final = ("PriorityClass ", "WorkloadPriorityClass ", "Topology ", "volcano.sh/oversubscription-")
-_STALE: Final = frozenset({"namespace.quota"})
-"""The scheduler may have an older value. That shows if it leaves a gang pending which fits the new one."""
-_EVICTING: Final = (
-    "action ", "lost pods", "foreign preemptor", "preemption.delay", "quotapreemptionenabled", "tolerationSeconds",
-    EXPECTED_PREEMPTOR,
-)  # fmt: skip
-_PROTECTING: Final = ("plugin cdp", "plugin PreemptionToleration")
-"""These can save a pod from eviction, so they matter only to a gang that may evict one."""
-_FILTERING: Final = ("plugin deviceshare", "plugin resourcequota", "plugin sla")
-"""These can keep a gang waiting, but choose no victims."""
-_FREEING: Final = ("eviction outcome", "preemption.delay", "quota-only resource", OVERDUE_EVICTION)
-"""With these, a gang may end that holds its room for ever in the model."""
+_BLOCKING: Final = Effect.BLOCKS | Effect.BLOCKS_LATER | Effect.TERMINATES
+_DEFAULTED: Final = Effect.ASSUMES | Effect.HIDES_USAGE
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
@@ -107,34 +62,41 @@ class Support:
 
     def is_waiting(self, gang: str) -> bool:
         """Return whether a gang has pods that need a node, or only placeholders."""
-        return gang in self._waiting or any(each.subject == "spec.completions" for each in self._caveats.get(gang, ()))
+        return gang in self._waiting or any(Effect.ADDS_PODS in each.effects for each in self._caveats.get(gang, ()))
 
     def against_start(self, gang: str, *, at_once: bool = False) -> str:
         """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
-        caveats = (each for each in self._about(gang) if not (at_once and each.subject == EXPECTED_RIVAL))
-        return next((each.text for each in caveats if self.may_block(each, gang)), "")
+        ignored = Effect.BLOCKS_LATER if at_once else Effect.NONE
+        return next((each.text for each in self._about(gang) if self._blocks(each.effects & ~ignored, gang)), "")
 
     def may_stay_pending(self, gang: str) -> bool:
         """Return whether something may block the gang without ending it. A terminated Job gives up what it holds."""
-        return any(each.subject != "refused pods" and self.may_block(each, gang) for each in self._about(gang))
+        return any(self._blocks(each.effects & ~Effect.TERMINATES, gang) for each in self._about(gang))
 
     def may_block(self, caveat: Caveat, name: str) -> bool:
         """Return whether what a caveat describes could keep the gang from starting."""
-        subject, gang = caveat.subject, self._gangs[name]
-        if subject in _HARMLESS or subject in _STALE or _is_assumed(caveat):
-            return False
-        if subject in _MODELLED_BY_CONTROLLER:
-            return gang.controller is None
-        if subject == "plugin deviceshare":
-            return any(key.startswith(_SHARED_DEVICES) for g in gang.definition.task_groups for key in g.min_resource)
-        if subject in _PROTECTING:
-            return any(self._may_be_victim(pod, gang) for pod in (*self._cluster.running, *self._cluster.foreign))
-        if subject == "plugin sla":
-            return len(self._waiting) > 1  # an overdue gang is enqueued past the limits, and may reserve nodes
-        if subject == "plugin resourcequota":
-            return not gang.holds_quota
-        yunikorn = self._cluster.settings.yunikorn
-        return not (subject == "ResourceQuota" and yunikorn and name in yunikorn.without_placeholders)
+        return self._blocks(caveat.effects, name)
+
+    def _blocks(self, effects: Effect, name: str) -> bool:
+        return any(self._blocks_by(effect, self._gangs[name]) for effect in effects)
+
+    def _blocks_by(self, effect: Effect, gang: GangStatus) -> bool:
+        match effect:
+            case Effect.BLOCKS_WITHOUT_CONTROLLER:
+                return gang.controller is None
+            case Effect.BLOCKS_SHARED_DEVICES:
+                groups = gang.definition.task_groups
+                return any(key.startswith(_SHARED_DEVICES) for group in groups for key in group.min_resource)
+            case Effect.PROTECTS_VICTIMS:
+                return any(self._may_be_victim(pod, gang) for pod in (*self._cluster.running, *self._cluster.foreign))
+            case Effect.SKIPS_ADMISSION:
+                return len(self._waiting) > 1
+            case Effect.BLOCKS_ADMISSION:
+                return not gang.holds_quota
+            case Effect.BLOCKS_PLACEHOLDERS:
+                yunikorn = self._cluster.settings.yunikorn
+                return not (yunikorn and gang.name in yunikorn.without_placeholders)
+        return effect in _BLOCKING
 
     def _may_be_victim(self, pod: RunningPod, gang: GangStatus) -> bool:
         app, volcano = gang.definition, self._cluster.settings.volcano
@@ -167,9 +129,8 @@ class Support:
         ):
             return f"{name} fits in the model, but the cluster has left it pending for {minutes} minutes{report}"
         for each in self._about(name):
-            if each.subject in _STALE or (
-                gang.message and _is_assumed(each) and (each.gang or each.subject in _HIDING)
-            ):
+            explains_refusal = each.effects & (_DEFAULTED if each.gang else Effect.HIDES_USAGE)
+            if Effect.STALE in each.effects or (gang.message and explains_refusal):
                 return f"{name} fits in the model, but the cluster has left it pending{report} ({each.text})"
         return ""
 
@@ -192,14 +153,14 @@ class Support:
             if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
                 return f"its pods are created only after those of {other}, which is on hold: {hold}"
         for each in (each for own in self._caveats.values() for each in own):
-            may_not_evict = each.subject in ("release blocks", OVERDUE_EVICTION) and reason.code is ReasonCode.PREEMPTED
-            if may_not_evict or (each.subject in _FREEING and (each.gang == name or not is_hopeless)):
+            may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
+            if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
                 return each.text
         for each in self._about(name):
-            is_unfiltered = each.subject == "plugin predicates" and reason.code is ReasonCode.NO_NODE_FITS
-            may_pass = each.subject == "plugin sla" and reason.code in _NOT_ENQUEUED
-            is_misplaced = each.subject == "volume reservation" and not is_hopeless
-            if is_unfiltered or may_pass or is_misplaced or each.subject == "release admits":
+            is_unfiltered = Effect.SKIPS_FILTERS in each.effects and reason.code is ReasonCode.NO_NODE_FITS
+            may_pass = Effect.SKIPS_ADMISSION in each.effects and reason.code in _NOT_ENQUEUED
+            is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
+            if is_unfiltered or may_pass or is_misplaced or Effect.ADMITS in each.effects:
                 return each.text
         selectors = [
             t.selector for group in self._gangs[name].definition.task_groups for t in group.neighbours.affinity
@@ -217,11 +178,12 @@ class Support:
 
     def about_evictions(self) -> Iterator[str]:
         """Yield why we cannot say that every gang keeps its minimum."""
-        yield from (each.text for own in self._caveats.values() for each in own if each.subject.startswith(_EVICTING))
+        yield from (each.text for own in self._caveats.values() for each in own if Effect.EVICTS in each.effects)
         volcano = self._cluster.settings.volcano
         has_gangs = any(each.definition.is_gang and each.minimum > 1 for each in self._gangs.values())
         if has_gangs and self._waiting and (volcano is None or {"preempt", "reclaim"} & {*volcano.actions}):
-            yield from (f"{each.text}, and may choose victims" for each in self._about("") if _is_unknown_plugin(each))
+            choosing = (each for each in self._about("") if Effect.CHOOSES_VICTIMS in each.effects)
+            yield from (f"{each.text}, and may choose victims" for each in choosing)
         # Pods tolerate an unreachable node for five minutes by default.
         nodes = self._cluster.nodes
         lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
@@ -236,23 +198,11 @@ class Support:
 
     def about_quotas(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""
-        return (each.text for each in self._caveats.get("", ()) if each.subject == "unenforced maximum")
-
-
-_HIDING: Final = frozenset({"REST dump", "missing pods", "sidecar injection", "unreadable object"})
+        return (each.text for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
 
 
 def _are_jobs_of_one_set(*gangs: GangStatus) -> bool:
     return len({each.controller and each.controller.job_set for each in gangs}) == 1
-
-
-def _is_unknown_plugin(caveat: Caveat) -> bool:
-    is_known = caveat.subject in (*_HARMLESS, *_PROTECTING, *_FILTERING)
-    return caveat.subject.startswith("plugin ") and not is_known
-
-
-def _is_assumed(caveat: Caveat) -> bool:
-    return caveat.subject in _ASSUMED or caveat.subject.startswith(_ASSUMED_KINDS)
 
 
 def exceeds_limit(hold: Reason) -> bool:

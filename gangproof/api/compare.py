@@ -12,7 +12,7 @@ from gangproof.api.inputs import Input, policy_name, reading
 from gangproof.api.place import objectives_of
 from gangproof.files import make_directory
 from gangproof.systems import default_policy, run_scheduler
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
 from reference.framework import Policy as PolicyRecord
@@ -67,7 +67,7 @@ def compare_policies(
     summing = [name for name, known in engines.items() if Feature.FLAVORS not in known]
     if 0 < len(summing) < len(engines) and needs_flavors(cluster):
         text = f"beside {summing[0]}, kueue runs on summed quotas and does not predict Kueue: compare it alone"
-        caveats.append(Caveat("--policy", text))
+        caveats.append(Caveat("--policy", text, effects=Effect.NONE))
     # Without --objective, priorities are either used or all equal.
     engines["the solver"] = supported_features(objectives or ("priority",))
     for who, known in engines.items():

@@ -11,7 +11,7 @@ from gangproof.api.inputs import is_ray_input
 from gangproof.linting import Finding, cluster_findings, ray_findings
 from gangproof.systems import release_of
 from gangproof.systems.releases import Release
-from reference.cluster import Caveat, Cluster
+from reference.cluster import Caveat, Cluster, Effect
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
 from reference.parsing.document import Field
@@ -118,7 +118,7 @@ def _as_if(system: System, other: LoadResult) -> LoadResult | None:
     if not other.cluster.applications:
         return None
     text = f"the input has no work for {system.value}: the gangs of {other.cluster.system} are reviewed as its own"
-    caveats = (*other.cluster.caveats, Caveat("--system", text))
+    caveats = (*other.cluster.caveats, Caveat("--system", text, effects=Effect.NONE))
     return replace(other, cluster=replace(other.cluster, system=system.value, caveats=caveats))
 
 

@@ -12,7 +12,7 @@ from gangproof.systems import coscheduling, kai, kubernetes, kueue, ray, volcano
 from gangproof.systems.autoscaling import autoscaler_caveats
 from gangproof.systems.profile import Profile
 from gangproof.systems.releases import Prediction, Release, Releases
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.controller import Controller, PodLoss
 from reference.framework import PolicyRun, get_policy, registry
 
@@ -62,7 +62,13 @@ def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
     """Return a caveat if ``policy`` only stands in for the cluster's scheduler."""
     if STAND_INS.get(cluster.system) != policy:
         return ()
-    return (Caveat("scheduler", f"there is no reference scheduler of {cluster.system}: {policy} stands in for it"),)
+    return (
+        Caveat(
+            "scheduler",
+            f"there is no reference scheduler of {cluster.system}: {policy} stands in for it",
+            effects=Effect.ASSUMES,
+        ),
+    )
 
 
 def releases_of(system: str) -> Releases | None:
@@ -112,4 +118,4 @@ def _whole_losses(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
         if reaction in (PodLoss.ABORT, PodLoss.RESTART, PodLoss.RESTART_GROUP):
             verb = "fails" if reaction is PodLoss.ABORT else "restarts"
             extent = "all pods of a task" if reaction is PodLoss.RESTART_GROUP else "all its pods"
-            yield Caveat("pod loss", f"{name} loses {extent} and {verb}, because of {rule}", name)
+            yield Caveat("pod loss", f"{name} loses {extent} and {verb}, because of {rule}", name, effects=Effect.NONE)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from gangproof.systems.releases import Prediction
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 
 
 def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
@@ -13,7 +13,7 @@ def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
     if any(each.subject == "node autoscaler" for each in now.cluster.caveats):
         for gang, step in (*_not_enqueued(now), *_not_admitted(now)):
             text = f"the node autoscaler will add no node for {gang}: it has no pods to schedule until {step}"
-            yield Caveat("node autoscaler", text, gang)
+            yield Caveat("node autoscaler", text, gang, effects=Effect.NONE)
 
 
 def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:

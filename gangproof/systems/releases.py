@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
+from reference.cluster import Effect as CaveatEffect
 from reference.manifests.core.releases import Version, version_of
 
 
@@ -22,6 +23,16 @@ class Effect(enum.Enum):
     """The gang may evict other pods than in the model."""
     NODES = "release nodes"
     """An autoscaler may launch or terminate other nodes than in the model."""
+
+    def caveat(self, text: str, gang: str) -> Caveat:
+        """Return the caveat for a gang that the release may treat in this way."""
+        effects = {
+            Effect.BLOCKS: CaveatEffect.BLOCKS | CaveatEffect.SKIPS_EVICTION,
+            Effect.ADMITS: CaveatEffect.ADMITS,
+            Effect.VICTIMS: CaveatEffect.NONE,
+            Effect.NODES: CaveatEffect.BLOCKS,
+        }
+        return Caveat(self.value, text, gang, effects=effects[self])
 
 
 class Prediction:
@@ -123,9 +134,9 @@ class Releases:
             return
         for each in self.differences_of(version):
             for name in dict.fromkeys(app.name for app in each.gangs(prediction)):
-                yield Caveat(each.effect.value, f"{each.sentence(self.title, version)} ({each.source})", name)
+                yield each.effect.caveat(f"{each.sentence(self.title, version)} ({each.source})", name)
         if text := self.outside_checked(version):
-            yield Caveat("release", text)
+            yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
             # Most of the known differences are in this part of each scheduler.
             for app in prediction.evicting():
-                yield Caveat(Effect.BLOCKS.value, f"{text}, and may not evict pods for {app.name}", app.name)
+                yield Effect.BLOCKS.caveat(f"{text}, and may not evict pods for {app.name}", app.name)

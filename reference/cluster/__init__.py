@@ -22,7 +22,7 @@ from reference.cluster.node import (
 from reference.cluster.node_type import NodeType
 from reference.cluster.placement import Assignment, Eviction, EvictionRule, Move, Placement
 from reference.cluster.queue import Limit, Queue, QueueTree, SortPolicy
-from reference.cluster.reasons import Caveat, Reason, ReasonCode
+from reference.cluster.reasons import Caveat, Effect, Reason, ReasonCode
 from reference.cluster.resources import MEMORY, NOTHING, PODS, VCORE, Resources, total
 from reference.cluster.settings import Settings
 from reference.cluster.status import GangState, GangStatus
@@ -65,6 +65,7 @@ __all__ = [
     "Topology",
     "TopologyConstraint",
     "Caveat",
+    "Effect",
     "DisruptionBudget",
     "Eviction",
     "EvictionRule",

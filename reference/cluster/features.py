@@ -17,7 +17,7 @@ from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.neighbours import ALONE, InterPodConstraints, PodAffinityTerm
 from reference.cluster.node import Operator
 from reference.cluster.queue import Queue, QueueTree
-from reference.cluster.reasons import Caveat
+from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.resources import NOTHING
 from reference.cluster.status import roots
 from reference.cluster.topology import TopologyConstraint
@@ -188,7 +188,11 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
         ]
         if not users[Feature.COMPOSITE]:
             del users[Feature.COMPOSITE]
-    caveats = (Caveat(f.value, _note(f, who), gang) for f, gangs in users.items() for gang in gangs or [""])
+    caveats = (
+        Caveat(f.value, _note(f, who), gang, effects=Effect.ASSUMES)
+        for f, gangs in users.items()
+        for gang in gangs or [""]
+    )
     return _without(cluster, lost), tuple(caveats)
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from yaml.representer import Representer, SafeRepresenter
 
@@ -69,6 +69,64 @@ for _representer in (SafeRepresenter, Representer):
     _representer.add_representer(Reason, lambda dumper, reason: dumper.represent_str(str(reason)))
 
 
+class Effect(enum.IntFlag):
+    """What the thing that a caveat describes may do in the real cluster. cluster/v1 stores the names."""
+
+    NONE = 0
+    """It changes only the order of gangs or the choice of nodes, or it describes something that the model has."""
+
+    # The gang may not start, although it does in the model.
+    BLOCKS = enum.auto()
+    """It may keep the gang pending."""
+    BLOCKS_LATER = enum.auto()
+    """It may keep the gang pending, unless the gang starts at once."""
+    BLOCKS_ADMISSION = enum.auto()
+    """It may block a gang that holds no quota yet."""
+    BLOCKS_PLACEHOLDERS = enum.auto()
+    """It may block a gang, unless the model already schedules that without placeholders."""
+    BLOCKS_SHARED_DEVICES = enum.auto()
+    """It may block a gang that asks for one of Volcano's shared devices."""
+    BLOCKS_WITHOUT_CONTROLLER = enum.auto()
+    """It may block a gang that has no ``Controller`` to describe it."""
+    PROTECTS_VICTIMS = enum.auto()
+    """It may save a pod from eviction, and so block a gang that could evict one."""
+    TERMINATES = enum.auto()
+    """It may end the gang before it starts. The gang then gives up what it holds."""
+    ADDS_PODS = enum.auto()
+    """The gang will need pods that do not exist yet, even if it runs now."""
+
+    # The gang may start, although it stays pending in the model.
+    ADMITS = enum.auto()
+    """It may let the gang start, whatever refuses it in the model."""
+    SKIPS_FILTERS = enum.auto()
+    """It may put the gang on nodes that do not suit it."""
+    SKIPS_ADMISSION = enum.auto()
+    """It may admit a gang past the limits. That gang may then block the others."""
+    MOVES_PODS = enum.auto()
+    """It may put pods on other nodes than the model does."""
+    FREES_ROOM = enum.auto()
+    """It may end the gang, which holds its room for ever in the model. Any other gang may get that room."""
+    SKIPS_EVICTION = enum.auto()
+    """An eviction in the model may not happen."""
+
+    # Running gangs and quotas.
+    EVICTS = enum.auto()
+    """It may evict pods."""
+    CHOOSES_VICTIMS = enum.auto()
+    """It may choose other victims where the scheduler evicts."""
+    EXCEEDS_QUOTA = enum.auto()
+    """It may let a queue exceed a limit."""
+
+    # A default stands in for something that the input lacks. The answer holds for that default, but not if the gang
+    # fits in the model and the real scheduler has refused it.
+    ASSUMES = enum.auto()
+    """The default is for a setting. It explains a refusal only of the gang that the caveat names."""
+    HIDES_USAGE = enum.auto()
+    """Some requests are not counted, which can explain the refusal of any gang."""
+    STALE = enum.auto()
+    """The scheduler may use an older value, which explains a pending gang even without a reported refusal."""
+
+
 @dataclass(frozen=True, slots=True, order=True)
 class Caveat:
     """Something that is not modelled and could change the answer for ``gang``, or for every gang if that is empty.
@@ -79,3 +137,5 @@ class Caveat:
     subject: str
     text: str
     gang: str = ""
+    effects: Effect = field(default=Effect.BLOCKS, compare=False, repr=False, kw_only=True, metadata={"json": False})
+    """Which answers it puts in doubt. By default, the gang cannot be said to start."""

@@ -10,6 +10,7 @@ from typing import Final
 from reference.cluster import (
     Application,
     Caveat,
+    Effect,
     GangState,
     GangStatus,
     Reason,
@@ -231,7 +232,14 @@ class Controllers:
                 loose |= {pod.name: (name, pod) for pod in others if pod.controller}
             elif reaction is PodLoss.UNKNOWN:
                 text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
-                self._caveats[Caveat("eviction outcome", text, gangs[0].name if gangs else name)] = None
+                self._caveats[
+                    Caveat(
+                        "eviction outcome",
+                        text,
+                        gangs[0].name if gangs else name,
+                        effects=Effect.BLOCKS | Effect.FREES_ROOM,
+                    )
+                ] = None
             if reaction is PodLoss.ABORT:
                 aborted += self._of_one_job(state, self._workloads[name])
             else:

@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
 from reference.manifests.core.admission import admitted, note_node, rejection
@@ -197,7 +197,7 @@ class Collection:
         for group in wrapped_groups(self.index):
             self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
-            self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO))
+            self.notices.caveat(self._events, Caveat("cluster-info dump", _CLUSTER_INFO, effects=Effect.ASSUMES))
         for each in self._fragments:
             if len(self._fragments) == 1 and not self.configs and not self.config_maps and "{{" not in each.string():
                 self.configs += embedded_yaml(each)
@@ -221,7 +221,10 @@ class Collection:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):
             self._add_object(field, "Pod" if at(field, "spec", "containers") else "Node", CORE, is_named)
         elif at(field, "spec", "names") is None:  # otherwise a CustomResourceDefinition
-            self.notices.caveat(field, Caveat("kind", "skipping objects that have no kind and are not Pods or Nodes"))
+            self.notices.caveat(
+                field,
+                Caveat("kind", "skipping objects that have no kind and are not Pods or Nodes", effects=Effect.ASSUMES),
+            )
 
     def _add_dump(self, root: Field) -> bool:
         """Add a response of YuniKorn's REST API. Return False if it is not one."""
@@ -252,7 +255,8 @@ class Collection:
             return
         if kind == "Pod" and not is_named and not any(at(field, "metadata", key) for key in ("name", "generateName")):
             self.notices.caveat(
-                field, Caveat("pod template", "skipping a Pod without a name, such as Spark's templates")
+                field,
+                Caveat("pod template", "skipping a Pod without a name, such as Spark's templates", effects=Effect.NONE),
             )
             return
         obj = Object(field, kind, group, number)
@@ -292,7 +296,7 @@ class Collection:
         if _has_pods(live):
             self.index.replace(live)
             text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
-            self.notices.caveat(manifest.field, Caveat("duplicate object", text))
+            self.notices.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
         else:
             self.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
             self._replace(live, manifest)
@@ -330,7 +334,7 @@ class Collection:
         if obj.field.value != first.field.value:
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.finding(obj.field, text)
-            self.notices.caveats[Caveat("duplicate object", text)] = None
+            self.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
 
 
 def _has_pods(obj: Object) -> bool:

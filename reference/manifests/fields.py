@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.templates import mapping_at, section
 from reference.manifests.workloads.cron import RUN_KINDS
@@ -39,6 +39,13 @@ _CLAIMS: Final = "the claimed devices are assumed to be available on every node"
 _VOLUMES: Final = "the volume is assumed to be available and to attach to any node that the pod may use"
 _ORDER: Final = "all pods are assumed to be created at once"
 _STAGED: Final = "placements have all pods at once"
+_ELASTIC: Final = "the job keeps its replicas"
+_EFFECTS: Final = {
+    _ORDER: Effect.NONE,
+    _STAGED: Effect.BLOCKS_WITHOUT_CONTROLLER,
+    _ELASTIC: Effect.BLOCKS_WITHOUT_CONTROLLER,
+}
+"""The consequences that do less than block a gang."""
 _MULTIKUEUE: Final = {"managedBy=kueue.x-k8s.io/multikueue": "it is placed in this cluster"}
 _SHARED_GPU: Final = "the share of a GPU is not counted"
 _KUBEFLOW: Final = (
@@ -138,7 +145,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
             f"{replicas} runPolicy",
             _KUBEFLOW,
             {
-                "elasticPolicy": "the job keeps its replicas",
+                "elasticPolicy": _ELASTIC,
                 "launcherCreationPolicy=WaitForWorkersReady": _STAGED,
                 **{f"runPolicy.{path}": text for path, text in _MULTIKUEUE.items()},
             },
@@ -252,7 +259,11 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     for key in sorted(ANNOTATIONS.keys() & mapping_at(obj, "metadata", "annotations").keys()):
         yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}")
     if "pod-group.scheduling.sigs.k8s.io/name" in mapping_at(obj, "metadata", "labels"):
-        yield Caveat("pod-group label", "the labels pod-group.scheduling.sigs.k8s.io/* are obsolete and form no gang")
+        yield Caveat(
+            "pod-group label",
+            "the labels pod-group.scheduling.sigs.k8s.io/* are obsolete and form no gang",
+            effects=Effect.NONE,
+        )
     if row is None:
         return
     spec = mapping_at(obj, "spec")
@@ -262,7 +273,8 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
         if spec[steps[0]] and _is_set(spec, steps, value):
             consequence = row.not_modelled[rule]
             extent = "applies only to forecasts" if consequence == _STAGED else "is not modelled"
-            yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}")
+            effects = _EFFECTS.get(consequence, Effect.BLOCKS)
+            yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}", effects=effects)
     for key in unknown:
         if spec[key]:
             yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored")

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
 
@@ -93,7 +93,7 @@ class Notices:
         """Report an object of a live cluster that cannot be read. Return the message."""
         text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
         self.finding(field, text, f"unreadable {error.expected or error.found}")
-        self.caveats[Caveat("unreadable object", text)] = None
+        self.caveats[Caveat("unreadable object", text, effects=Effect.HIDES_USAGE)] = None
         return text
 
     def caveat(self, field: Field, caveat: Caveat) -> None:

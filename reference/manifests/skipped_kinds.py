@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.templates import at
@@ -34,7 +34,10 @@ class SkippedKinds:
         if kind in IRRELEVANT_KINDS:
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
-            self._notices.caveat(field, Caveat("skipped files", f"{field.document.file} has a {kind}, not objects"))
+            self._notices.caveat(
+                field,
+                Caveat("skipped files", f"{field.document.file} has a {kind}, not objects", effects=Effect.ASSUMES),
+            )
         elif kind in _DEFINITIONS or not _creates_pods(field.mapping().get("spec")):
             self._kinds.setdefault(kind, field)
         elif is_stored(field):  # its pods are read regardless of their owner

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
 from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError
@@ -64,14 +64,14 @@ class _Reader:
             text = f"skipping the empty file {path.name}"  # a failed `kubectl get > FILE` leaves one
             self._notices.add_general(text, str(path))
             if not (path.content if isinstance(path, Member) else path.stat().st_size):
-                self._notices.caveats[Caveat("skipped files", text)] = None
+                self._notices.caveats[Caveat("skipped files", text, effects=Effect.ASSUMES)] = None
             return False
 
     def report_skipped(self) -> None:
         for why, files in self._skipped.items():
             self._notices.add_general(why.message(len(files)), files[0])
             if why in self._relevant:
-                self._notices.caveats[Caveat("skipped files", why.message(len(files)))] = None
+                self._notices.caveats[Caveat("skipped files", why.message(len(files)), effects=Effect.ASSUMES)] = None
 
     def _read(self, path: Path, data: bytes, is_named: bool) -> bool:
         file = str(path)
@@ -81,7 +81,9 @@ class _Reader:
             if pattern.match(data):
                 if is_named:
                     raise ManifestError(message, "", file, 1)
-                self._notices.general_caveat(Caveat("skipped files", f"skipping {path.name}: {message}"), file)
+                self._notices.general_caveat(
+                    Caveat("skipped files", f"skipping {path.name}: {message}", effects=Effect.ASSUMES), file
+                )
                 return False
         if format_of_bytes(path, data) == "csv":
             is_ours = is_named or b"cpu_milli" in data[:4096].lower()  # other tables may have any encoding
@@ -108,7 +110,9 @@ class _Reader:
     def _skip_unreadable(self, path: Path, why: str, may_matter: bool = True) -> bool:
         self._notices.add_general(f"skipping a file that does not parse: {why}")
         if may_matter:
-            self._notices.caveats[Caveat("skipped files", f"skipping {path.name}, which does not parse")] = None
+            self._notices.caveats[
+                Caveat("skipped files", f"skipping {path.name}, which does not parse", effects=Effect.ASSUMES)
+            ] = None
         return False
 
     def _read_table(self, file: str, text: str, is_named: bool) -> bool:

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Application, Caveat, Cluster, Reason, ReasonCode
+from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.expected import mark_tainted
@@ -40,6 +40,7 @@ _ONE_NAMESPACE: Final = Caveat(
     "missing pods",
     "the input has real nodes but no system pods, so the nodes may have less room than it shows; "
     "use `gangproof snapshot` or `kubectl get pods --all-namespaces`",
+    effects=Effect.HIDES_USAGE,
 )
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
 
@@ -175,7 +176,9 @@ def _note_autoscaler(builder: ClusterBuilder) -> None:
         name = "the cluster autoscaler"
     else:
         return
-    builder.notices.caveats[Caveat("node autoscaler", f"{name} may add nodes, but only existing nodes count")] = None
+    builder.notices.caveats[
+        Caveat("node autoscaler", f"{name} may add nodes, but only existing nodes count", effects=Effect.NONE)
+    ] = None
 
 
 def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
@@ -218,7 +221,7 @@ def _note_preemptor(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     pod = max(ready, key=lambda each: builder.priorities.value(each.spec), default=None)
     if pod is not None and lowest is not None and (priority := builder.priorities.value(pod.spec)) > lowest:
         text = f"pod {pod.full_name} waits for kube-scheduler with priority {priority} and may evict a gang's pods"
-        builder.notices.caveat(pod.source, Caveat("foreign preemptor", text))
+        builder.notices.caveat(pod.source, Caveat("foreign preemptor", text, effects=Effect.EVICTS))
 
 
 def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem | None, pods: Sequence[Pod]) -> None:
@@ -240,4 +243,4 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     if waiting or groups:
         text += f", and its waiting {'pods' if waiting else 'gangs'} ({waiting or groups}) are not placed"
     text += f" (see --system {name})"
-    builder.notices.general_caveat(Caveat("other schedulers", text))
+    builder.notices.general_caveat(Caveat("other schedulers", text, effects=Effect.ASSUMES))

@@ -23,7 +23,7 @@ from gangproof.analysis.verification.stranded import mark_stranded
 from gangproof.analysis.verification.suspects import Proof, Suspects
 from gangproof.analysis.verification.victims import Victims
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
-from reference.cluster import Caveat, Cluster, Placement
+from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State
@@ -34,7 +34,9 @@ _SPARE_WORK: Final = 20_000
 """The pods and nodes, summed over all cycles, that a search may spend on gangs that counting clears."""
 _MIN_ROUNDS: Final = 2
 _UNSETTLED: Final = Caveat(
-    "preemption loop", "evicted pods were still returning and evicting others when the search stopped following them"
+    "preemption loop",
+    "evicted pods were still returning and evicting others when the search stopped following them",
+    effects=Effect.NONE,
 )
 _UNPROVED: Final = Caveat("orders", "no proof covers this policy, so a large cluster is tried in sample runs only")
 
@@ -113,7 +115,9 @@ class Analysis:
         for name in self._relying_on(overdue, old, budget) if overdue else ():
             late = name if name in overdue else overdue[0]
             text = f"the evictions that would make room for {late} have not happened in {ages[late]} s"
-            yield Caveat(OVERDUE_EVICTION, text, name)
+            yield Caveat(
+                OVERDUE_EVICTION, text, name, effects=Effect.BLOCKS | Effect.FREES_ROOM | Effect.SKIPS_EVICTION
+            )
 
     def _relying_on(self, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
         """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""

@@ -16,7 +16,7 @@ from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
-from reference.cluster import NOTHING, PODS, Application, Caveat, GangState, GangStatus, Resources, TaskGroup
+from reference.cluster import NOTHING, PODS, Application, Caveat, Effect, GangState, GangStatus, Resources, TaskGroup
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
@@ -31,7 +31,7 @@ def expected_caveats(analysis: Analysis) -> Iterator[Caveat]:
     cluster, profile = analysis.cluster, analysis.profile
     if profile is None or not profile.rules:
         text = f"{cluster.expected[0].name} may take the room that it needs"
-        yield from (Caveat(EXPECTED_RIVAL, text, app.name) for app in cluster.applications)
+        yield from (Caveat(EXPECTED_RIVAL, text, app.name, effects=Effect.BLOCKS_LATER) for app in cluster.applications)
         return
     expected = [_apart(app, number) for number, app in enumerate(cluster.expected)]
     services = (GangStatus(app, GangState.WAITING, app.members, lifetime=Lifetime.SERVICE) for app in expected)
@@ -48,9 +48,11 @@ def expected_caveats(analysis: Analysis) -> Iterator[Caveat]:
     short = rivals.room.blockable([rivals.room.claim(name) for name in growing])
     for name in sorted({*suspects, *short} - {app.name for app in expected}):
         if rival := rivals.of(rules.inventory.left[name]):
-            yield Caveat(EXPECTED_RIVAL, f"{rival} may take the room that {name} needs", name)
+            yield Caveat(
+                EXPECTED_RIVAL, f"{rival} may take the room that {name} needs", name, effects=Effect.BLOCKS_LATER
+            )
     for preemptor, victim in _threats(rules, expected):
-        yield Caveat(EXPECTED_PREEMPTOR, f"{preemptor} may evict pods of {victim}")
+        yield Caveat(EXPECTED_PREEMPTOR, f"{preemptor} may evict pods of {victim}", effects=Effect.EVICTS)
         return
 
 

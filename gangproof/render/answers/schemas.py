@@ -18,7 +18,7 @@ import msgspec
 
 from gangproof.render.answers import WRITERS, writer
 from gangproof.render.answers.views import At, View, Writer
-from reference.cluster import Resources
+from reference.cluster import Effect, Resources
 
 FOLDER: Final = Path(__file__).parents[2] / "schemas"
 _CUSTOM: Final[dict[type, dict[str, Any]]] = {
@@ -32,6 +32,8 @@ def schemas() -> Iterator[tuple[Path, str]]:
     for result, (name, location) in (*WRITERS.items(), ("model.trace.Trace", ("trace", "specs:trace_answer"))):
         written = _written_type(writer(location), pkgutil.resolve_name(result))
         schema = msgspec.json.schema(written, schema_hook=_CUSTOM.__getitem__)
+        if schema["$defs"].pop(Effect.__name__, None):  # answers leave out the effects of a caveat
+            del schema["$defs"]["Caveat"]["properties"]["effects"]
         definitions = {key: _tidy(each) for key, each in schema["$defs"].items()}
         root = definitions.pop(schema["$ref"].rpartition("/")[2])
         head = {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": f"gangproof {name}"}

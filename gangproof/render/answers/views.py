@@ -97,5 +97,5 @@ def plain(value: object) -> Any:
     if isinstance(value, Rational):
         return round(float(value), 6)
     if is_dataclass(value):
-        return {field.name: plain(getattr(value, field.name)) for field in fields(value)}
+        return {f.name: plain(getattr(value, f.name)) for f in fields(value) if f.metadata.get("json", True)}
     return value

@@ -12,6 +12,7 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
+    Effect,
     Placement,
     Reason,
     ReasonCode,
@@ -35,7 +36,11 @@ from reference.schedulers.kueue.policy import admit, admit_and_bind, bind_admitt
 from reference.schedulers.limits import refuse_too_many_pods
 
 BACKOFF = "requeue backoff"
-_ALL_PODS = Caveat("all pods", "Indexed Jobs, training jobs and pod groups are assumed to need all their pods at once")
+_ALL_PODS = Caveat(
+    "all pods",
+    "Indexed Jobs, training jobs and pod groups are assumed to need all their pods at once",
+    effects=Effect.NONE,
+)
 
 
 @dataclass(frozen=True, slots=True)

@@ -100,7 +100,7 @@ class _KueueReleases(Releases):
         yield from super().caveats(prediction)
         for each in () if version_of(prediction.cluster.release) else _OF_THE_MODELLED_RELEASE:
             text = f"{each.sentence(self.title, version_of(self.modelled))} ({each.source})"
-            yield from (Caveat(each.effect.value, text, app.name) for app in each.gangs(prediction))
+            yield from (each.effect.caveat(text, app.name) for app in each.gangs(prediction))
 
 
 RELEASES: Final[Releases] = _KueueReleases(

@@ -10,6 +10,7 @@ from typing import Final
 
 from gangproof.systems.releases import Difference, Effect, Prediction, Releases
 from reference.cluster import Caveat
+from reference.cluster import Effect as CaveatEffect
 from reference.manifests.core.releases import version_of
 from reference.schedulers.ray import SchedulingReply, SchedulingRequest, TerminationCause
 from reference.schedulers.ray.dynamics import demands_of
@@ -82,9 +83,9 @@ def release_caveats(request: SchedulingRequest, reply: SchedulingReply) -> Itera
     version = version_of(request.release)
     for each in RELEASES.differences_of(version):
         for name in _DIFFERENCES[each](request, reply):
-            yield Caveat(each.effect.value, f"{each.sentence(RELEASES.title, version)} ({each.source})", name)
+            yield each.effect.caveat(f"{each.sentence(RELEASES.title, version)} ({each.source})", name)
     if text := RELEASES.outside_checked(version):
-        yield Caveat("release", text)
+        yield Caveat("release", text, effects=CaveatEffect.ASSUMES)
         # Support for label selectors was added over several releases.
         for name in _selecting(request, reply):
-            yield Caveat(Effect.BLOCKS.value, f"{text}, and may launch no nodes for its label selector", name)
+            yield Effect.BLOCKS.caveat(f"{text}, and may launch no nodes for its label selector", name)

@@ -10,7 +10,7 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, after_evictions, reserve_by_age, seen_gangs
-from reference.cluster import Application, Assignment, Caveat, Cluster, GangStyle, Placement, Reason, ReasonCode
+from reference.cluster import Application, Assignment, Caveat, Cluster, Effect, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
 from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
@@ -223,7 +223,10 @@ def _delay_caveats(timer: tuple[float, str], preemptors: list[str]) -> tuple[Cav
     text = (
         f"the placeholders of {timer[1]} may time out before preemption.delay lets {sample(preemptors, 3)} evict pods"
     )
-    return tuple(Caveat("preemption.delay", text, name) for name in dict.fromkeys((*preemptors, timer[1])))
+    return tuple(
+        Caveat("preemption.delay", text, name, effects=Effect.BLOCKS | Effect.FREES_ROOM | Effect.EVICTS)
+        for name in dict.fromkeys((*preemptors, timer[1]))
+    )
 
 
 def _equal_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from reference.cluster import Caveat, Cluster, total
+from reference.cluster import Caveat, Cluster, Effect, total
 from reference.cluster.settings.yunikorn import ZonalPods
 from reference.errors import sample
 
@@ -50,4 +50,4 @@ def reservation_caveats(cluster: Cluster) -> Iterator[Caveat]:
                         culprits.setdefault(gang, set()).add(each.gang)
     for name, own_culprits in sorted(culprits.items()):
         text = f"YuniKorn may reserve a node for {sample(sorted(own_culprits), 3)} that its volume cannot reach"
-        yield Caveat("volume reservation", text, name)
+        yield Caveat("volume reservation", text, name, effects=Effect.BLOCKS | Effect.MOVES_PODS)

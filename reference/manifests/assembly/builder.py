@@ -15,6 +15,7 @@ from reference.cluster import (
     Cluster,
     Constraints,
     DisruptionBudget,
+    Effect,
     GangState,
     GangStatus,
     Queue,
@@ -163,7 +164,7 @@ class ClusterBuilder:
         if state is GangState.RUNNING:
             hold, workload = None, pods[0].workload if pods else None
             for each in workload.caveats if workload else ():
-                if each.subject == "spec.completions":  # it is about pods that do not exist yet
+                if Effect.ADDS_PODS in each.effects:
                     self.notices.caveat(field, replace(each, gang=gang.name))
         elif state is not GangState.FINISHED:
             self._note_caveats(source, gang.name, parts, pods)
@@ -173,7 +174,7 @@ class ClusterBuilder:
                 pod.has_failing_peer = True
         if pods[1:] and (evicted := next((pod for pod in bound if pod.evicting_taint), None)):
             text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {evicted.evicting_taint}"
-            self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text))
+            self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
             for pod in bound if gang.is_gang and least > 1 else ():
                 pod.has_failing_peer = True
         first = next((pod for pod in pods if not (pod.is_terminating and pod.is_on_lost_node)), None)
@@ -181,7 +182,7 @@ class ClusterBuilder:
         broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
         if broken and lifetime is not Lifetime.SERVICE:
             text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
-            self.notices.caveat(broken.source, Caveat("container status", text, gang.name))
+            self.notices.caveat(broken.source, Caveat("container status", text, gang.name, effects=Effect.NONE))
             lifetime = Lifetime.UNCERTAIN
             for pod in bound:
                 pod.has_failing_peer = True
@@ -365,14 +366,14 @@ class ClusterBuilder:
         found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
         if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
             text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
-            found.append((source.field, Caveat("status", text)))
+            found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
         for role in dict.fromkeys(part.role for part in parts if part.role):
             own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
             if len(own) > 1:
                 self.notices.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
                 if 0 < sum(part.least for part in own) < sum(part.size for part in own):
                     text = f"the pods of {role!r} differ: those that must run are taken in file order"
-                    found.append((own[0].pods[0].source, Caveat("role minimum", text)))
+                    found.append((own[0].pods[0].source, Caveat("role minimum", text, effects=Effect.NONE)))
         for field, caveat in found:
             self.notices.caveat(field, replace(caveat, gang=gang))
 
@@ -386,7 +387,7 @@ class ClusterBuilder:
                         raise
                     self.shapes.drop_rules(pod)
                     text = f"the placement rules of pod {pod.full_name} are ignored: {error.cause}"
-                    self.notices.caveat(pod.source, Caveat("unreadable object", text))
+                    self.notices.caveat(pod.source, Caveat("unreadable object", text, effects=Effect.HIDES_USAGE))
                     yield self._running(pod, "", None, "")
 
     def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import NOBODY, Application, Caveat, Node, Taint, TaintEffect, TaskGroup
+from reference.cluster import NOBODY, Application, Caveat, Effect, Node, Taint, TaintEffect, TaskGroup
 from reference.cluster.node import NODE_LOSS
 from reference.errors import sample
 from reference.manifests.core.constraints import read_toleration
@@ -33,7 +33,7 @@ def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notice
         pod.is_on_lost_node = pod.node in lost and not is_removed
     if names := sorted({pod.node for pod in hit if pod.is_on_lost_node}):
         text = f"pods on a node that is not ready ({sample(names)}) may never finish, and stay terminating if deleted"
-        notices.general_caveat(Caveat("lost nodes", text))
+        notices.general_caveat(Caveat("lost nodes", text, effects=Effect.NONE))
 
 
 def _evicting(node: Node) -> Iterator[Taint]:
@@ -62,7 +62,7 @@ def expected_pods(builder: ClusterBuilder) -> tuple[Application, ...]:
             found.append(replace(_like(builder, pod, 1, name), application_id=pod.full_name))
     if found:
         text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
-        builder.notices.general_caveat(Caveat("expected pods", text))
+        builder.notices.general_caveat(Caveat("expected pods", text, effects=Effect.NONE))
     return tuple(found)
 
 

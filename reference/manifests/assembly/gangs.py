@@ -12,6 +12,7 @@ from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
+    Effect,
     Reason,
     ReasonCode,
     TaskGroup,
@@ -182,7 +183,10 @@ def levels_down_to(label: Field, topology: Topology | None, missing: str, notice
     """Return the levels down to ``label``. Without a topology, use the label alone, with the caveat ``missing``."""
     name = label.name("a node label")
     if topology is None:
-        notices.caveat(label, Caveat(f"Topology {name}", f"{missing}: each value of {name} counts as one domain"))
+        notices.caveat(
+            label,
+            Caveat(f"Topology {name}", f"{missing}: each value of {name} counts as one domain", effects=Effect.ASSUMES),
+        )
         return (name,)
     if name not in topology.levels:
         raise label.error(f"a level of the Topology {topology.name!r} ({', '.join(topology.levels)})")

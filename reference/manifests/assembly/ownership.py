@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.controller import DRIVER_LABEL, RESTARTS, Needs, PodLoss
 from reference.manifests.assembly.object_counts import refused_objects
 from reference.manifests.core.admission import admitted, rejection
@@ -35,7 +35,9 @@ _GROUP_KEYS: Final = (
     "applicationId", "pod-group-name", "queue", "scheduling.k8s.io/group-name", "scheduling.x-k8s.io/pod-group",
     "spark-app-selector", "yunikorn.apache.org/app-id", "yunikorn.apache.org/queue", "yunikorn.apache.org/user.info",
 )  # fmt: skip
-_MISSING_PODS: Final = Caveat("replicas", "some workloads have fewer pods than replicas: only existing pods count")
+_MISSING_PODS: Final = Caveat(
+    "replicas", "some workloads have fewer pods than replicas: only existing pods count", effects=Effect.ASSUMES
+)
 _KEEP_POD_NAMES: Final = ("LeaderWorkerSet", "StatefulSet")
 """These replace a pod only once it is gone."""
 _Owner = tuple[str, str]
@@ -124,7 +126,7 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
         return
     if not pods and any(source.status.mapping().get(key) for key in ("active", "readyReplicas", "running")):
         text = f"{source.kind} {source.full_name} reports running pods that are not in the input: they count as waiting"
-        workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text)))
+        workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text, effects=Effect.ASSUMES)))
     for pod_set in workload.pod_sets:
         is_late = bool(present) and pod_set.starts_late
         if (is_late and not _is_to_come(workload, pod_set, pods)) or (pod_set.completed and not workload.finished):

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 
 from reference.cluster.queue import Queue, QueueTree
-from reference.cluster.reasons import Caveat, Reason, ReasonCode
+from reference.cluster.reasons import Caveat, Effect, Reason, ReasonCode
 from reference.cluster.resources import Resources
 from reference.manifests.notices import Notices, PlaceOf
 from reference.manifests.yunikorn.queues import ROOT
@@ -50,7 +50,12 @@ class NamedQueues:
 
 def assumed_queue(name: str, source: Field, notices: Notices) -> Declared:
     """Return a queue without limits, for an input that has no Queue objects."""
-    notices.caveat(source, Caveat("Queue", f"the input has no Queue objects: assuming that {name!r} has no limits"))
+    notices.caveat(
+        source,
+        Caveat(
+            "Queue", f"the input has no Queue objects: assuming that {name!r} has no limits", effects=Effect.ASSUMES
+        ),
+    )
     return Declared(name, Queue(name), None, source)
 
 

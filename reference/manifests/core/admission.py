@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Caveat, Node, Operator, Reason, ReasonCode, TaintEffect
+from reference.cluster import Caveat, Effect, Node, Operator, Reason, ReasonCode, TaintEffect
 from reference.manifests.core.amounts import amount_of, kubernetes_resources
 from reference.manifests.core.constraints import read_constraints, read_toleration
 from reference.manifests.core.index import Index
@@ -100,7 +100,7 @@ def admission_caveats(spec: Field, index: Index) -> Iterator[Caveat]:
         yield Caveat("spec.runtimeClassName", text)
     for key in _untolerated(spec, index):
         text = f"its pods do not tolerate the taint {key}, unless the API server runs ExtendedResourceToleration"
-        yield Caveat("ExtendedResourceToleration", text)
+        yield Caveat("ExtendedResourceToleration", text, effects=Effect.ASSUMES)
 
 
 def namespace_caveats(namespace: str, marks: Mapping[str, str], index: Index) -> Iterator[Caveat]:
@@ -109,9 +109,17 @@ def namespace_caveats(namespace: str, marks: Mapping[str, str], index: Index) ->
     marks = {**own.labels().raw, **own.annotations().raw, **marks} if own else marks
     is_meshed = marks.get("istio-injection") == "enabled" or "istio.io/rev" in marks
     if marks.get("sidecar.istio.io/inject", str(is_meshed).lower()) == "true":
-        yield Caveat("sidecar injection", "Istio adds a sidecar to its pods, whose requests are not counted")
+        yield Caveat(
+            "sidecar injection",
+            "Istio adds a sidecar to its pods, whose requests are not counted",
+            effects=Effect.HIDES_USAGE,
+        )
     if marks.get("linkerd.io/inject") == "enabled":
-        yield Caveat("sidecar injection", "Linkerd adds a sidecar to its pods, whose requests are not counted")
+        yield Caveat(
+            "sidecar injection",
+            "Linkerd adds a sidecar to its pods, whose requests are not counted",
+            effects=Effect.HIDES_USAGE,
+        )
     for key, plugin in _NAMESPACE_PLUGINS.items():
         if marks.get(key) and (key, index.provider) != (_NODE_SELECTOR, "AKS"):
             yield Caveat(plugin, f"the namespace's annotation {key} is not applied: it needs the plugin {plugin}")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.manifests.core.objects import Object, as_sent, by_name
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
@@ -61,7 +61,7 @@ class Priorities:
             return self._values[kind, text]
         if text:
             assumed = f"{kind} {text!r} is not in the input: assuming priority {self._default}"
-            self._notices.caveat(name, Caveat(f"{kind} {text}", assumed))
+            self._notices.caveat(name, Caveat(f"{kind} {text}", assumed, effects=Effect.ASSUMES))
         return self._default
 
     @property

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
     Caveat,
+    Effect,
     Reason,
     ReasonCode,
 )
@@ -75,7 +76,7 @@ def _note_evictions(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     waiting = next((pod for pod in pods if pod.is_waiting and pod.hold is None), None)
     if waiting and any(each.priority < NOT_PREEMPTIBLE for each in builder.running.values()):
         text = "KAI's preemption, reclaim and consolidation are not modelled: a pending gang may evict running pods"
-        builder.notices.caveat(waiting.source, Caveat("preemption", text))
+        builder.notices.caveat(waiting.source, Caveat("preemption", text, effects=Effect.ASSUMES))
 
 
 KAI: Final = QueueSystem(System.KAI, ((GROUP, "Queue"), (GROUP, "PodGroup"), _TOPOLOGY), _claims, _read)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.objects import CORE, whole_number
@@ -38,6 +38,12 @@ _KNOWN: Final = frozenset(
         "NodeDeclaredFeatures", "NodeVolumeLimits", "PrioritySort", "VolumeBinding", "VolumeRestrictions", "VolumeZone",
     }
 )  # fmt: skip
+_ORDERING: Final = (
+    "LoadVariationRiskBalancing", "LowRiskOverCommitment", "NodeResourcesAllocatable", "Peaks", "PodState", "QOSSort",
+    "SySched", "TargetLoadPacking", "TopologicalSort",
+)  # fmt: skip
+"""These only score nodes or sort the queue."""
+_UNMODELLED_PLUGINS: Final = {**dict.fromkeys(_ORDERING, Effect.NONE), "PreemptionToleration": Effect.PROTECTS_VICTIMS}
 _UNMODELLED_ARGUMENTS: Final = (
     "addedAffinity", "defaultConstraints", "ignoredResources", "ignoredResourceGroups",
     "ignorePreferredTermsOfExistingPods",
@@ -55,7 +61,7 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
     for name in wanted:
         if name != chosen and (stated := found.get(name) or found.get(chosen)):
             text = f"only one profile is modelled: the pods of {name} are placed with that of {chosen}"
-            builder.notices.caveat(stated[1], Caveat("profiles", text))
+            builder.notices.caveat(stated[1], Caveat("profiles", text, effects=Effect.ASSUMES))
     coscheduling = [name for name, (_, each) in found.items() if _weight(each, "permit", "Coscheduling")]
     for pod in pods if coscheduling else ():
         scheduler = pod.scheduler or DEFAULT_SCHEDULER
@@ -150,7 +156,8 @@ def _caveats(config: Field, profile: Field) -> Iterator[Caveat]:
     plugins = profile.get("plugins")
     enabled = {name for _, section in plugins.members() for name in _named(section, "enabled")} if plugins else set()
     for name in sorted(enabled - _KNOWN):
-        yield Caveat(f"plugin {name}", f"the scheduler plugin {name} is not modelled")
+        effects = _UNMODELLED_PLUGINS.get(name, Effect.BLOCKS | Effect.CHOOSES_VICTIMS)
+        yield Caveat(f"plugin {name}", f"the scheduler plugin {name} is not modelled", effects=effects)
     for name, point in _ALWAYS_ON.items():
         if _weight(profile, point, name) == 0:
             yield Caveat(name, f"the scheduler plugin {name} is disabled, but this answer still applies its rule")

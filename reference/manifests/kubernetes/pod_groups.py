@@ -14,6 +14,7 @@ from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
+    Effect,
     Reason,
     ReasonCode,
     TopologyConstraint,
@@ -47,7 +48,9 @@ MAX_LEVELS: Final = 4
 MAX_SINGLE_PODS: Final = 256
 """The most pods of one PodGroup that get a task group each."""
 _BEFORE_1_37: Final = ("v1alpha1", "v1alpha2")
-_VERSION: Final = Caveat("v1alpha1", "a v1alpha1 Workload is from Kubernetes 1.35, but the rules of 1.37 are applied")
+_VERSION: Final = Caveat(
+    "v1alpha1", "a v1alpha1 Workload is from Kubernetes 1.35, but the rules of 1.37 are applied", effects=Effect.ASSUMES
+)
 _PARENT: Final = "parentCompositePodGroupName"
 
 

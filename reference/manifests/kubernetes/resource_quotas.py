@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
@@ -70,12 +70,12 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
     for pod, gang in refused.items():
         if pod.workload and pod.workload.source.group == "batch.volcano.sh":
             text = "Volcano terminates a Job whose pods a ResourceQuota refuses for about three minutes"
-            builder.notices.caveat(pod.source, Caveat("refused pods", text, gang))
+            builder.notices.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
     for gang, part in parts:
         if (pod := part.pods[-1]).is_template and pod.workload:
             if _may_fail_to_submit(pod, refused):
                 text = "the Spark operator fails an application if a ResourceQuota refuses its driver at every attempt"
-                builder.notices.caveat(pod.source, Caveat("refused pods", text, gang))
+                builder.notices.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
     namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
     namespaces |= builder.contested_namespaces
     sources = list(builder.index.of(CORE, "ResourceQuota"))
@@ -119,7 +119,9 @@ def _note_later_pods(builder: ClusterBuilder, source: Object, jobs: Mapping[str,
     text = f"ResourceQuota {quota.name} counts finished pods too, and has no room for all its completions"
     for gang, job in jobs.items():
         if job.source.namespace == source.namespace and job.later > room:
-            builder.notices.caveat(source.field, Caveat("spec.completions", text, gang))
+            builder.notices.caveat(
+                source.field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS)
+            )
 
 
 def _note_object_counts(builder: ClusterBuilder, quota: Object, templates: Sequence[tuple[str, Pod]]) -> None:
@@ -169,7 +171,9 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
     for source, key in refusals[:1]:
         cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
         text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
-        builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name))
+        builder.notices.caveat(
+            source.field, Caveat("ResourceQuota", text, gang.name, effects=Effect.BLOCKS_PLACEHOLDERS)
+        )
         if admits_one:
             text = (
                 f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
@@ -280,7 +284,7 @@ class _Quota(_Limits):
         for scope in self.scopes:
             if scope.key not in _SCOPES and self.hard:
                 text = f"ResourceQuota {self.name} is not applied: its scope {scope.key} is not modelled"
-                builder.notices.caveat(source.field, Caveat("ResourceQuota", text))
+                builder.notices.caveat(source.field, Caveat("ResourceQuota", text, effects=Effect.BLOCKS_PLACEHOLDERS))
         self.used: Counter[str] = Counter()
         reported = _amounts(source.status.get("used"))
         for pod in builder.pods if self.hard.keys() - reported.keys() else ():

@@ -14,6 +14,7 @@ from reference.cluster import (
     Caveat,
     CompositeGroup,
     Constraints,
+    Effect,
     GangState,
     GangStatus,
     Reason,
@@ -246,7 +247,10 @@ class WorkloadReader:
             for name in sorted(asked):
                 if not any(node.capacity.amount(name) for node in self.builder.nodes.values()):
                     text = f"no node has {name}, but the {kind} of Workload {each.full_name} may need it only as quota"
-                    self.builder.notices.caveat(each.field, Caveat("quota-only resource", text, status.name))
+                    self.builder.notices.caveat(
+                        each.field,
+                        Caveat("quota-only resource", text, status.name, effects=Effect.BLOCKS | Effect.FREES_ROOM),
+                    )
 
     def _abandoned(self, each: Object, pods: Sequence[Pod]) -> Reason | None:
         """Return the hold of a Workload that has quota and has outlived its job. Add a caveat if it may still end."""

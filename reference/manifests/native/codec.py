@@ -7,8 +7,9 @@ own way. ``msgspec.convert`` would accept a misspelled key of a dataclass, so re
 from __future__ import annotations
 
 import functools
+import operator
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any, Final
 
 import msgspec
@@ -16,9 +17,11 @@ from msgspec import inspect
 
 from reference.cluster import (
     Application,
+    Caveat,
     Cluster,
     CompositeGroup,
     Constraints,
+    Effect,
     Limit,
     Node,
     NodeType,
@@ -35,6 +38,7 @@ from reference.cluster import (
     User,
 )
 from reference.cluster.neighbours import InterPodConstraints
+from reference.manifests.native.old_caveats import effects_of_old
 from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, only_keys
 
@@ -114,6 +118,8 @@ def _record(info: inspect.DataclassType) -> Codec:
             raise field.invalid(str(error)) from None
         if isinstance(made, TaskGroup) and not made.max_pods:
             raise field.child("min_member", 0).error("a whole number, 1 or more")
+        if isinstance(made, Caveat) and "effects" not in values:
+            return replace(made, effects=effects_of_old(made.subject))
         return made
 
     return Codec("a mapping", read, lambda v: {name: each.write(getattr(v, name)) for name, each in codecs.items()})
@@ -200,10 +206,16 @@ def _read_reason(field: Field) -> Reason:
     return Reason(field.need("text", "text").string(), field.need("code", "a code").choice(ReasonCode), **details)
 
 
+def _read_effects(field: Field) -> Effect:
+    names = _sequence(_literal(*_EFFECTS)).read(field)
+    return functools.reduce(operator.or_, map(_EFFECTS.__getitem__, names), Effect.NONE)
+
+
 def _write_reason(reason: Reason) -> dict[str, Any]:
     return {"text": str(reason), "code": reason.code.value, "details": dict(reason.details)}
 
 
+_EFFECTS: Final = {name.lower(): each for name, each in Effect.__members__.items() if each}
 _TEXT: Final = Codec("text", Field.string)
 _NAME: Final = Codec("a name", Field.name)
 _COUNT: Final = _integer(0)
@@ -219,6 +231,7 @@ _SPECIAL: Final[dict[tuple[type, str], Codec]] = {
     (Cluster, "queues"): Codec(
         "the root queue", lambda f: QueueTree(codec_of(Queue).read(f)), lambda tree: codec_of(Queue).write(tree.root)
     ),
+    (Caveat, "effects"): Codec("a list", _read_effects, lambda v: [name for name, e in _EFFECTS.items() if e in v]),
     (Cluster, "node_sort_policy"): _literal("fair", "binpacking"),
     (Cluster, "namespace_weights"): _sorted_pairs(_mapping(_integer(1))),
     (InterPodConstraints, "labels"): _sorted_pairs(_LABELS),

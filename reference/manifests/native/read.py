@@ -13,7 +13,7 @@
 A dataclass is an object, a tuple is a list, an enum is its value, and a ``Reason`` has ``text``, ``code`` and
 ``details``. The example shows the exceptions: ``queues``, ``node_selector``, ``labels`` and ``namespace_weights``.
 Amounts are integers: thousandths of a core or GPU, bytes, or counts. Fields with a default are optional. Unknown keys
-are errors.
+are errors. The ``effects`` of a caveat are a list of the names of ``Effect``, in lower case.
 """
 
 from __future__ import annotations

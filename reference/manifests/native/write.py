@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import MISSING, fields, is_dataclass
 from typing import Any
 
-from reference.cluster import Cluster, QueueTree
+from reference.cluster import Caveat, Cluster, QueueTree
 from reference.manifests.native.codec import codec_of
 from reference.manifests.native.read import FORMAT, MARK
 
@@ -24,5 +24,7 @@ def _without_defaults(value: Any, written: Any) -> Any:
     if not is_dataclass(value):
         return written
     defaults = {f.name: f.default if f.default_factory is MISSING else f.default_factory() for f in fields(value)}
+    if isinstance(value, Caveat):
+        defaults["effects"] = MISSING  # without the key, the subject would decide them
     own = {name: getattr(value, name) for name in written}
     return {name: _without_defaults(each, written[name]) for name, each in own.items() if each != defaults[name]}

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from decimal import Decimal
 from typing import Final
 
-from reference.cluster.reasons import Caveat
+from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field, embedded_yaml
@@ -20,6 +20,15 @@ PLUGINS: Final = frozenset(
         "pdb", "predicates", "priority", "proportion",
     }
 )  # fmt: skip
+_UNMODELLED_PLUGINS: Final = {
+    "cdp": Effect.PROTECTS_VICTIMS,
+    "deviceshare": Effect.BLOCKS_SHARED_DEVICES,
+    "rescheduling": Effect.NONE,  # only the action shuffle evicts for it
+    "resourcequota": Effect.BLOCKS_ADMISSION,
+    "sla": Effect.SKIPS_ADMISSION,
+    "task-topology": Effect.NONE,
+}
+_EVICTING: Final = Effect.BLOCKS | Effect.EVICTS
 # Some flags start with "enable" and some with "enabled". Volcano silently ignores the other spelling.
 _FLAGS: Final = frozenset(
     {
@@ -128,17 +137,20 @@ def is_numeric_argument(key: str) -> bool:
 def _caveats(settings: VolcanoSettings) -> Iterator[Caveat]:
     for action in dict.fromkeys(settings.actions):
         if action in _UNMODELLED_ACTIONS:
-            yield Caveat(f"action {action}", f"the Volcano action {action} is not modelled and may evict pods")
+            yield Caveat(
+                f"action {action}", f"the Volcano action {action} is not modelled and may evict pods", effects=_EVICTING
+            )
         elif action not in _ACTIONS:
             text = f"the action {action!r} is unknown and skipped; an unmodified Volcano refuses this configuration"
-            yield Caveat(f"action {action}", text)
+            yield Caveat(f"action {action}", text, effects=_EVICTING)
     for name in dict.fromkeys(each.name for tier in settings.tiers for each in tier):
         if name not in PLUGINS:
-            yield Caveat(f"plugin {name}", f"the Volcano plugin {name} is not modelled")
+            effects = _UNMODELLED_PLUGINS.get(name, Effect.BLOCKS | Effect.CHOOSES_VICTIMS)
+            yield Caveat(f"plugin {name}", f"the Volcano plugin {name} is not modelled", effects=effects)
     predicates = settings.plugin("predicates")
     if predicates is None or "enablePredicate" in predicates.disabled:
         text = "the predicates plugin is off, so Volcano ignores selectors, taints and affinity; gangproof applies them"
-        yield Caveat("plugin predicates", text)
+        yield Caveat("plugin predicates", text, effects=Effect.SKIPS_FILTERS)
         return
     for key in (f"predicate.{name}Enable" for name in _FILTERS):
         if (key, "false") in predicates.arguments:

@@ -14,6 +14,7 @@ from reference.cluster import (
     Application,
     Caveat,
     CompositeGroup,
+    Effect,
     GangState,
 )
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
@@ -74,7 +75,7 @@ class VolcanoGangs:
                 found = [replace(part, least=max(part.size - spare, 0)) for part in found]
                 if len(roles) > 1 and any(pod.is_waiting for pod in own):
                     text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
-                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name))
+                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name, effects=Effect.NONE))
             if (policy := group.partitions.get(role)) and hold is None:
                 _check_partitions(policy, own)
                 found = self._sliced(policy, _PARTITIONS, found, composites, group)

@@ -8,6 +8,7 @@ from typing import Final
 
 from reference.cluster import (
     Caveat,
+    Effect,
     Reason,
     ReasonCode,
     Resources,
@@ -133,7 +134,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
                 f"this {workload.source.kind} creates no PodGroup: Volcano makes one for each owner of its pods, "
                 "and these are modelled as one"
             )
-            builder.notices.caveat(group.place, Caveat("PodGroup", text, name))
+            builder.notices.caveat(group.place, Caveat("PodGroup", text, name, effects=Effect.NONE))
         stated = workload.source.annotations().raw.get(MIN_MEMBER, "") if workload else ""
         if not stated and (stray := first.annotations.first(MIN_MEMBER)):
             builder.notices.finding(stray, "Volcano ignores this annotation on a pod: put it on the pod's owner")

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Caveat, Queue, Resources
+from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Caveat, Effect, Queue, Resources
 from reference.cluster.settings.volcano import QueueStatus, VolcanoSettings
 from reference.manifests.assembly.queue_tree import Declared, NamedQueues, assumed_queue, plant
 from reference.manifests.core.amounts import kubernetes_resources
@@ -108,7 +108,7 @@ def _enforced(queue: Declared, is_parent: bool, settings: VolcanoSettings, notic
         text = f"Volcano ignores {part}the capability of queue {queue.name}: {why}"
         # A live cluster's root queue has a capability that Volcano itself wrote.
         if queue.name != ROOT or not is_stored(queue.source):
-            notices.caveat(queue.source, Caveat(UNENFORCED_MAXIMUM, text))
+            notices.caveat(queue.source, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
     return kept
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.settings.volcano import PluginSettings, VolcanoSettings
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import startup_deadlock
@@ -58,7 +58,7 @@ def _settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> VolcanoSet
     settings, caveats = read_configuration(found[0], notices)
     if any(each.value != found[0].value for each in found):
         text = f"the input has several Volcano configurations; the one at {found[0].location} is used"
-        caveats.append(Caveat(_CONF, text))
+        caveats.append(Caveat(_CONF, text, effects=Effect.ASSUMES))
     for caveat in caveats:
         notices.caveat(found[0], caveat)
     return settings
@@ -76,7 +76,7 @@ def _assumed_settings(builder: ClusterBuilder, groups: Sequence[PodGroup]) -> Vo
     if builder.topologies and any(each.topology or each.partitions or each.sub_groups for each in groups):
         second = (*second, PluginSettings("network-topology-aware"))
         text += ", plus network-topology-aware because jobs use HyperNodes"
-    builder.notices.caveats[Caveat(_CONF, text)] = None
+    builder.notices.caveats[Caveat(_CONF, text, effects=Effect.ASSUMES)] = None
     return VolcanoSettings(tiers=(first, second))
 
 
@@ -92,7 +92,10 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     builder.topologies = network.topology()
     for node in index.of(CORE, "Node"):
         if key := next((key for key in node.annotations() if key.startswith("volcano.sh/oversubscription-")), None):
-            notices.caveat(node.field, Caveat(key, f"the node annotation {key} is not modelled: it adds no capacity"))
+            notices.caveat(
+                node.field,
+                Caveat(key, f"the node annotation {key} is not modelled: it adds no capacity", effects=Effect.ASSUMES),
+            )
     groups = pod_groups(builder, within_quotas(builder, pods))
     settings = _settings(builder, groups)
     if settings.is_configured and settings.plugin("network-topology-aware") is None:

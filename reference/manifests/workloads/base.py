@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Final
 
-from reference.cluster import Caveat, Reason, Resources, total
+from reference.cluster import Caveat, Effect, Reason, Resources, total
 from reference.cluster.controller import Controller
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, Texts
@@ -120,12 +120,20 @@ Adapter = Callable[[Object, Index], Iterable[Workload]]
 
 def kept_pods(field: str) -> Caveat:
     """Return the caveat of a workload whose ``field`` does not ask for its pods to be removed."""
-    return Caveat(field, f"{field} is not enabled, so its pods keep their resources after the job until it is deleted")
+    return Caveat(
+        field,
+        f"{field} is not enabled, so its pods keep their resources after the job until it is deleted",
+        effects=Effect.NONE,
+    )
 
 
 def needs_more(why: str) -> Caveat:
     """Return the caveat of a workload that cannot finish with only its gang's minimum."""
-    return Caveat("job minimum", f"{why}, so it may need more pods than the gang's minimum")
+    return Caveat(
+        "job minimum",
+        f"{why}, so it may need more pods than the gang's minimum",
+        effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
+    )
 
 
 def unique(pod_sets: Iterable[tuple[Field, PodSet]], what: str) -> tuple[PodSet, ...]:

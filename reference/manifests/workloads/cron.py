@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, is_stored, texts
 from reference.manifests.core.templates import merged, patched, text_at
@@ -53,4 +53,4 @@ def with_schedule(run: Workload, index: Index) -> Workload:
 def _replaced_runs(cron: Object) -> Iterator[Caveat]:
     if text_at(cron.spec, "concurrencyPolicy") == "Replace" and not cron.spec.mapping().get("suspend"):
         text = f"{cron.kind} {cron.full_name} replaces this run at its next scheduled time, which is not modelled"
-        yield Caveat("spec.concurrencyPolicy", text)
+        yield Caveat("spec.concurrencyPolicy", text, effects=Effect.NONE)

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
@@ -104,13 +104,19 @@ def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Cave
     if gang is None and near is None:
         return None, ()
     if obj.kind == "CronJob" or any(kind == "CronJob" for kind, _ in obj.owners()):
-        return None, (Caveat("spec.scheduling", "the Job controller creates no PodGroup for the Jobs of a CronJob"),)
+        return None, (
+            Caveat(
+                "spec.scheduling",
+                "the Job controller creates no PodGroup for the Jobs of a CronJob",
+                effects=Effect.NONE,
+            ),
+        )
     parallelism = whole_number(spec.get("parallelism"), 1)
     minimum = whole_number(gang.get("minCount"), parallelism, 1) if gang else 1
     request, completions = GangRequest("kubernetes", minimum, topology=near), whole_number(spec.get("completions"), 0)
     if completions > parallelism > 0 and 0 < (last := completions % parallelism) < minimum:
         text = f"the last {last} of its {completions} completions are fewer than minCount {minimum} and may never start"
-        return request, (Caveat("spec.completions", text),)
+        return request, (Caveat("spec.completions", text, effects=Effect.BLOCKS | Effect.ADDS_PODS),)
     return request, ()
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
@@ -107,11 +107,23 @@ def _never_restarts(obj: Object) -> bool:
 def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
     """Yield a caveat if the job can finish without some workers, but states no minimum."""
     if obj.spec.optional("enableDynamicWorker", Field.boolean, False):
-        yield Caveat("elastic job", "enableDynamicWorker lets the job finish with fewer workers, which is not modelled")
+        yield Caveat(
+            "elastic job",
+            "enableDynamicWorker lets the job finish with fewer workers, which is not modelled",
+            effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
+        )
     for launcher in (each for each in pod_sets if each.name == "launcher"):
         containers = section(launcher.template, "spec").mappings_of("containers")
         kinds = {kind for each in containers for kind in recognised(each)}
         if Command.ELASTIC_LAUNCH in kinds:
-            yield Caveat("elastic job", "elastic Horovod can finish with fewer workers, which is not modelled")
+            yield Caveat(
+                "elastic job",
+                "elastic Horovod can finish with fewer workers, which is not modelled",
+                effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
+            )
         elif not launcher.starts_late and Command.FIXED_LAUNCH not in kinds:
-            yield Caveat("launcher command", "the launcher's command does not show whether it needs all workers")
+            yield Caveat(
+                "launcher command",
+                "the launcher's command does not show whether it needs all workers",
+                effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
+            )

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Resources
+from reference.cluster import Caveat, Effect, Resources
 from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, either
 from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
@@ -90,7 +90,9 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats, controller=controller
     )
     if not finished and (text := _why_endless(spec, pod_sets)):
-        workload = replace(workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text)))
+        workload = replace(
+            workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text, effects=Effect.NONE))
+        )
     policies = (policy for owner in (spec, *tasks) for policy in owner.list_of("policies"))
     reacts = any(_exit_code(policy) or {"PodFailed", "*"} & _events(policy) for policy in policies)
     yield replace(workload, finished=finished, leaves_failed_pods=not reacts)

@@ -15,6 +15,7 @@ from reference.cluster import (
     Application,
     Caveat,
     Constraints,
+    Effect,
     GangState,
     Operator,
     Reason,
@@ -198,7 +199,7 @@ class ApplicationReader:
         if isinstance(queue, Reason):
             if not is_user_known and self._queues.rules_read_user():
                 text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
-                self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}"))
+                self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
                 return Reason(text, ReasonCode.UNSUPPORTED)
             if not any(pod.is_bound for pod in pods):
                 if user == NOBODY and not is_stored(first.source):
@@ -212,19 +213,19 @@ class ApplicationReader:
                 f"the submitter of {name} is unknown: ACLs are not checked, and rules and limits are those of user "
                 f"{NOBODY.name}; set the label {USER_LABEL} to check another user"
             )
-            self._notices.caveat(first.source, Caveat(USER_LABEL, text))
+            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
         if label and not f".{queue}".endswith(f".{asked.lower()}"):
             text = f"application {name} asks for queue {asked}, but the placement rules put it in {queue}"
             self._notices.add(label, text, "placed elsewhere")
         if queue in self._queues.dynamic and not namespace.is_known and is_stored(first.source):
             text = "Namespace objects are missing from the input: their quota annotations would limit dynamic queues"
-            self._notices.caveat(first.source, Caveat("Namespace", text))
+            self._notices.caveat(first.source, Caveat("Namespace", text, effects=Effect.ASSUMES))
         return queue
 
     def _note_unknown_user(self, name: str, pod: Pod) -> None:
         if self._queues.rules_read_user():
             text = f"{name} is placed as user {NOBODY.name}: set the label {USER_LABEL} to check its real submitter"
-            self._notices.caveat(pod.source, Caveat(USER_LABEL, text))
+            self._notices.caveat(pod.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
 
     def _single(self, header: Application, pod: Pod) -> None:
         name, priority = f"{header.name}/{pod.name}", self._builder.priorities.value(pod.spec)
@@ -324,7 +325,7 @@ class ApplicationReader:
             return minimum - sum(pod.state is PodState.SUCCEEDED for pod in real)
         if not any(pod.is_template for pod in real):
             text = f"{gang} has only {len(real)} of its {minimum} pods, and the others may never be created"
-            self._notices.caveats[Caveat("lost pods", text, gang)] = None
+            self._notices.caveats[Caveat("lost pods", text, gang, effects=Effect.BLOCKS | Effect.EVICTS)] = None
             for pod in real:
                 pod.has_failing_peer = True
         return None
@@ -336,7 +337,7 @@ class ApplicationReader:
                 f"queue {gang.queue} may still have an older maximum: YuniKorn reads the quota annotation of "
                 f"namespace {namespace.name} only for a new application"
             )
-            self._notices.caveats[Caveat("namespace.quota", text, gang.name)] = None
+            self._notices.caveats[Caveat("namespace.quota", text, gang.name, effects=Effect.STALE)] = None
 
     def _part(self, gang: Application, group: TaskGroup, pods: list[Pod], started: bool) -> Part:
         """A bound placeholder stands for the pod that will replace it, unless it is too small for that pod."""
@@ -396,7 +397,7 @@ class ApplicationReader:
             shape = self._builder.shapes.of(pod)
             if not assumed.request.fits_in(shape.request):
                 text = f"pods of {group} request less than their task group: the difference is not counted as free"
-                self._notices.caveats[Caveat("minResource", text, gang)] = None
+                self._notices.caveats[Caveat("minResource", text, gang, effects=Effect.NONE)] = None
             if _adds_rules(shape, assumed) or self._is_narrower(shape.constraints, assumed.constraints):
                 is_checked = applied and not self._is_narrower(shape.constraints, applied.constraints)
                 effect = "real placeholders may take other nodes" if is_checked else "these are not checked"

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster import Caveat, Limit
+from reference.cluster import Caveat, Effect, Limit
 from reference.cluster.node import Node
 from reference.cluster.queue import Queue, QueueTree, SortPolicy
 from reference.cluster.resources import Resources
@@ -133,7 +133,7 @@ def read_dump_queues(dump: Dump, notices: Notices | None = None, given: QueueCon
         limits = dict(_limits(partition, "", notices))
     if not given and not dump.config:
         text = "user limits and partition settings are not in these responses: add queues.yaml or /ws/v1/fullstatedump"
-        notices.caveats[Caveat("queues.yaml", text)] = None
+        notices.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
     properties: dict[str, QueueProperties] = {}
     root = _queue(first, "", notices, limits, properties)
     if root.name != ROOT:

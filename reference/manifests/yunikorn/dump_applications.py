@@ -13,6 +13,7 @@ from reference.cluster import (
     PODS,
     Application,
     Caveat,
+    Effect,
     GangState,
     GangStatus,
     Reason,
@@ -37,6 +38,7 @@ _REQUIRED_NODE: Final = "yunikorn.apache.org/requiredNode"
 _INCOMPLETE: Final = Caveat(
     "REST dump",
     "selectors, taints, gang styles and timeouts are not read from a REST dump: assuming any node, Soft and 900 s",
+    effects=Effect.HIDES_USAGE,
 )
 
 

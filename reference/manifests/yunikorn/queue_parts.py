@@ -10,7 +10,7 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from reference.cluster import NOTHING, Caveat, Resources, SortPolicy
+from reference.cluster import NOTHING, Caveat, Effect, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, QueueProperties
 from reference.manifests.core.durations import duration_ms
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices
@@ -51,8 +51,11 @@ def queue_resources(field: Field | None, notices: Notices) -> Resources:
         except QuantityError as error:
             raise quantity.error(error.expected, error.problem) from None
         if name == "cpu":
-            subject = "cpu in guaranteed" if "guaranteed" in quantity.path else UNENFORCED_MAXIMUM
-            notices.caveat(quantity, Caveat(subject, "YuniKorn ignores 'cpu' in queues.yaml: use 'vcore'"))
+            text = "YuniKorn ignores 'cpu' in queues.yaml: use 'vcore'"
+            if "guaranteed" in quantity.path:
+                notices.caveat(quantity, Caveat("cpu in guaranteed", text))
+            else:
+                notices.caveat(quantity, Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
         else:
             amounts[name] = amount
     return Resources(amounts)

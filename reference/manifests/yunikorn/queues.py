@@ -14,7 +14,7 @@ from fractions import Fraction
 from typing import Final
 
 from reference.cluster.queue import Queue, QueueTree
-from reference.cluster.reasons import Caveat
+from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.resources import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS, QueueProperties, YuniKornSettings
 from reference.manifests.notices import UNENFORCED_MAXIMUM, Notices, PlaceOf
@@ -40,7 +40,9 @@ _DEFAULT_PARTITION: Final = "default"
 _REST_KEYS: Final = ("extra", "deadlockdetectionenabled", "deadlocktimeoutseconds")  # added by /ws/v1/config
 MAX_DEPTH: Final = 50
 QUOTA_PREEMPTION: Final = Caveat(
-    "quotapreemptionenabled", "quota preemption is not modelled: a queue above its max keeps its pods"
+    "quotapreemptionenabled",
+    "quota preemption is not modelled: a queue above its max keeps its pods",
+    effects=Effect.BLOCKS | Effect.EVICTS,
 )
 
 
@@ -110,13 +112,13 @@ def read_queue_config(config: Field, notices: Notices) -> QueueConfig:
     acls = {name: queue.acls for name, (queue, _) in built.items() if queue.acls}
     if not acls:
         text = "no queue has a submitacl or adminacl, so YuniKorn rejects every application: assuming submitacl '*'"
-        notices.caveats[Caveat("submitacl", text)] = None
+        notices.caveats[Caveat("submitacl", text, effects=Effect.ASSUMES)] = None
     resolver = partition.get("usergroupresolver")
     if resolver:
         only_keys(resolver, "type")
         if resolver.optional("type", Field.string, ""):
             text = "usergroupresolver is not queried: users are in the groups that their pods name"
-            notices.caveat(resolver, Caveat("usergroupresolver", text))
+            notices.caveat(resolver, Caveat("usergroupresolver", text, effects=Effect.ASSUMES))
     policy = partition.get("nodesortpolicy")
     if policy:
         only_keys(policy, "type", "resourceweights")
@@ -257,7 +259,7 @@ def _build(
     notices.place(PlaceOf.QUEUE, name, queue.source)
     if maximum and maximum.is_zero():
         text = f"YuniKorn ignores the max of {name}, in which every amount is 0"
-        notices.caveat(queue.place("resources", "max"), Caveat(UNENFORCED_MAXIMUM, text))
+        notices.caveat(queue.place("resources", "max"), Caveat(UNENFORCED_MAXIMUM, text, effects=Effect.EXCEEDS_QUOTA))
         maximum = NOTHING
     return Queue(
         name=name,

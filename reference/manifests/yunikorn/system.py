@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, ZonalPods
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
@@ -48,7 +48,7 @@ def _configuration(builder: ClusterBuilder, pods: Sequence[Pod]) -> QueueConfig:
         return read_dump_queues(c.dump, notices, find_queues(c.configs, c.config_maps, notices) if is_given else None)
     if pods and not is_given:
         text = "the input has no queues.yaml: assuming YuniKorn's default, a queue without limits for each namespace"
-        notices.caveats[Caveat("queues.yaml", text)] = None
+        notices.caveats[Caveat("queues.yaml", text, effects=Effect.ASSUMES)] = None
     return find_queues(c.configs, c.config_maps, notices)
 
 

@@ -10,7 +10,7 @@ import re
 from typing import Final
 
 from reference.cluster.gang import GangStyle, TaskGroup
-from reference.cluster.reasons import Caveat
+from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.resources import PODS, VCORE, Resources
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.constraints import read_constraints
@@ -95,7 +95,7 @@ def _min_resource(resources: Field, notices: Notices) -> Resources:
                 f"'vcore' in minResource is read as millicores ({amounts[base]}m), but Kubernetes rejects such a "
                 "placeholder, and YuniKorn then schedules without a gang: use 'cpu'"
             )
-            notices.caveat(quantity, Caveat("vcore in minResource", text))
+            notices.caveat(quantity, Caveat("vcore in minResource", text, effects=Effect.NONE))
         else:
             amounts[base] = amount_of(quantity, name)
     return Resources(amounts)

@@ -18,6 +18,7 @@ from reference.cluster import (
     Assignment,
     Caveat,
     Cluster,
+    Effect,
     Eviction,
     EvictionRule,
     Placement,
@@ -95,14 +96,14 @@ def _caveats(cluster: Cluster) -> Iterator[Caveat]:
     settings = cluster.settings.kubernetes
     if settings and not settings.is_configured and cluster.applications and cluster.system == "kubernetes":
         text = "no KubeSchedulerConfiguration for these pods is in the input: the default profile is assumed"
-        yield Caveat("KubeSchedulerConfiguration", text)
+        yield Caveat("KubeSchedulerConfiguration", text, effects=Effect.ASSUMES)
     if settings and not settings.profile.scores_all_nodes and len(cluster.nodes) > ALWAYS_SCORED_NODES:
         text = "kube-scheduler scores only a sample of a cluster this large, so it may choose other nodes"
-        yield Caveat("percentageOfNodesToScore", text)
+        yield Caveat("percentageOfNodesToScore", text, effects=Effect.NONE)
     for app in sorted(cluster.applications, key=lambda each: each.name):
         if _has_two_minima(app) and app.min_members != 1:
             text = "PodGroups cannot state a total minimum beside those of roles: the first roles' minima are raised"
-            yield Caveat("minimum", text, app.name)
+            yield Caveat("minimum", text, app.name, effects=Effect.NONE)
 
 
 def _has_two_minima(app: Application) -> bool:

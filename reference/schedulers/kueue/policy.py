@@ -6,7 +6,17 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
+from reference.cluster import (
+    Application,
+    Caveat,
+    Cluster,
+    Effect,
+    Eviction,
+    EvictionRule,
+    Placement,
+    Reason,
+    ReasonCode,
+)
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
 from reference.cluster.settings.kueue import KueueSettings
@@ -200,9 +210,13 @@ def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
     if cluster.applications and not run.state.settings.is_configured:
         assumed = "no fair sharing" if run.state.settings.pods_ready else "no fair sharing or waitForPodsReady"
         text = f"Kueue's Configuration is not in the input: the defaults are assumed ({assumed})"
-        yield Caveat("kueue-manager-config", text)
+        yield Caveat("kueue-manager-config", text, effects=Effect.ASSUMES)
     for loop in run.loops.values():
-        yield Caveat("preemption loop", f"{sample(loop)} are in a preemption loop: none of them keeps its quota")
+        yield Caveat(
+            "preemption loop",
+            f"{sample(loop)} are in a preemption loop: none of them keeps its quota",
+            effects=Effect.NONE,
+        )
     unassigned = set(_without_domains(run))
     for app in cluster.applications:
         each = run.workloads.get(app.name)

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Assignment, Caveat, Cluster, Eviction, EvictionRule, Placement, Reason, ReasonCode
+from reference.cluster import Assignment, Caveat, Cluster, Effect, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
 from reference.framework.kept import Kept
@@ -72,10 +72,10 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
 def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     if placement.evictions:
         text = "Volcano visits pods in random order, so victims can differ"
-        yield Caveat("victims", text)
+        yield Caveat("victims", text, effects=Effect.NONE)
     if placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
         text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"
-        yield Caveat("percentage-nodes-to-find", text)
+        yield Caveat("percentage-nodes-to-find", text, effects=Effect.NONE)
     # Volcano lists the nodes that have pods with affinity terms only when a session opens.
     pods = [
         (app.name, pod, {*pod.anti_affinity, *(term for _, term in pod.preferred)})
@@ -85,7 +85,7 @@ def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     terms = {term for *_, own in pods for term in own}
     for gang in sorted({name for name, pod, own in pods if any(selects(t.selector, pod) for t in terms - own)}):
         text = "Volcano can miss the affinity terms of a pod placed in the same session; gangproof applies them"
-        yield Caveat("affinity", text, gang)
+        yield Caveat("affinity", text, gang, effects=Effect.NONE)
 
 
 class _Run:
