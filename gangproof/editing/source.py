@@ -12,7 +12,7 @@ from pathlib import Path
 from gangproof.editing.edits import Addition, Edit, address, assign, edited, origin
 from gangproof.editing.text import DELETED
 from reference.cluster import Cluster
-from reference.manifests import System, load
+from reference.manifests import System
 from reference.manifests.collect import Collection
 from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.pods import read_pod
@@ -102,6 +102,7 @@ class Documents:
     ) -> Documents:
         """Return the input after changes, and with ``more`` documents. Raises InputError and NotEditable."""
         collection, named = Collection(), self.collection.named_files
+        collection.refused_pod_sets |= self.collection.refused_pod_sets
         documents = edited(self.collection.documents, self.with_released_quota(edits))
         last = {root.document.file: root for root in documents}
         with collector_paused():
@@ -166,4 +167,6 @@ class Source(Documents):
                     copy_of(file).write_bytes(texts[file].encode())
                 else:
                     shutil.copyfile(file, copy_of(file))
-            return load([copy_of(each) for each in self.paths], require_nodes=False, system=self.system).cluster
+            copy = Documents.parse([str(copy_of(each)) for each in self.paths])
+            copy.collection.refused_pod_sets |= self.collection.refused_pod_sets
+            return copy.assembled(self.system).cluster

@@ -116,13 +116,15 @@ class ClusterBuilder:
         finished: bool = False,
         message: str = "",
         outlives_owner: bool = False,
+        counts_succeeded: bool = True,
     ) -> GangStatus:
         """Add a gang in whatever state it is.
 
         ``header`` is the gang without task groups, which come from ``parts``. Its queue may be a ``Reason``, which
         puts the gang on hold. ``pods`` are all of its pods, including those that are in no part. ``minimum`` is how
         many must run in all, by default the sum of the parts' minima. With ``outlives_owner``, a group without pods
-        still counts after its workload has finished.
+        still counts after its workload has finished. Without ``counts_succeeded``, the waiting pods must reach the
+        minimum again, however many have succeeded.
         """
         field, kind = _field(source), _kind(source)
         if isinstance(header.queue, Reason):
@@ -138,6 +140,8 @@ class ClusterBuilder:
         if bound and bound[0].workload and not unbound:
             # A scheduler counts only existing pods, but it has none of this gang left to place.
             succeeded = max(succeeded, bound[0].workload.succeeded)
+        elif unbound and not counts_succeeded and (not bound or len(bound) + pod_count(unbound) < least):
+            succeeded = 0
         size = sum(part.size for part in parts)
         waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
         left = None

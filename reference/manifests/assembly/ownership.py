@@ -129,7 +129,10 @@ def _expected(workload: Workload, pods: Sequence[Pod], index: Index) -> Iterator
         workload = replace(workload, caveats=(*workload.caveats, Caveat("status", text, effects=Effect.ASSUMES)))
     for pod_set in workload.pod_sets:
         is_late = bool(present) and pod_set.starts_late
-        if (is_late and not _is_to_come(workload, pod_set, pods)) or (pod_set.completed and not workload.finished):
+        if pod_set.completed and not workload.finished:
+            continue
+        if is_late and not _is_to_come(workload, pod_set, pods):
+            yield from _refused_late_pods(workload, pod_set, pods, index)
             continue
         # The next pods of an ordered StatefulSet follow as soon as the waiting one is ready.
         is_next = pod_set.in_order and any(pod.is_waiting for pod in pods)
@@ -247,6 +250,16 @@ def _may_be_refused(workload: Workload, pod_set: PodSet, index: Index) -> bool:
     """Return whether a ResourceQuota could be why the pod set lacks pods."""
     is_due = not (pod_set.in_order or pod_set.starts_late or workload.suspended)
     return is_due and bool(index.in_namespace(CORE, "ResourceQuota", workload.source.namespace))
+
+
+def _refused_late_pods(workload: Workload, late: PodSet, pods: Sequence[Pod], index: Index) -> Iterator[Pod]:
+    """Yield the rest of a late pod set that its controller has begun to create, if a ResourceQuota could refuse it."""
+    own = [pod for pod in pods if pod.role == late.name]
+    if not 0 < len(own) < late.count or late.may_have_ended or not all(pod.is_active for pod in own):
+        return
+    has_placeholders = any("yunikorn.apache.org/task-groups" in pod.annotations for pod in pods)
+    if not has_placeholders and _may_be_refused(workload, replace(late, starts_late=False), index):
+        yield replace(_missing_pods(workload, late, late.count - len(own), index, own), is_overdue=True)
 
 
 def _role(pod: Pod, workload: Workload) -> str:

@@ -82,7 +82,7 @@ class Pod:
     is_template: bool = False
     count: int = 1
     is_overdue: bool = field(default=False, kw_only=True)
-    """Whether other pods of this template exist. It then counts only if a ResourceQuota refuses it."""
+    """Whether other pods of this template exist. It then counts only if a ResourceQuota explains its absence."""
     has_predecessor: bool = field(default=False, kw_only=True)
     """Whether it is a template that has the scheduler of its workload's existing pods."""
     workload: Workload | None = None

@@ -26,6 +26,7 @@ from reference.cluster.settings.kubernetes import (
     Profile,
     WaitingPods,
 )
+from reference.errors import sample
 from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.assembly.gangs import (
     Part,
@@ -158,7 +159,8 @@ class PodGroups:
                 ):
                     parts = split_by_shape(group.name, group.members, 0, builder.shapes)
                     self._find_units(name, name, parts)
-                    tree = _Tree(parts, [], group.pods, hold or startup_deadlock(group.pods, group.least))
+                    hold = hold or _left_behind(group.pods, group.least) or startup_deadlock(group.pods, group.least)
+                    tree = _Tree(parts, [], group.pods, hold)
                     self._add(name, group.source, group.spec, tree, group.least, group.near)
         return rest
 
@@ -178,8 +180,8 @@ class PodGroups:
             priority=priorities.named(named) if named else priorities.value(pods[0].spec),
             is_gang=is_gang,
         )
-        hold = startup_deadlock(pods, minimum) if is_gang else None
-        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None, hold=hold)
+        hold = _left_behind(pods, minimum) or startup_deadlock(pods, minimum) if is_gang else None
+        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None, hold=hold, counts_succeeded=not is_gang)
         self._note_order(status.name, parts)
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
@@ -276,6 +278,8 @@ class PodGroups:
         tree, root = _Tree(), self.composites[name]
         short = self._descend(name, tree)
         tree.hold = hold or short
+        if short:  # its other pods wait all the same
+            tree.parts = split_by_shape(root.name, [p for p in tree.pods if p.is_active], None, self.builder.shapes)
         self._find_units(name, name, tree.parts)
         self._add(name, root, root.spec, tree)
 
@@ -300,10 +304,28 @@ class PodGroups:
                 ready.append(group.name)
         if len(ready) < least:
             del tree.composites[place:], tree.parts[mark:]
-            return short_of_pods(len(ready), least, "complete groups")
+            return self._too_few_children(name, len(ready), least)
         near = self._near(each.spec.get("schedulingConstraints"))
         tree.composites.insert(place, CompositeGroup(each.name, tuple(ready), least, near))
         return None
+
+    def _too_few_children(self, name: str, ready: int, least: int) -> Reason:
+        """Return why a composite is short of groups, and whether those that are missing can still come."""
+        short, children = short_of_pods(ready, least, "complete groups"), self.children.get(name, [])
+        ended = [child for child in children if self._has_ended(child)]
+        if not ended or (left := len(children) - len(ended)) >= least:
+            return short
+        text = f"{short}, and {sample(ended, 3)} can no longer count: succeeded pods do not"
+        return Reason(text, short.code, **short.details, limit=left)
+
+    def _has_ended(self, name: str) -> bool:
+        """Return whether a group has run, and its controllers will never again give it enough pods."""
+        group = self.groups.get(name)
+        if group is None:
+            children, each = self.children.get(name, []), self.composites[name]
+            least = self._least(each.spec.need("schedulingPolicy", "basic or gang"), "minGroupCount")
+            return 0 <= len(children) - least < sum(map(self._has_ended, children))
+        return _most_after_success(group.pods, group.least) is not None
 
     def _leaf(self, group: _Group) -> tuple[list[Part], list[CompositeGroup]]:
         """Any minCount of unequal pods are enough, so they become a composite with one child for each pod."""
@@ -379,8 +401,26 @@ class PodGroups:
         )
         if spec is not None and spec.optional("preemptionPolicy", Field.string, "") == "Never":
             header = replace(header, can_preempt=False)
-        status = self.builder.add(source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold)
+        status = self.builder.add(source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold, counts_succeeded=False)
         self._note_order(status.name, tree.parts)
+
+
+def _most_after_success(pods: Sequence[Pod], least: int) -> int | None:
+    """Return the most pods that a group can still have, if so many have succeeded that this is below its minimum."""
+    if (active := pod_count(pod for pod in pods if pod.is_active)) >= least or not all(pod.workload for pod in pods):
+        return None
+    own = {id(pod.workload): pod.workload for pod in pods if pod.workload}.values()
+    most = max(active, sum(pod_set.count for each in own if not each.finished for pod_set in each.pod_sets))
+    return most if most < least and any(each.finished or each.succeeded for each in own) else None
+
+
+def _left_behind(pods: Sequence[Pod], least: int) -> Reason | None:
+    """Return why the last pods of a group are never bound."""
+    if (most := _most_after_success(pods, least)) is None or not any(pod.is_waiting for pod in pods):
+        return None
+    text = f"it needs {least} pods, but has only {most} left to run: succeeded pods do not count"
+    available = pod_count(pod for pod in pods if pod.is_active)
+    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=available, limit=most)
 
 
 def _has_own_priority(group: Object) -> bool:
@@ -389,4 +429,4 @@ def _has_own_priority(group: Object) -> bool:
 
 
 def _missing(kind: str, name: str) -> Reason:
-    return Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+    return Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, kind=kind, name=name)

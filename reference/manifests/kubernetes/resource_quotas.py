@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources
+from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources, total
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
@@ -35,6 +35,8 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
     templates = [pod for pod in pods if pod.is_template and _is_created(builder, pod)]
     namespaces = {pod.namespace for pod in templates}
     quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
+    absent = _left_out(builder, templates, quotas)
+    templates = [pod for pod in templates if pod not in absent]
     split: dict[Pod, list[Pod]] = {}
     for pod in sorted(templates, key=lambda pod: (pod.created is None, pod.created or 0, pod.number)):
         matching = [quota for quota in quotas if quota.covers(pod)]
@@ -47,12 +49,30 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
         elif refusals:
             held = replace(pod, count=pod.count - count, hold=hold)
             split[pod] = [replace(pod, count=count), replace(held, name=f"{pod.name}-over-quota")] if count else [held]
-        for quota in matching if refusals or not pod.is_overdue else ():
+        for quota in matching:
             quota.charge(pod, count)
-    cut = {id(pod.workload) for pod in split}
+    coming = {pod for pod in templates if pod in split or (pod.is_overdue and not pod.hold)}
+    builder.collection.refused_pod_sets.update(map(_pod_set, coming))
+    cut = {id(pod.workload) for pod in coming}
     for pod in (pod for pod in pods if id(pod.workload) in cut) if cut else ():
         pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
-    return [each for pod in pods for each in split.get(pod, () if pod.is_overdue else (pod,))]
+    return [each for pod in pods if pod in coming or not pod.is_overdue for each in split.get(pod, (pod,))]
+
+
+def _left_out(builder: ClusterBuilder, templates: Sequence[Pod], quotas: Sequence[_Quota]) -> set[Pod]:
+    """Return the overdue pods whose absence no quota explains. A controller keeps trying to create all the others."""
+    known = builder.collection.refused_pod_sets
+    unknown = {pod for pod in templates if pod.is_overdue and _pod_set(pod) not in known}
+    for quota in quotas if unknown else ():
+        own = list(filter(quota.covers, templates))
+        wanted = total(quota.amounts(pod) * pod.count for pod in own)
+        is_full = any(amount > max(quota.hard[key] - quota.used[key], 0) for key, amount in wanted.items())
+        unknown.difference_update(pod for pod in own if is_full or quota.refusals(pod))
+    return unknown
+
+
+def _pod_set(pod: Pod) -> tuple[str, ...]:
+    return (pod.workload.source.kind, pod.workload.full_name, pod.role) if pod.workload else ()
 
 
 def _is_created(builder: ClusterBuilder, pod: Pod) -> bool:
