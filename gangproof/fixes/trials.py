@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import sys
 import time
 from collections.abc import Mapping, Sequence
@@ -67,8 +66,16 @@ class Obstacle:
         """What tells it from another obstacle. A change of the amounts alone is no progress."""
         if self.scope is None:
             return None
-        own = frozenset((name, why.code, re.sub(r"[\d.]+", "", why)) for name, why in self.scope.causes.items())
-        return self.scope.question, own, self.scope.resources
+        scope = self.scope
+        own = frozenset((name, why.code, _names_in(why)) for name, why in scope.causes.items())
+        rules = {g.constraints for gang, _ in scope.with_cause(ReasonCode.NO_NODE_FITS) for g in gang.task_groups}
+        exclusions = frozenset(node.why_not(each) for each in rules for node in scope.cluster.nodes)
+        return scope.question, own, scope.resources, exclusions
+
+
+def _names_in(reason: Reason) -> frozenset[tuple[str, str]]:
+    """Return the details of a reason without their amounts."""
+    return frozenset((key, value if isinstance(value, str) else "") for key, value in reason.details.items())
 
 
 @dataclass(frozen=True, slots=True)

@@ -45,8 +45,8 @@ def renamed(work: Work, keys: Sequence[str], old: str, new: str) -> list[Edit]:
 
 def missing_names(scope: Scope, kind: str) -> list[str]:
     """Return the objects of one kind that the gangs refer to in vain."""
-    causes = (why for _, why in scope.with_cause(ReasonCode.MISSING_OBJECT) if why.startswith(f"{kind} "))
-    return list(dict.fromkeys(str(why.details["name"]) for why in causes if "name" in why.details))
+    causes = (why.details for _, why in scope.with_cause(ReasonCode.MISSING_OBJECT))
+    return list(dict.fromkeys(str(each["name"]) for each in causes if each.get("kind") == kind))
 
 
 def references(scope: Scope) -> Iterator[Setting]:

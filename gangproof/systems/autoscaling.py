@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from gangproof.systems.releases import Prediction
-from reference.cluster import Caveat, Effect
+from reference.cluster import Caveat, Effect, Reason
 
 
 def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
@@ -19,7 +19,8 @@ def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
 def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:
     settings = now.cluster.settings.volcano
     for each in settings.pod_groups if settings else ():
-        if each.awaits_enqueue and now.placement.pending.get(each.name, "").startswith("not enqueued"):
+        why = now.placement.pending.get(each.name, "") if each.awaits_enqueue else ""
+        if Reason.of(why).details.get("refused_by") == "enqueue":
             yield each.name, "Volcano enqueues it, and enqueue counts only the existing nodes"
 
 

@@ -96,22 +96,20 @@ class WhatIf(AboutCluster):
     no_evictions: bool = False
     snapshot: Cluster = field(kw_only=True, repr=False)
     """The input after the changes."""
+    changes_cluster: bool = field(default=True, kw_only=True)
+    """Whether anything is supposed besides submitting manifests."""
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
         outlooks = {each.diagnosis.outlook for each in self.gangs if each.diagnosis}
-        is_worse = self.comparison and self.comparison.regressions and self._changes_cluster
+        is_worse = self.comparison and self.comparison.regressions and self.changes_cluster
         if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * self.may_wait} or is_worse:
             return False
         if self.no_evictions and any(each.evicts for each in self.gangs):
             return False
-        checks = self.comparison.after.checks if self.comparison and self._changes_cluster else ()
+        checks = self.comparison.after.checks if self.comparison and self.changes_cluster else ()
         is_open = any(each.result.verdict is Verdict.UNKNOWN for each in checks)
         return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered else True
-
-    @property
-    def _changes_cluster(self) -> bool:
-        return any(not each.startswith("submit ") for each in self.supposed)
 
 
 @with_checked_limits
@@ -196,6 +194,7 @@ def what_if(
         may_wait,
         no_evictions,
         snapshot=cluster,
+        changes_cluster=bool(files or add_nodes or drained),
     )
 
 

@@ -343,7 +343,7 @@ class KueueRemedies(Remedies):
             (gang.namespace, str(why.details["queue"])): why for gang, why in scope.with_cause(ReasonCode.MISSING_QUEUE)
         }
         if asked and not queues:
-            named = (name for (_, name), why in asked.items() if why.startswith("ClusterQueue "))
+            named = (name for (_, name), why in asked.items() if why.details.get("kind") == "ClusterQueue")
             queues = [next(named, "cluster-queue")]
             flavors = (each.name for each in self._settings.flavors if each == ResourceFlavor(each.name))
             if not index.find(GROUP, "ResourceFlavor", flavor_name := next(flavors, "default-flavor")):
@@ -356,10 +356,11 @@ class KueueRemedies(Remedies):
             yield creation(scope, f"create ClusterQueue {queues[0]} with as much quota as the nodes offer", manifest)
         for (namespace, stated), why in asked.items():
             target_queue = closest(name := stated or _DEFAULT_QUEUE, queues)
-            if why.startswith("LocalQueue ") or not (stated or index.in_namespace(GROUP, "LocalQueue", namespace)):
+            kind, existing = why.details.get("kind"), index.in_namespace(GROUP, "LocalQueue", namespace)
+            if kind == "LocalQueue" or not (stated or existing):
                 manifest = new("LocalQueue", name, namespace, spec={"clusterQueue": target_queue})
                 yield creation(scope, f"create LocalQueue {namespace}/{name} for ClusterQueue {target_queue}", manifest)
-            for local in index.in_namespace(GROUP, "LocalQueue", namespace) if why.startswith("ClusterQueue ") else ():
+            for local in existing if kind == "ClusterQueue" else ():
                 if text_at(local.spec, "clusterQueue") == name != target_queue:  # the field is immutable
                     manifest = new("LocalQueue", local.name, namespace, spec={"clusterQueue": target_queue})
                     steps = (kubectl(Phase.CREATE, "delete", *target(local)), create(Phase.CREATE, manifest))

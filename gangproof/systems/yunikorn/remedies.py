@@ -357,7 +357,7 @@ class YuniKornRemedies(Remedies):
         tree = self.scope.cluster.queues
         for gang, why in self.scope.with_cause(ReasonCode.MISSING_QUEUE):
             placed = str(why.details.get("queue", ""))  # a placement rule may ignore the queue that it asks for
-            name = placed if why.startswith("queue ") else self._asked(gang).lower() or placed
+            name = self._asked(gang).lower() or placed if "default" in why.details else placed
             above, _, last = (name if name.startswith("root.") else f"root.{name}").rpartition(".")
             parent = tree.find(above)
             if (

@@ -25,7 +25,7 @@ def reservation_caveats(cluster: Cluster) -> Iterator[Caveat]:
     room = Room(Inventory(cluster), busy=True)
     claims = {name: room.claim(name) for name in room.inventory.left}
     waiting = room.short_of_nodes(claims.values(), list(claims.values()))
-    unbound = {name for name, hold in cluster.on_hold().items() if hold.startswith("PersistentVolumeClaim ")}
+    unbound = {name for name, hold in cluster.on_hold().items() if hold.details.get("kind") == "PersistentVolumeClaim"}
 
     def may_stray(pods: ZonalPods) -> bool:
         if pods.binds is None:

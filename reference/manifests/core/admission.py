@@ -77,7 +77,9 @@ def rejection(spec: Field, namespace: str, index: Index) -> Reason | None:
     name = text_at(spec, "priorityClassName")
     is_missing = name and not name.startswith("system-") and index.find(*_PRIORITY_CLASS, name) is None
     if is_missing and any(is_stored(each.field) for each in index.of(*_PRIORITY_CLASS)):
-        return Reason(f"PriorityClass {name} does not exist", ReasonCode.MISSING_OBJECT, name=name)
+        return Reason(
+            f"PriorityClass {name} does not exist", ReasonCode.MISSING_OBJECT, kind="PriorityClass", name=name
+        )
     for limit_range, rule in _rules(namespace, index, "Container", "Pod"):
         subjects = {"the pod": patched(spec, overhead=None)}
         if text_at(rule, "type") == "Container":

@@ -78,7 +78,8 @@ def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
     for name in _claims(section(pod, "spec")).values() if is_stored(pod) else ():
         if problem := _problem(name, namespace, index):
             full_name = f"{namespace}/{name}"
-            return Reason(f"PersistentVolumeClaim {full_name} {problem}", ReasonCode.MISSING_OBJECT, name=full_name)
+            text = f"PersistentVolumeClaim {full_name} {problem}"
+            return Reason(text, ReasonCode.MISSING_OBJECT, kind="PersistentVolumeClaim", name=full_name)
     return None
 
 

@@ -60,7 +60,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
                 gangs.stored(groups.objects[name], own)
             else:
                 gangs.implied(
-                    name, own, Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+                    name,
+                    own,
+                    Reason(
+                        f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, kind="PodGroup", name=name
+                    ),
                 )
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):

@@ -181,7 +181,15 @@ class PodGroups:
             is_gang=is_gang,
         )
         hold = _left_behind(pods, minimum) or startup_deadlock(pods, minimum) if is_gang else None
-        status = self.builder.add(workload.source, header, parts, pods, minimum=minimum if is_gang else None, hold=hold, counts_succeeded=not is_gang)
+        status = self.builder.add(
+            workload.source,
+            header,
+            parts,
+            pods,
+            minimum=minimum if is_gang else None,
+            hold=hold,
+            counts_succeeded=not is_gang,
+        )
         self._note_order(status.name, parts)
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
@@ -401,7 +409,9 @@ class PodGroups:
         )
         if spec is not None and spec.optional("preemptionPolicy", Field.string, "") == "Never":
             header = replace(header, can_preempt=False)
-        status = self.builder.add(source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold, counts_succeeded=False)
+        status = self.builder.add(
+            source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold, counts_succeeded=False
+        )
         self._note_order(status.name, tree.parts)
 
 

@@ -393,7 +393,7 @@ class WorkloadReader:
         if name in known or not (known or is_complete):
             return None
         text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"
-        return Reason(text, ReasonCode.MISSING_OBJECT, name=name)
+        return Reason(text, ReasonCode.MISSING_OBJECT, kind="WorkloadPriorityClass", name=name)
 
     def _gang(
         self, name: str, queue: str, priority: int, pod_sets: _PodSets, held: Mapping[str, Field] | None

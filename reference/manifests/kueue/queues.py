@@ -61,9 +61,12 @@ class KueueQueues:
         """Return the ClusterQueue of a LocalQueue, or why there is none."""
         target = self.local.get(f"{namespace}/{name}")
         if target is None:
-            return Reason(f"LocalQueue {namespace}/{name} does not exist", ReasonCode.MISSING_QUEUE, queue=name)
+            text = f"LocalQueue {namespace}/{name} does not exist"
+            return Reason(text, ReasonCode.MISSING_QUEUE, kind="LocalQueue", queue=name)
         if (queue := target.string()) not in self.quotas:
-            return Reason(f"ClusterQueue {queue} does not exist", ReasonCode.MISSING_QUEUE, queue=queue)
+            return Reason(
+                f"ClusterQueue {queue} does not exist", ReasonCode.MISSING_QUEUE, kind="ClusterQueue", queue=queue
+            )
         return queue
 
 

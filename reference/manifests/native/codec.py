@@ -203,7 +203,10 @@ def _read_reason(field: Field) -> Reason:
     only_keys(field, "text", "code", "details")
     figure = Codec("text or a whole number", lambda f: f.value if type(f.value) is int else f.string())
     details: dict[str, int | str] = field.optional("details", _mapping(figure).read, {})
-    return Reason(field.need("text", "text").string(), field.need("code", "a code").choice(ReasonCode), **details)
+    text, code = field.need("text", "text").string(), field.need("code", "a code").choice(ReasonCode)
+    if code is ReasonCode.MISSING_OBJECT and text.startswith("PersistentVolumeClaim "):
+        details.setdefault("kind", "PersistentVolumeClaim")  # older releases wrote it only in the text
+    return Reason(text, code, **details)
 
 
 def _read_effects(field: Field) -> Effect:

@@ -67,7 +67,7 @@ def pod_groups(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[PodGroup]:
             with builder.isolated(groups.objects[name], name, own):
                 found.append(_stored(groups.objects[name], own, builder))
         else:
-            hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+            hold = Reason(f"PodGroup {name} is not in the input", ReasonCode.MISSING_OBJECT, kind="PodGroup", name=name)
             found.append(replace(_implied(name, own, builder), hold=hold))
     for (namespace, _, name), own in by_workload(rest).items():
         with builder.isolated(own[0], f"{namespace}/{name}", own):

@@ -43,7 +43,7 @@ def train_job(obj: Object, index: Index) -> Iterator[Workload]:
         yield workload
         return
     if runtime is None:
-        missing = Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, name=name)
+        missing = Reason(f"{kind} {name} is not in the input", ReasonCode.MISSING_OBJECT, kind=kind, name=name)
         yield replace(workload, hold=None if finished else missing)
         return
     job_set = runtime.spec.need("template", "a JobSet template")

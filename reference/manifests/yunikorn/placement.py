@@ -88,7 +88,7 @@ class PlacementManager:
             else:
                 return name
         text = f"no placement rule gives it a queue, and {DEFAULT_QUEUE} does not exist"
-        return refusals[0] if refusals else Reason(text, ReasonCode.MISSING_QUEUE, queue=DEFAULT_QUEUE)
+        return refusals[0] if refusals else Reason(text, ReasonCode.MISSING_QUEUE, queue=DEFAULT_QUEUE, default=1)
 
     def rules_read_user(self) -> bool:
         """Return whether the placement rules can give different users different queues."""

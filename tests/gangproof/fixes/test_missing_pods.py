@@ -1,4 +1,4 @@
-"""Pods that a quota has refused still come, and pods that have succeeded are gone. Both were seen on Kubernetes 1.37."""
+"""Pods that a quota has refused still come, and succeeded pods are gone. Both were seen on Kubernetes 1.37."""
 
 import json
 

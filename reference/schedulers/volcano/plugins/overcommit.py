@@ -45,6 +45,7 @@ class Overcommit(Plugin):
                     f"not enqueued: it needs {quantity(name, needed)} and the overcommit plugin allows "
                     f"{rounded(name, left)} more ({self._factor} x allocatable, less bound pods and enqueued jobs)",
                     ReasonCode.OVERCOMMIT,
+                    refused_by="enqueue",
                     resource=name,
                     needed=needed,
                     available=left,

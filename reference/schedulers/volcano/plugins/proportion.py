@@ -79,12 +79,15 @@ class QueueAttr:
                 continue
             if name not in total:
                 text = f"not enqueued: it needs {quantity(name, needed)} and no node has that resource"
-                return Reason(text, ReasonCode.NO_NODE_FITS, resource=name, needed=needed, available=0)
+                return Reason(
+                    text, ReasonCode.NO_NODE_FITS, refused_by="enqueue", resource=name, needed=needed, available=0
+                )
             if (limit := self.real_capability.get(name)) is not None:
                 used, held = self.allocated.get(name, 0) - self.elastic.get(name, 0), self.inqueue.get(name, 0)
                 if needed + used + held > limit:
                     source = _source(queue, name, limit, total)
-                    return _over_limit("not enqueued: ", queue.name, name, needed, used, held, limit, source)
+                    over = _over_limit(queue.name, name, needed, used, held, limit, source)
+                    return Reason(f"not enqueued: {over}", over.code, refused_by="enqueue", **over.details)
         return ""
 
     def over_capability(
@@ -92,7 +95,7 @@ class QueueAttr:
     ) -> Reason:
         """Describe a request that exceeds the real capability. ``held`` is reserved by enqueued jobs."""
         limit = self.real_capability[name]
-        return _over_limit("", queue.name, name, needed, used, held, limit, _source(queue, name, limit, total))
+        return _over_limit(queue.name, name, needed, used, held, limit, _source(queue, name, limit, total))
 
 
 def _source(queue: Queue, name: str, limit: int, total: Mapping[str, int]) -> str:
@@ -102,10 +105,8 @@ def _source(queue: Queue, name: str, limit: int, total: Mapping[str, int]) -> st
 
 
 @functools.lru_cache(maxsize=4096)  # each session refuses most jobs as the last one did
-def _over_limit(
-    start: str, queue: str, name: str, needed: int, used: int, held: int, limit: int, source: str
-) -> Reason:
-    text = f"{start}it needs {quantity(name, needed)} and queue {queue} is limited to {rounded(name, limit)} ({source})"
+def _over_limit(queue: str, name: str, needed: int, used: int, held: int, limit: int, source: str) -> Reason:
+    text = f"it needs {quantity(name, needed)} and queue {queue} is limited to {rounded(name, limit)} ({source})"
     if taken := [f"{rounded(name, amount)} {how}" for amount, how in ((used, "in use"), (held, "reserved")) if amount]:
         text += f", with {' and '.join(taken)}"
     return Reason(
