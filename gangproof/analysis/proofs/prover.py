@@ -7,27 +7,25 @@ from __future__ import annotations
 
 import pkgutil
 from collections.abc import Callable, Collection, Mapping
-from dataclasses import dataclass
-from functools import cached_property
+from functools import cache, cached_property
+from typing import TYPE_CHECKING
 
+from gangproof.analysis.proofs.evictions import near_evictions
+from gangproof.analysis.proofs.hints import Hint
+from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import needs_peers
-from gangproof.analysis.verification.parts import split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.suspects import Proof, Suspects
 from gangproof.analysis.verification.victims import Victims
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 
+if TYPE_CHECKING:
+    from gangproof.analysis.proofs.solver import Solver
 
-@dataclass(frozen=True)
-class Hint:
-    """A candidate state at rest, to guide the search to a real run."""
-
-    lacking: frozenset[str]
-    """The workloads that lack pods in it."""
-    held: Mapping[tuple[str, str], int]
-    """By gang and task group, the new pods that they hold."""
+__all__ = ["Hint", "Prover"]
+_NONE: frozenset[str] = frozenset()
 
 
 class Prover:
@@ -36,7 +34,7 @@ class Prover:
     def __init__(self, model: Model, rules: Rules, counting: str, starts_alone: Callable[[str], bool]) -> None:
         self._model, self._state, self._rules = model, model.snapshot, rules
         self._counting: Proof = pkgutil.resolve_name(counting)(rules, model, starts_alone)
-        self._counted: dict[frozenset[str], Suspects] = {}
+        self._count, self._solver = cache(self._new_count), cache(self._new_solver)
         self.victims = Victims(model, rules)
         self.hints: list[Hint] = []
         """The states that the solver has found so far."""
@@ -46,55 +44,94 @@ class Prover:
     ) -> Mapping[str, str]:
         """Return the gangs that have not started and are not proved to, oldest first, each with the reason.
 
-        The ``blocked`` gangs may never start, for reasons outside the model. The solver is tried for ``solve``.
+        The ``blocked`` gangs may never start, for reasons outside the model. The solver runs if counting leaves one of
+        ``solve``, and may then clear others too.
         """
-        found, gangs = self._count(blocked), self._state.gangs
-        reasons = dict.fromkeys(found.gangs, "other work may keep the room that it needs")
-        unknown = [g.name for g in gangs.values() if self._model.workloads[g.workload].awaits_admission]
-        admitted = set(unknown) - self._rules.not_admitted(unknown, found.blocked) if self._rules.is_atomic else set()
-        reasons |= dict.fromkeys(gangs.keys() - self._rules.inventory.left.keys() - admitted, "it is on hold")
-        reasons |= dict.fromkeys(self._near_evictions, "evictions may keep it from starting")
+        gangs, forced = self._state.gangs, frozenset(self._rules.inventory.left.keys() & set(blocked))
+        found = self._count(forced)
+        suspects, stuck = [*found.gangs], [*found.blocked]
+        if not set(solve).isdisjoint(suspects) and (solver := self._solver(forced)):
+            lacking = solver.lacking(budget)
+            stuck = [name for name in suspects if gangs[name].workload in lacking]
+            refused = self._rules.not_admitted(set(suspects).difference(stuck), stuck)
+            suspects = [*stuck, *refused]
+        reasons = dict.fromkeys(suspects, "other work may keep the room that it needs")
+        reasons |= dict.fromkeys(self._near_evictions.intersection(suspects), "evictions may keep it from starting")
+        failing = (gang.name for name in self.victims.may_fail for gang in self._state.members[name][0])
+        reasons |= dict.fromkeys(failing, "an eviction may fail it before it starts")
+        reasons |= dict.fromkeys(self._held - self._admitted(stuck), "its workload is on hold")
         reasons |= dict.fromkeys(blocked, "something outside the model may block it")
         names = (name for name in reasons if name in gangs and not gangs[name].has_started)
         return {name: reasons[name] for name in sorted(names, key=lambda n: (gangs[n].definition.submitted, n))}
 
     def may_hold(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
         """Return the workloads that may have only a part of their pods in a state at rest."""
-        state = self._state
-        begun = (name for name in state.members if name not in state.running and state.pods_of(name))
-        held = (name for name in begun if any(gang.status.hold for gang in state.members[name][0]))
-        return sorted(filter(self._needs_peers, {*self._count(()).holders, *self.victims.stuck, *held}))
+        names = set(filter(self._needs_peers, {*self._count(_NONE).holders, *self.victims.stuck}))
+        if solve and names - self._unsolved and (solver := self._solver(_NONE)):
+            names &= solver.lacking(budget) | self._unsolved
+        return sorted(names | self._holders_on_hold)
 
     def may_deadlock(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
         """Return the workloads that may be in a deadlock. It is empty only if no state at rest has one."""
-        holders = self.may_hold(budget, solve=solve)
-        names = sorted({*holders, *self._count(()).reserving})
+        holders, reserving = self.may_hold(budget), set(self._count(_NONE).reserving)
+        if solve and holders and len({*holders, *reserving}) > 1 and (solver := self._solver(_NONE)):
+            holders = self.may_hold(budget, solve=True)
+            sure = self._unsolved.intersection(holders)
+            if holders and len(sure) < 2 and not (sure and reserving):
+                holders = holders if solver.has_holders(set(holders) - sure, 2 - len(sure), budget) else []
+        names = sorted({*holders, *reserving})
         return names if holders and names[1:] else []
 
     def can_grow(self, gang: str) -> bool:
         """Return whether a gang that has started is sure to find room for another pod."""
-        found = self._count(())
+        found = self._count(_NONE)
         return gang not in self._near_evictions and not found.reserving and self._counting.can_grow(gang, found.holders)
+
+    def _new_count(self, blocked: frozenset[str]) -> Suspects:
+        return self._counting.at_rest(
+            {*blocked, *self._near_evictions, *self._held} & self._rules.inventory.left.keys()
+        )
+
+    def _new_solver(self, blocked: frozenset[str]) -> Solver | None:
+        """Return None if the solver cannot do better than counting."""
+        rules, suspects = self._rules, self._count(blocked).gangs
+        unsure = {*blocked, *self._held, *(() if rules.evictions_end() else self._near_evictions)}
+        if not rules.has_fixed_limits() or (unsure.issuperset(suspects) and self._unsolved >= {*self.victims.stuck}):
+            return None
+        from gangproof.analysis.proofs.solver import Solver  # OR-Tools is slow to import
+
+        return Solver(Remaining(self._model, rules, self.victims, suspects, unsure), self.hints)
+
+    @cached_property
+    def _near_evictions(self) -> set[str]:
+        return near_evictions(self._model, self._rules, self.victims)
+
+    @cached_property
+    def _held(self) -> set[str]:
+        """The gangs of the workloads that lack pods for which they do not ask."""
+        state, left = self._state, self._rules.inventory.left
+        names = {gang.workload for gang in state.gangs.values() if gang.lacks_pods and gang.name not in left}
+        return {gang.name for name in names - state.running for gang in state.members[name][0]}
+
+    @cached_property
+    def _holders_on_hold(self) -> set[str]:
+        names = {self._state.gangs[name].workload for name in self._held}
+        return {name for name in names if self._state.pods_of(name) and self._needs_peers(name)}
+
+    @cached_property
+    def _unsolved(self) -> set[str]:
+        """The holders that the solver does not describe."""
+        return self._holders_on_hold.union(() if self._rules.evictions_end() else self.victims.stuck)
+
+    def _admitted(self, stuck: Collection[str]) -> set[str]:
+        """Return the gangs whose pods are unknown, and that are sure to be admitted beside the ``stuck`` ones."""
+        unknown = {
+            name for name in self._held if self._model.workloads[self._state.gangs[name].workload].awaits_admission
+        }
+        unknown -= self._near_evictions
+        return unknown - self._rules.not_admitted(unknown, stuck) if unknown and self._rules.is_atomic else set()
 
     def _needs_peers(self, name: str) -> bool:
         workload, gangs = self._model.workloads[name], self._state.members[name][0]
         is_loose = workload.lifetime is Lifetime.SERVICE and not any(needs_peers(gang.status) for gang in gangs)
         return workload.is_interdependent and not is_loose
-
-    def _count(self, blocked: Collection[str]) -> Suspects:
-        if (
-            key := frozenset({*blocked, *self._near_evictions} & self._rules.inventory.left.keys())
-        ) not in self._counted:
-            self._counted[key] = self._counting.at_rest(key)
-        return self._counted[key]
-
-    @cached_property
-    def _near_evictions(self) -> set[str]:
-        """The gangs that evictions can reach in a way that counting does not cover."""
-        rules = self._rules
-        if not (rules.gap() or self.victims.stuck or self.victims.may_fail):
-            return set()
-        if not rules.has_local_evictions:
-            return {name for name, gang in self._state.gangs.items() if gang.lacks_pods}
-        parts = split(self._model, self._state, self.victims.evictable)
-        return {name for part in parts if part.gangs & rules.contended for name in part.gangs}

@@ -28,7 +28,7 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.edits import without_foreign
+from reference.cluster.edits import stays, without_foreign
 from reference.framework.neighbourhood import Neighbourhood, selects
 
 UNLIMITED: Final = 2**40
@@ -44,6 +44,11 @@ def slots_in(free: Mapping[str, int], request: Resources) -> int:
             if least is None or count < least:
                 least = count
     return UNLIMITED if least is None else least
+
+
+def replacement(pod: RunningPod) -> TaskGroup:
+    """Return a bound pod as the request that replaces it after an eviction."""
+    return TaskGroup(pod.name, 1, pod.resources.without_pods(), pod.constraints, neighbours=pod.neighbours)
 
 
 @dataclass(eq=False)
@@ -87,19 +92,17 @@ class Room:
         cluster = inventory.cluster
         self.inventory, self._busy, self.quotas = inventory, busy, Quotas(cluster)
         staying = (name for name in inventory.staying if name not in moving)
-        self._fixed = cluster.running if busy else tuple(pod for name in staying for pod in inventory.pods[name])
-        self._moving = [
-            TaskGroup(pod.name, 1, pod.resources.without_pods(), pod.constraints, neighbours=pod.neighbours)
-            for name in moving
-            for pod in inventory.pods_of(name)
-        ]
-        self._used = self.quotas.usage(self._fixed)
+        self.fixed = cluster.running if busy else tuple(pod for name in staying for pod in inventory.pods[name])
+        self._moving = [replacement(pod) for name in moving for pod in inventory.pods_of(name)]
+        self._used = self.quotas.usage(self.fixed)
         self.overrun = self.quotas.overrun()
         self._has_gates = any(q.max_applications or any(n.applications for n in q.limits) for q in cluster.queues)
         fixed = without_foreign(cluster, {each.name for each in self._moving}) if moving else cluster
-        free = replace(fixed, running=self._fixed).free_by_node()
+        free = replace(fixed, running=self.fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
+        unfinished = (name for name in inventory.pods if name in inventory.left or name not in inventory.gangs)
         competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
+        competing += [pod.neighbours for name in unfinished for pod in inventory.pods[name] if not stays(pod)]
         competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
         competing += [each.neighbours for each in self._moving]
         self._competing_terms = {term for each in competing for term in each.anti_affinity}
@@ -118,10 +121,9 @@ class Room:
     def _around(self) -> Neighbourhood:
         cluster, around = self.inventory.cluster, Neighbourhood()
         around.nodes.update((node.name, node) for node in cluster.nodes)
-        has_rules = any(
-            group.neighbours.has_required_rules for app in cluster.applications for group in app.task_groups
-        )
-        for pod in (*self._fixed, *cluster.foreign):
+        groups = (*self._moving, *(group for app in cluster.applications for group in app.task_groups))
+        has_rules = any(group.neighbours.has_required_rules for group in groups)
+        for pod in (*self.fixed, *cluster.foreign):
             if (has_rules or pod.neighbours.anti_affinity) and pod.node in around.nodes:
                 around.change(pod.node, pod.neighbours, 1)
         return around
@@ -129,7 +131,7 @@ class Room:
     @cached_property
     def _coming(self) -> list[Claim]:
         """The services that may start before any gang, and then keep all their pods."""
-        moving = [Claim("", [], (), (), [(self._shape(each), 1) for each in self._moving])] if self._moving else []
+        moving = [Claim("", [], (), (), [(self.shape(each), 1) for each in self._moving])] if self._moving else []
         return [] if self._busy else [*map(self.claim, self.inventory.coming), *moving]
 
     def left_of(self, quota: Quota) -> dict[str, int]:
@@ -140,11 +142,12 @@ class Room:
     def claim(self, name: str, count: Callable[[TaskGroup], int] = lambda group: group.max_pods) -> Claim:
         """Return the claim of a gang that asks for ``count`` pods of each task group."""
         app = self.inventory.left[name]
-        asks = [(self._shape(group), count(group)) for group in app.task_groups if count(group)]
+        asks = [(self.shape(group), count(group)) for group in app.task_groups if count(group)]
         bound = self.inventory.pods.get(name, ()) if name in self.inventory.waiting and not self._busy else ()
         return Claim(name, asks, bound, self.quotas.of(app.queue, app.user))
 
-    def _shape(self, group: TaskGroup) -> Shape:
+    def shape(self, group: TaskGroup) -> Shape:
+        """Return the shape of a task group's pods. Equal shapes are one object."""
         own = group.neighbours
         has_rules = (
             own.has_required_rules
@@ -171,7 +174,7 @@ class Room:
             for shape, _ in claim.asks:
                 users.setdefault(shape, []).append(claim)
         for shape, own in users.items():
-            slots, coming = self._slots_of(shape)[1], self._coming
+            slots, coming = self.slots_of(shape)[1], self._coming
             short = set(self._short(slots, self._taken_by(shape), own, rivals, coming, stuck))
             if short and shape.neighbours is None and slots:
                 supply = self._shares_of(shape).supply
@@ -183,7 +186,7 @@ class Room:
         """Return the claims that a quota may stop. The arguments are those of ``short_of_nodes``."""
         found: set[str] = set()
         sharing, coming = _by_quota(rivals), _by_quota(self._coming)
-        fixed = {(pod.queue, pod.user, pod.application) for pod in self._fixed if pod.application}
+        fixed = {(pod.queue, pod.user, pod.application) for pod in self.fixed if pod.application}
         started = Counter(quota for leaf, user, _ in fixed for quota in self.quotas.of(leaf, user))
         for quota, own in _by_quota(claims).items():
             others, services = sharing.get(quota, []), coming.get(quota, [])
@@ -223,7 +226,7 @@ class Room:
     def _reserved_out(
         self, shape: Shape, shapes: Iterable[Shape], claims: Sequence[Claim], no_quota: Collection[str]
     ) -> set[str]:
-        slots, supply, most = self._slots_of(shape)
+        slots, supply, most = self.slots_of(shape)
 
         def is_idle(claim: Claim, other: Shape) -> bool:
             return claim.name in no_quota or other.neighbours is not None
@@ -267,7 +270,7 @@ class Room:
 
     def _crowded_nodes(self, shape: Shape) -> set[str]:
         """Return the nodes that are large enough for a pod, but not beside their services."""
-        others = self.eligible(shape.constraints) - self._slots_of(shape)[0].keys()
+        others = self.eligible(shape.constraints) - self.slots_of(shape)[0].keys()
         nodes = (node for node in self.inventory.cluster.nodes if node.name in others)
         return {node.name for node in nodes if node.counted(shape.request).fits_in(node.capacity)}
 
@@ -313,12 +316,12 @@ class Room:
 
     def _shares(self, shape: Shape) -> Shares:
         return Shares(
-            shape.request, map(self.free.__getitem__, self._slots_of(shape)[0]), self._sizes(shape.constraints)
+            shape.request, map(self.free.__getitem__, self.slots_of(shape)[0]), self._sizes(shape.constraints)
         )
 
     def _sizes_near(self, constraints: Constraints) -> set[Resources]:
         """Return the size of each pod that is not fixed, and is or can be on a node that these constraints allow."""
-        nodes, fixed = self.eligible(constraints), {pod.name for pod in self._fixed}
+        nodes, fixed = self.eligible(constraints), {pod.name for pod in self.fixed}
         groups = (group for app in self.inventory.left.values() for group in app.task_groups)
         asked = {(group.constraints, group.pod_resource) for group in (*groups, *self._moving)}
         sizes = {size for own, size in asked if not self.eligible(own).isdisjoint(nodes)}
@@ -327,7 +330,7 @@ class Room:
         )
 
     def _share_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
-        share, nodes, whole, costs = self._shares_of(shape).of, self._slots_of(shape)[0], 0, []
+        share, nodes, whole, costs = self._shares_of(shape).of, self.slots_of(shape)[0], 0, []
         for other, count in (*claim.asks, *claim.held):
             costs.append(cost := share(other.request) if self._meet(shape, other) else 0)
             whole += cost * count
@@ -347,7 +350,7 @@ class Room:
         limits = [each for each in claim.quotas if each.applications and each not in self.overrun]
         return min(limits, key=lambda each: (each.applications, len(each.queue))) if limits else None
 
-    def _slots_of(self, shape: Shape) -> tuple[dict[str, int], int, int]:
+    def slots_of(self, shape: Shape) -> tuple[dict[str, int], int, int]:
         """Return the slots by node, their sum and their maximum."""
         if shape not in self._slots:
             counts = ((node, slots_in(self.free[node], shape.request)) for node in self.eligible(shape.constraints))
@@ -371,7 +374,7 @@ class Room:
         return [node for node in nodes if rules is None or rules.why_not(around.nodes[node]) is None]
 
     def _slots_taken(self, shape: Shape, claim: Claim) -> tuple[int, int]:
-        slots, _, most = self._slots_of(shape)
+        slots, _, most = self.slots_of(shape)
         whole, smallest = 0, UNLIMITED if claim.asks else 0
         for pod in claim.bound:
             if pod.node in slots:

@@ -10,9 +10,9 @@ from typing import Final, Protocol
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
-from gangproof.analysis.verification.quotas import exceeded
+from gangproof.analysis.verification.quotas import Quota, exceeded
 from gangproof.analysis.verification.results import Question, Result, Violation
-from reference.cluster import NOTHING, Application, Caveat, Resources, total
+from reference.cluster import NOTHING, Application, Caveat, Resources, User, total
 from reference.dynamics import State
 
 EVICTIONS: Final = Caveat("evictions", "the proof does not cover what evicted pods do when they return")
@@ -41,8 +41,8 @@ class Rules:
     """Whether it binds a gang's minimum all at once."""
     picks_victims_at_random = False
     evicts_outside_queues = False
-    has_local_evictions = False
-    """Whether an eviction affects only the gangs that share a node or a quota with the victim or the preemptor."""
+    reserves_nodes = False
+    """Whether it tries each pod on its own, and reserves a node for one that has to wait."""
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory
@@ -59,6 +59,30 @@ class Rules:
     def may_evict_priority(self, priority: int) -> bool:
         """Return whether a pod of this priority may be evicted in a way that the proof by counting does not cover."""
         return self.evicts() and bool(self.contended)
+
+    def evictions_end(self) -> bool:
+        """Return whether every run is proved to have finitely many evictions."""
+        return False
+
+    def needs_victims(self) -> bool:
+        """Return whether evictions may have lasting effects that the proof by counting leaves out."""
+        return bool(self.at_risk)
+
+    def coupled(self) -> set[str]:
+        """Return the gangs that such evictions may affect, even if they share no node and no maximum with a victim."""
+        return set()
+
+    def has_fixed_limits(self) -> bool:
+        """Return whether each pod counts with its own size against ``limits``, and no other quota decides."""
+        return True
+
+    def limits(self, queue: str, user: User) -> tuple[Quota, ...]:
+        """Return the fixed limits that the scheduler checks for each pod of a user in a leaf queue."""
+        return self._room.quotas.of(queue, user)
+
+    def short_of_share(self, names: Collection[str]) -> set[str]:
+        """Return the gangs that a limit outside ``limits`` may stop while only these gangs and the services remain."""
+        return set()
 
     def exceeded(self) -> Iterator[Violation]:
         """Yield each maximum that the snapshot exceeds."""
@@ -155,7 +179,7 @@ class Rules:
         return self.is_divisible(victim) and any(self._is_threat(app, victim) for _, app in self._preemptors())
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
-        """Return whether ``preemptor`` may evict pods of an owner that then evict others."""
+        """Return whether ``preemptor`` may evict any pod of an owner, even one above its minimum."""
         return self.threatens(preemptor, owner)
 
     def _preemptors(self) -> Iterator[tuple[str, Application]]:
@@ -165,25 +189,37 @@ class Rules:
             yield from self._chains[1]
 
     @property
-    def displaced(self) -> Collection[str]:
-        """The owners of bound pods that may be evicted."""
+    def at_risk(self) -> Collection[str]:
+        """The owners whose pods may be evicted, now or once they are bound."""
         return self._chains[0]
 
     @cached_property
+    def displaced(self) -> Collection[str]:
+        """The owners of bound pods that may be evicted."""
+        return {name for name in self.at_risk if self.inventory.pods_of(name)}
+
+    @cached_property
     def _chains(self) -> tuple[set[str], list[tuple[str, Application]]]:
-        """Return ``displaced``, and one owner of each kind among them with a waiting gang that starts its chain."""
+        """Return ``at_risk``, and the work that may evict because of other evictions, with the gang that starts it."""
         now, found, seen = self.inventory, set[str](), set[Hashable]()
         todo = deque((name, app) for name, app in now.left.items() if self.evicts() and name in self.contended)
-        others, returning = [*now.pods, *(now.outside if todo and self.evicts_outside_queues else ())], []
+        others = [*{*now.pods, *now.left}, *(now.outside if self.evicts_outside_queues else ())] if todo else []
+        calm, returning = sorted(now.left.keys() - self.contended) if todo else [], []
         near: dict[Hashable, list[str]] = {}  # whom a preemptor meets does not depend on its size or priority
         while todo:
             first, app = todo.popleft()
+            place = app.queue, app.user, frozenset(group.constraints for group in app.task_groups)
+            if app.name in found and (("returns", place) not in seen):  # it may take the room of a gang that had some
+                seen.add(("returns", place))
+                crowded = {name: None for name in calm if self._may_meet(app, name)}
+                calm = [name for name in calm if name not in crowded]
+                todo += ((first, now.left[name]) for name in crowded)
             pods = frozenset((group.pod_resource, group.constraints) for group in app.task_groups)
-            if (key := (app.queue, app.user, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
+            if (key := (place, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
                 seen.add(key)
-                returning += [(first, app)] * (app.name in found)
-                if (place := (app.queue, app.user, frozenset(each for _, each in pods))) not in near:
-                    near[place] = [name for name in others if name not in found and self._may_meet(app, name)]
+                returning += [(first, app)] * (app.name not in self.contended)
+                if place not in near:
+                    near[place] = sorted(name for name in others if name not in found and self._may_meet(app, name))
                 near[place] = [name for name in near[place] if name not in found]
                 new = [name for name in near[place] if self.may_displace(app, name)]
                 found.update(new)

@@ -13,14 +13,13 @@ from collections.abc import Callable, Collection
 from dataclasses import dataclass, replace
 from functools import cached_property
 
+from gangproof.analysis.proofs.demands import demands
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.inventory import may_stay
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import TaskGroup
-from reference.cluster.controller import Needs
 from reference.dynamics import Gang, Model, Workload
 from reference.dynamics.pods import is_held
-from reference.dynamics.workloads import SPARK, is_spare
+from reference.dynamics.workloads import is_spare
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,11 +154,16 @@ class Counting(Proof):
         workload = self._state.gangs[name].workload
         return bool(self._state.members[workload][0][1:] or self._state.pods_of(workload))
 
+    def _awaits_pods(self, gang: Gang) -> bool:
+        """Return whether some of its pods have yet to pass a ResourceQuota."""
+        has_more = gang.uncreated or self._model.workloads[gang.workload].late
+        return bool(has_more and self._model.admission.quotas_of(gang.name))
+
     def _refused(self, entries: Collection[_Entry], blocked: Collection[str]) -> set[str]:
         """Return the gangs whose pods a ResourceQuota may refuse for ever."""
         state, admission, workloads = self._state, self._model.admission, self._model.workloads
         own = [state.gangs[each.claim.name] for each in entries]
-        if not (waiting := [gang for gang in own if gang.uncreated and admission.quotas_of(gang.name)]):
+        if not (waiting := [gang for gang in own if self._awaits_pods(gang)]):
             return set()
         keeping = {gang.workload for gang in own if gang.name in blocked or workloads[gang.workload].is_interdependent}
         keeping.update(name for name in state.members if may_stay(self._model, name))
@@ -179,74 +183,22 @@ class Counting(Proof):
         return found
 
     def _entries(self, workload: Workload) -> list[_Entry]:
-        state = self._state
-        gangs = [gang for gang in state.members[workload.name][0] if gang.name in self._now.left]
+        state, found = self._state, list[_Entry]()
         pods = [pod for pod in state.pods_of(workload.name) if pod.name not in self._fixed and not is_spare(pod)]
-        counts, found = self._needed(workload, gangs), list[_Entry]()
-        for gang in (gang for gang in gangs if counts[gang.name]):
-            own = counts[gang.name]
-
-            def claim(is_included: Callable[[TaskGroup], bool], gang: Gang = gang, own: Counter[str] = own) -> Claim:
-                asked = self._room.claim(gang.name, lambda group: own[group.name] * is_included(group))
-                return replace(asked, bound=() if found else pods)
-
-            whole = lacking = claim(lambda group: True)
-            holding: Claim | None = whole if len(gangs) == 1 else replace(whole, asks=[], held=whole.asks)
-            if self._is_placed_at_once(workload, gangs, own):
-                holding = replace(whole, asks=[]) if pods else None
-            elif is_second := self._second_stage(workload, gangs):
-                first = claim(lambda group: not is_second(group)).asks  # called at once
-                holding, lacking = replace(whole, asks=[], held=first), replace(claim(is_second), held=first)
-            found.append(_Entry(workload.name, whole, holding, lacking, self._rules.has_timer(gang.name)))
+        own = demands(self._rules, state, workload)
+        for each in own:
+            whole = replace(self._claim(each.gang, each.needed), bound=() if found else pods)
+            lacking, holding = whole, None
+            if each.held == each.needed and not each.has_two_steps:
+                holding = replace(whole, asks=[], held=whole.asks) if own[1:] else whole
+            elif each.has_two_steps:
+                first = self._claim(each.gang, each.held).asks
+                holding = replace(whole, asks=[], held=first)
+                lacking = replace(whole, asks=self._claim(each.gang, each.needed - each.held).asks, held=first)
+            elif pods:
+                holding = replace(whole, asks=[])
+            found.append(_Entry(workload.name, whole, holding, lacking, self._rules.has_timer(each.gang)))
         return found
 
-    def _needed(self, workload: Workload, gangs: Collection[Gang]) -> dict[str, Counter[str]]:
-        """Return the pods with which the workload is sure to finish."""
-        found: dict[str, Counter[str]] = {gang.name: Counter() for gang in gangs}
-        executors = 1
-        for gang in gangs:
-            app = self._now.left[gang.name]
-            for group in app.task_groups:
-                count = group.max_pods  # pods above the minimum of one role may go before the minimum of another
-                if workload.kind == SPARK and workload.is_essential(group) and not _is_reserved(gang):
-                    count, executors = executors, 0
-                elif workload.may_need is Needs.ANY_POD:
-                    count = 1
-                elif workload.may_need is Needs.MINIMUM and len(app.task_groups) == 1:
-                    count = max(group.min_member, app.min_members or 1)
-                if count:
-                    found[gang.name][group.name] = count
-        return found
-
-    def _is_placed_at_once(self, workload: Workload, gangs: list[Gang], counts: Counter[str]) -> bool:
-        """Return whether it gets all these pods or none."""
-        gang = gangs[0]
-        if gangs[1:] or self._rules.may_reserve(gang.name):
-            return False
-        if counts.total() == 1 or (self._rules.rejects(gang.name) and not (workload.late or gang.uncreated)):
-            return True
-        is_rigid = gang.status.minimum >= sum(group.max_pods for group in gang.definition.task_groups)
-        needs_more = (workload.may_need is Needs.ALL_PODS or bool(workload.kind or workload.late)) and not is_rigid
-        return self._rules.is_atomic and gang.definition.is_gang and not needs_more
-
-    def _second_stage(self, workload: Workload, gangs: list[Gang]) -> Callable[[TaskGroup], bool] | None:
-        """Return a test for the only pods that the workload can lack, because its others are placed at once."""
-        if workload.has_stages or any(self._rules.may_reserve(gang.name) for gang in gangs):
-            return None
-        gang, late = gangs[0], {name for _, name in workload.late}
-        is_second = workload.is_essential if workload.kind else lambda group: group.name in late
-        first = [each for g in gangs for each in self._now.left[g.name].task_groups if not is_second(each)]
-        if workload.kind and (not first or (workload.kind == SPARK and not any(map(_is_reserved, gangs)))):
-            return is_second
-        if workload.kind == SPARK or gangs[1:] or gang.pods or not (self._rules.is_atomic and gang.definition.is_gang):
-            return None
-        # A pod that exists from the start may count for the minimum in the place of another.
-        is_late = all(g.name in late for g in self._now.left[gang.name].task_groups if is_second(g))
-        is_rigid = is_late and sum(group.max_pods for group in first) == gang.status.minimum
-        if workload.kind:
-            is_rigid |= all(g.min_member == g.max_pods for g in first) or workload.may_need is not Needs.ALL_PODS
-        return is_second if is_rigid and (workload.kind or late) else None
-
-
-def _is_reserved(gang: Gang) -> bool:
-    return gang.definition.is_gang and gang.status.minimum > 1
+    def _claim(self, gang: str, counts: Counter[str]) -> Claim:
+        return self._room.claim(gang, lambda group: counts[group.name])

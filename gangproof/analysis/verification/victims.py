@@ -35,16 +35,19 @@ class Victims:
         self._fits = cache(self._fits_beside_all)
 
     @cached_property
+    def divided(self) -> list[str]:
+        """The workloads that may lose some of the pods that they need, and keep the others."""
+        return [name for name in self._state.members if self._may_lose_a_part(name) and self._is_divisible(name)]
+
+    @cached_property
     def stuck(self) -> list[str]:
-        """The workloads that may lose some of the pods that they need, unless all get them back."""
-        rules, state = self._rules, self._state
-        divisible = [name for name in state.members if self._is_divisible(name)] if rules.evicts() else []
-        victims = [name for name in divisible if self._may_lose_a_part(name)]
-        if not victims or not rules.is_atomic or rules.gap() is not None:
+        """The ``divided`` workloads, unless all get their pods back."""
+        rules, state, victims = self._rules, self._state, self.divided
+        if not victims or not rules.is_atomic or rules.needs_victims():
             return victims
         victims = [name for name in victims if not self._finds_room(name)]
         # A workload that is not placed at once can take a victim's room and keep it.
-        rivals = {*victims, *(name for name in divisible if name not in state.running)}
+        rivals = {*victims, *(name for name in state.members if name not in state.running and self._is_divisible(name))}
         return victims if victims and (self.may_lose_room(victims) or not all(map(self._is_one_block, rivals))) else []
 
     def may_lose_room(self, victims: Iterable[str]) -> bool:
@@ -56,19 +59,25 @@ class Victims:
         )
 
     @cached_property
-    def may_fail(self) -> bool:
-        """Whether a workload may be evicted while it waits for more pods, and then be given up."""
-        if not self._rules.evicts():
-            return False
-        state, workloads = self._state, self._model.workloads
+    def may_fail(self) -> set[str]:
+        """The workloads that may be evicted while they wait for more pods, and then be given up."""
+        state, workloads, found = self._state, self._model.workloads, set[str]()
         jobs = Counter(workloads[name].job for name in state.members)
-        for name in state.members.keys() - state.running:
+        hit = {workloads[name].job for name in self.workloads} - {""}
+        for name in state.members.keys() - state.running if self.workloads else ():
             workload, controllers = workloads[name], (gang.status.controller for gang in state.members[name][0])
             if workload.kind == SPARK or any(each and each.may_abort for each in controllers):
-                has_pods = state.pods_of(name) or (workload.job and jobs[workload.job] > 1)
-                if (has_pods or (self._is_divisible(name) and not self._is_rigid(name))) and self._may_be_evicted(name):
-                    return True
-        return False
+                is_partial = state.pods_of(name) or (self._is_divisible(name) and not self._is_rigid(name))
+                if (is_partial and name in self.workloads) or (workload.job in hit and jobs[workload.job] > 1):
+                    found.add(name)
+        return found
+
+    @cached_property
+    def workloads(self) -> set[str]:
+        """The workloads that may lose a pod, now or once it is bound."""
+        state, at_risk = self._state, self._rules.at_risk
+        found = {gang.workload for name, gang in state.gangs.items() if name in at_risk}
+        return found.union(n for n in state.members if any(pod.name in self.evictable for pod in state.pods_of(n)))
 
     def crowded_out(self, evicted: Collection[str]) -> list[str]:
         """Return the waiting gangs that may find no room after evicted services have returned to other nodes.
@@ -98,6 +107,8 @@ class Victims:
         return workload.is_interdependent and pods + len(others) > 1
 
     def _may_be_evicted(self, name: str) -> bool:
+        if name not in self.workloads:
+            return False
         gangs, others = self._state.members[name]
         priorities = [pod.priority for pod in others]
         priorities += [p for gang in gangs if gang.name in self._now.gangs for p in self._rules.priorities(gang.name)]

@@ -20,13 +20,12 @@ class KubernetesRules(Rules):
     """kube-scheduler evicts single pods of a lower priority, unless their group has ``disruptionMode: all``."""
 
     evicts_outside_queues = True
-    has_local_evictions = True
 
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
         settings = inventory.cluster.settings.kubernetes or KubernetesSettings()
         self._profile = settings.profile
-        self._priority_of: Callable[[str], int] = cache(lambda owner: inventory.pods_of(owner)[0].priority)
+        self._priority_of: Callable[[str], int] = cache(lambda owner: min(self.priorities(owner)))
         self._together = {each.gang: set(each.task_groups) for each in settings.disruption_groups}
 
     def evicts(self) -> bool:
@@ -39,7 +38,18 @@ class KubernetesRules(Rules):
     def _highest(self) -> int:
         return max((app.priority for app in self.inventory.left.values() if app.can_preempt), default=-UNLIMITED)
 
+    def evictions_end(self) -> bool:
+        """Each eviction replaces pods with ones of a higher priority, which cannot go on for ever."""
+        return not any(map(self.may_reserve, self.inventory.left))
+
+    def needs_victims(self) -> bool:
+        return self._has_lasting_evictions and super().needs_victims()
+
     def gap(self) -> Caveat | None:
+        return super().gap() if self._has_lasting_evictions else None
+
+    @cached_property
+    def _has_lasting_evictions(self) -> bool:
         """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
         pods = (*now.cluster.running, *now.cluster.foreign)
@@ -51,8 +61,7 @@ class KubernetesRules(Rules):
             if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
         ]
         victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
-        is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
-        return super().gap() if is_open else None
+        return min(staying, default=self._highest) < self._highest or bool(lasting and min(victims) < max(lasting))
 
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)

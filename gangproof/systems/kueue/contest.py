@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Hashable, Iterator
+from collections.abc import Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
-from gangproof.analysis.verification.bounds import Room
+from gangproof.analysis.verification.bounds import UNLIMITED, Room
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.systems.kueue.room import Pods, Rival
 from reference.cluster import PODS, Application, GangState, Resources, RunningPod
@@ -112,6 +112,7 @@ class Contest:
             w for n, w in self.workloads.items() if not w.admission and (n in self.inventory.left or n in self.held)
         ]
         found.update(name for name, each in admitted.items() if each.is_evicted)
+        found.update(self._outranked(admitted))
         if self.settings.pods_ready:
             found.update(admitted.keys() & self.inventory.left.keys())
         queue += [admitted[name] for name in found]
@@ -138,6 +139,14 @@ class Contest:
                         found.add(name)
                         queue.append(other)
         return sorted(name for name in found if gangs[name].definition.task_groups)
+
+    def _outranked(self, admitted: Mapping[str, Workload]) -> list[str]:
+        """Return the Workloads of which kube-scheduler may evict some pods, and leave the others waiting for them."""
+        own = (self.workloads.get(name) or app for name, app in self.inventory.left.items() if app.can_preempt)
+        ranks = ([s.pod_priority for s in w.pod_sets] if isinstance(w, Workload) else [w.priority] for w in own)
+        highest = max(itertools.chain.from_iterable(ranks), default=-UNLIMITED)
+        several = (each for each in admitted.values() if sum(s.count for s in each.pod_sets) > 1)
+        return [each.name for each in several if any(s.pod_priority < highest for s in each.pod_sets)]
 
     def _requeued(self, name: str) -> Application:
         app, pod_sets = self.inventory.gangs[name].definition, self.workloads[name].pod_sets

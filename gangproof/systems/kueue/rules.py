@@ -74,6 +74,19 @@ class KueueRules(Rules):
             ]
             yield from ((gang, kept) for kept in fragmenting(self.contest, gang, work))
 
+    def has_fixed_limits(self) -> bool:
+        return False
+
+    def needs_victims(self) -> bool:
+        """Counting covers the victims that are Workloads, and those of one pod."""
+        others = (name for name in self.at_risk if name not in self.contest.entries)
+        return self.gap() is not None or any(self.inventory.pods_of(name)[1:] for name in others)
+
+    def coupled(self) -> set[str]:
+        """Kueue evicts for quota, so the gangs of each cohort that preempts are affected."""
+        contest, queues = self.contest, {each.name for each in self._preempting}
+        return {name for name, each in contest.workloads.items() if self._preempts and each.queue in queues}
+
     def gap(self) -> Caveat | None:
         """Counting covers evicted batch work. An evicted service may return to other nodes, or not at all."""
         now, contest = self.inventory, self.contest

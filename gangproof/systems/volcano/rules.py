@@ -8,8 +8,9 @@ from functools import cached_property
 
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.rules import Rules, full_size
-from reference.cluster import NOTHING, PODS, Application, Resources, total
+from reference.cluster import NOTHING, PODS, Application, Resources, User, total
 from reference.schedulers.volcano.api import ROOT
 from reference.schedulers.volcano.capabilities import capabilities, limits_by_leaf
 from reference.schedulers.volcano.options import Options, Point
@@ -56,12 +57,24 @@ class VolcanoRules(Rules):
     # Quotas and shares
 
     def enforces(self, queue: str, resource: str) -> bool:
-        checking, path = self._session.at(Point.ALLOCATABLE), self.inventory.cluster.queues.path(queue)
+        checking, queues = self._session.at(Point.ALLOCATABLE), self.inventory.cluster.queues
+        path = queues.path(queue) if queues.find(queue) else (queues.root,)
         if resource == PODS:  # backfill checks no quota
             return False
         if self._capacity and self._capacity in checking:
             return self._capacity.hierarchy or path[-1].is_leaf
         return path[-1].is_leaf and any(isinstance(each, Proportion) for each in checking)
+
+    def limits(self, queue: str, user: User) -> tuple[Quota, ...]:
+        return tuple(
+            Quota(name, "", Resources(limit), None) for name, limit in self._limits.get(self._named(queue), ())
+        )
+
+    def short_of_share(self, names: Collection[str]) -> set[str]:
+        requests = self._requests({*names, *self._held}.difference(self.inventory.coming))
+        leaves = {name: self._queue(name) for name in names}
+        short = {leaf for leaf in set(leaves.values()) if not self._deserves(leaf, requests[leaf], requests)}
+        return {name for name, leaf in leaves.items() if leaf in short}
 
     def is_regular(self, app: Application) -> bool:
         stored, queues = self._stored.get(app.name), self._session.queues
@@ -256,6 +269,12 @@ class VolcanoRules(Rules):
         return [own for tier in self._session.tiers if (own := [plugin for plugin, _ in tier if plugin in voters])]
 
     @cached_property
+    def _tiers(self) -> dict[str, list[list[Plugin]]]:
+        """By action, the tiers that choose its victims."""
+        points = {"preempt": Point.PREEMPTABLE, "reclaim": Point.RECLAIMABLE}
+        return {action: self._voters(point) if action in self._actions else [] for action, point in points.items()}
+
+    @cached_property
     def _unsafe_tiers(self) -> dict[str, list[list[Plugin]]]:
         """By action, the tiers that may choose a pod which its gang cannot spare.
 
@@ -274,10 +293,7 @@ class VolcanoRules(Rules):
             deciding = tier if is_rigid or len(tier) <= 2 else tier[-1:]
             return not has_roles and any(isinstance(plugin, Gang) for plugin in deciding)
 
-        return {
-            action: [tier for tier in self._voters(point) if action in self._actions and not is_safe(tier)]
-            for action, point in (("preempt", Point.PREEMPTABLE), ("reclaim", Point.RECLAIMABLE))
-        }
+        return {action: [tier for tier in tiers if not is_safe(tier)] for action, tiers in self._tiers.items()}
 
     def evicts(self) -> bool:
         return "preempt" in self._actions or "reclaim" in self._actions
@@ -290,15 +306,42 @@ class VolcanoRules(Rules):
         return {queue: priority for priority, queue in sorted(pairs, reverse=True)}
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
+        return self._may_choose(preemptor, victim, self._unsafe_tiers)
+
+    def may_displace(self, preemptor: Application, owner: str) -> bool:
+        gang = self.inventory.gangs.get(owner)
+        is_rigid = gang is not None and sum(group.max_pods for group in gang.definition.task_groups) <= gang.minimum
+        return self._may_choose(preemptor, owner, self._unsafe_tiers if is_rigid else self._tiers)
+
+    def _may_choose(self, preemptor: Application, victim: str, tiers: Mapping[str, list[list[Plugin]]]) -> bool:
         queue = self._session.queues.get(self._queue(victim))
-        if queue is None or not preemptor.can_preempt:
+        if queue is None or not preemptor.can_preempt or victim in self._protected:
             return False
         if queue.name != self._queue(preemptor.name):
-            return queue.reclaimable and bool(self._unsafe_tiers["reclaim"])
+            return queue.reclaimable and bool(tiers["reclaim"])
         own = max(self.priorities(preemptor.name))
-        for tier in self._unsafe_tiers["preempt"]:
+        for tier in tiers["preempt"]:
             # After an empty intersection, a third plugin may choose among the pods of any priority.
             lowest = self._lowest_priority[preemptor.queue] if tier[2:] else min(self.priorities(victim))
             if own > lowest or not any(isinstance(each, Priority) for each in tier):
                 return True
         return False
+
+    @cached_property
+    def _protected(self) -> set[str]:
+        """The owners all of whose pods have ``volcano.sh/preemptable: "false"``."""
+        now, found = self.inventory, set[str]()
+        for name in {*now.pods, *now.left}:
+            waiting = {group.name for group in now.left[name].task_groups} if name in now.left else set()
+            waiting -= set(self._stored[name].protected if name in self._stored else ())
+            if not waiting and not any(pod.preemptable for pod in now.pods.get(name, ())):
+                found.add(name)
+        return found
+
+    def coupled(self) -> set[str]:
+        """Victims that wait keep their part of the shares, capabilities and overcommit."""
+        now = self.inventory
+        if not now.gangs.keys() >= set(self.at_risk):
+            return set(now.gangs)
+        claims = [*map(self._room.claim, now.left)]
+        return self._contended_quota(self._room, claims) | self.not_admitted({*now.left, *now.uncreated}, self._all)

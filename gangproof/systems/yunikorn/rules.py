@@ -25,7 +25,7 @@ class YuniKornRules(Rules):
     """A pod within its queue's guarantee evicts pods of other queues that are above theirs."""
 
     is_atomic = False
-    has_local_evictions = True
+    reserves_nodes = True
 
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
@@ -41,6 +41,9 @@ class YuniKornRules(Rules):
         has_victims = any(self._policy(each.name) is not PreemptionPolicy.DISABLED for each in queues.leaves())
         preempts = self._settings.preemption and has_victims and any(not q.guaranteed.is_zero() for q in queues)
         return preempts or any(name in self._pinned for name in self.inventory.left)
+
+    def has_fixed_limits(self) -> bool:
+        return not self._settings.undersized
 
     def is_regular(self, app: Application) -> bool:
         """A queue that sorts its applications fairly rejects gangs."""
@@ -72,7 +75,8 @@ class YuniKornRules(Rules):
         return any(self.may_evict(preemptor, ask, Victim(app.queue, lowest, size)) for ask in asks for size in sizes)
 
     def may_displace(self, preemptor: Application, owner: str) -> bool:
-        leaf = self.inventory.pods[owner][0].queue
+        pods = self.inventory.pods.get(owner)
+        leaf = pods[0].queue if pods else self.inventory.left[owner].queue
         is_safe = leaf == preemptor.queue or (leaf in self._protected and not preemptor.queue.startswith(leaf))
         return (preemptor.name in self._pinned or not is_safe) and self.threatens(preemptor, owner)
 

@@ -1,0 +1,82 @@
+"""An integer program for CP-SAT, whose answers do not depend on the speed of the machine."""
+
+# float: seconds only
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from ortools.sat.python import cp_model
+
+from gangproof.analysis.verification.budget import Budget
+
+Number = cp_model.LinearExpr | int
+Terms = Sequence[tuple[int, Number]]
+"""A sum, as factors and numbers."""
+
+
+class Undecided(Exception):
+    """The solver has used up its work without an answer."""
+
+
+def weighted(terms: Terms) -> cp_model.LinearExpr:
+    """Return the sum of the terms."""
+    return cp_model.LinearExpr.weighted_sum([each for _, each in terms], [factor for factor, _ in terms])
+
+
+class Program:
+    """Literals only imply their conditions, so each must be used where true means "it may be blocked"."""
+
+    def __init__(self, work: float) -> None:
+        self.model = cp_model.CpModel()
+        self._work = work
+        """What all calls together may still spend, in CP-SAT's deterministic seconds."""
+        self.never = self.count(0)
+
+    def flag(self) -> cp_model.IntVar:
+        """Return a new Boolean variable."""
+        return self.model.new_bool_var("")
+
+    def count(self, most: int) -> cp_model.IntVar:
+        """Return a new variable from 0 to ``most``."""
+        return self.model.new_int_var(0, most, "")
+
+    def all_of(self, conditions: Iterable[cp_model.BoundedLinearExpression | bool]) -> cp_model.IntVar:
+        """Return a literal that is true only if all conditions are."""
+        literal = self.flag()
+        for each in conditions:
+            self.model.add(each).only_enforce_if(literal)
+        return literal
+
+    def any_of(self, literals: Iterable[cp_model.IntVar]) -> cp_model.IntVar:
+        """Return a literal that is true only if one of these is."""
+        own = [each for each in literals if each is not self.never]
+        if len(own) < 2:
+            return own[0] if own else self.never
+        self.model.add_bool_or(own).only_enforce_if(literal := self.flag())
+        return literal
+
+    def solve(self, wanted: Sequence[cp_model.IntVar], budget: Budget) -> cp_model.CpSolver | None:
+        """Return a solution with many of the ``wanted`` literals, or None if none can be true.
+
+        Raises Undecided when the work is used up, and Exhausted when the time is.
+        """
+        budget.check()
+        if self._work <= 0:
+            raise Undecided
+        model, solver = self.model.clone(), cp_model.CpSolver()
+        model.add_bool_or(wanted)
+        model.maximize(sum(wanted))  # only to need fewer calls
+        settings = solver.parameters
+        settings.num_workers, settings.max_deterministic_time = 1, self._work
+        settings.max_time_in_seconds = budget.seconds_left + 1  # so that the check below notices
+        settings.linearization_level, settings.symmetry_level, settings.cp_model_probing_level = 2, 0, 0
+        settings.stop_after_first_solution = True
+        settings.presolve_inclusion_work_limit = 0  # unsound with large amounts in OR-Tools 9.15
+        status = solver.solve(model)
+        budget.check()
+        self._work -= solver.deterministic_time
+        if status == cp_model.INFEASIBLE:
+            return None
+        if status not in (cp_model.OPTIMAL, cp_model.FEASIBLE):
+            raise Undecided
+        return solver
