@@ -56,7 +56,7 @@ class _Pool:
         return tuple(cost(node.name) if node.name in usable else 0 for node in self.nodes)
 
     def _new_cost(self, resource: str, spare: int) -> int:
-        return min(math.ceil((spare + 1) / self._rates[resource]), _MAX_COST)
+        return min(-(-(spare + 1) // self._rates[resource]), _MAX_COST)
 
     def _new_load(self, cap: int) -> IntVar:
         """Return the price of the pods that may be here, if none counts for more than ``cap``."""
@@ -79,8 +79,8 @@ def _prices(sizes: Collection[Resources], supply: Resources) -> dict[Resources, 
     names = [name for name, amount in supply.items() if name != PODS and amount > 0]
     shares = {size: max([Fraction(0), *(Fraction(size.amount(r), supply[r]) for r in names)]) for size in sizes}
     positive = [each for each in shares.values() if each] or [Fraction(1)]
-    unit = max(min(positive) / 4, max(positive) / _MAX_PRICE)
-    prices = {size: max(round(share / unit), 1) for size, share in shares.items()}
+    unit = max(Fraction(min(positive), 4), Fraction(max(positive), _MAX_PRICE))
+    prices = {size: max(round(Fraction(share, unit)), 1) for size, share in shares.items()}
     step = math.gcd(*prices.values())
     return {size: price // step for size, price in prices.items()}
 
