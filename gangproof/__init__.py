@@ -44,6 +44,7 @@ if TYPE_CHECKING:
     from gangproof.render.answers import to_json
     from gangproof.review.api import review_cluster
     from gangproof.sweeps.api import sweep
+    from gangproof.sweeps.over_time import compare_over_time
     from gangproof.whatif.api import what_if
     from model.verdict import Outcome
     from reference.cluster import (
@@ -76,7 +77,7 @@ __all__ = [
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
-    "what_if",
+    "what_if", "compare_over_time",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -91,6 +92,7 @@ _MODULES: Final = {
     "gangproof.api.inputs": ("load",),
     "gangproof.api.lint": ("lint",),
     "gangproof.api.mutants": ("list_mutants", "mutants"),
+    "gangproof.sweeps.over_time": ("compare_over_time",),
     "gangproof.api.pending": ("explain_pending",),
     "gangproof.api.place": ("place",),
     "gangproof.api.prove": ("prove", "verify_certificate"),

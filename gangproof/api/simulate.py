@@ -2,28 +2,33 @@
 
 from __future__ import annotations
 
-import os
 import sys
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from fractions import Fraction
 from pathlib import Path
+from typing import Final, Literal
 
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import Input, paths_of, policy_name, reading
+from gangproof.api.inputs import Input, paths_of, policy_name
+from gangproof.api.simulation_input import SimulationInput, read_input, trace_warnings
+from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
-from reference.cluster import PODS, Caveat, Cluster, Node
+from reference.cluster import Caveat, Cluster
+from reference.cluster.cards import device_resources, with_whole_cards
 from reference.cluster.edits import leaves
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.cluster.flavors import Flavors
 from reference.cluster.status import Lifetime
 from reference.errors import InputError, sample
 from reference.framework import Policy, PolicyLike, get_policy, policy_names
+from reference.framework.policy import PolicyName
 from reference.framework.registry import is_external
 from reference.manifests import LoadResult
 from reference.parsing.files import find_files
@@ -31,10 +36,15 @@ from reference.simulation import OnlineScheduler, Run, Settings, Workload, make,
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
-from reference.simulation.settings_file import read_settings
+from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler
+from reference.simulation.settings_file import SettingsFile
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
-from reference.simulation.traces import generate, read_trace
+from reference.simulation.traces import generate
 
+OPTIMAL: Final = "optimal"
+OVER_TIME: Final = (*BASELINES, OPTIMAL)
+"""The policies that need durations, and so have no answer for a snapshot."""
+_TIME_LIMIT: Final = 60
 _PRESENT_SECONDS = 10
 
 
@@ -51,11 +61,37 @@ class Simulated(AboutCluster):
     seconds: float
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
+    skipped_rows: int = 0
+    """The rows of the trace that cannot be jobs."""
+    completion_bound: Fraction | None = None
+    """Under ``optimal``, a proved lower bound on the mean completion time in milliseconds."""
 
     @property
     def snapshot(self) -> Cluster:  # type: ignore[override]
         """The same as ``cluster``."""
         return self.cluster
+
+    @property
+    def gap(self) -> Fraction | None:
+        """How far the mean completion time is above ``completion_bound``, as a share of that."""
+        times, bound = self.run.metrics.completion, self.completion_bound
+        return times.mean / bound - 1 if times and bound else None
+
+    @property
+    def status(self) -> Literal["optimal", "feasible"] | None:
+        """Under ``optimal``, whether the schedule is proved to be the best."""
+        return None if self.run.policy != OPTIMAL else "feasible" if self.gap else "optimal"
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """A policy with its options and flags. ``policy`` is None for the cluster's own scheduler."""
+
+    policy: str | None
+    options: Mapping[str, object] | None = None
+    order: str = "fifo"
+    strict: bool = False
+    time_limit: float | None = None
 
 
 @with_checked_limits
@@ -64,7 +100,7 @@ def simulate_cluster(
     policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
-    trace: StrPath | None = None,
+    trace: StrPath | Workload | None = None,
     order: str = "fifo",
     strict: bool = False,
     seed: int = 0,
@@ -72,76 +108,167 @@ def simulate_cluster(
     steps_per_second: int = 10,
     log: StrPath | None = None,
     system: str | None = None,
+    throughputs: StrPath | None = None,
+    gpu_type: str | None = None,
+    time_limit: float | None = None,
 ) -> Simulated:
-    """Simulate the jobs of ``trace``, by default random ones, under a policy or the cluster's own scheduler."""
-    policy = policy_name(policy)
+    """Simulate the jobs of ``trace``, by default random ones, under a policy or the cluster's own scheduler.
+
+    The policy ``optimal`` searches for the least mean completion time, for ``time_limit`` seconds (60 by default).
+    """
+    if isinstance(policy, list | tuple):
+        raise UsageError("simulate_cluster runs one policy; use compare_over_time for several")
+    policy = policy_name(policy, *OVER_TIME)
+    if time_limit is not None and policy != OPTIMAL:
+        raise UsageError("`time_limit` applies only to the policy optimal")
     if log is not None:
         inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
-        check_file(Path(log), [*inputs, *(Path(each) for each in (trace, settings) if each)])
-    given = read_settings(None if settings is None else os.fspath(settings), seed)
-    with reading(cluster, system) as loaded:
-        stand_in = stand_in_caveats(loaded.cluster, default_policy(loaded.cluster)) if policy is None else ()
-        policy = default_policy(loaded.cluster) if policy is None else policy
-        chosen = get_policy(policy)
-        in_model = _with_flags(chosen, options, order, strict=strict)
-        is_live = in_model is not None and _needs_model(
-            loaded.cluster, chosen, options, replays=trace is None and not given.generator.jobs
-        )
-        known = chosen.supported(options) - {Feature.COMPOSITE} if is_live else simulated_features(chosen, options)
-        reduced, dropped = reduce_to(loaded.cluster, known, f"the simulation of {policy}")
-    warnings = [*loaded.warnings, *dropped]
-    caveats = [*(each for each in reduced.caveats if not each.gang), *(Caveat("policy", text) for text in dropped)]
-    caveats += stand_in
-    if is_live or trace is None:  # the cluster's gangs are the jobs, or their models
-        support, gangs = Support(reduced, reduced.caveats), reduced.gangs()
-        caveats += (each for each in reduced.caveats if each.gang in gangs and support.may_block(each, each.gang))
-    caveats += installation_caveats(reduced, policy, lambda: chosen.run(reduced, options).placement)
-    if trace is not None:
-        found = read_trace(os.fspath(trace), reduced, steps_per_second)
-        workload = found.workload
-        warnings += map(str, found.warnings)
-    else:
-        workload = generate(reduced, given.generator, seed) if given.generator.jobs or not is_live else Workload(())
-    scheduler: OnlineScheduler
-    if in_model and (is_live or _adapter_differs(reduced, chosen, options, workload)):
-        present = reduced if is_live else _without_waiting(reduced)
-        analysis = Analysis(present, *in_model)
-        if policy == default_policy(reduced) and not options:
-            caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
-        may_evict = _may_lose_services(analysis, workload, given.settings)
-        start = from_snapshot(analysis.model, given.generator.duration_ms, seed, may_evict=may_evict)
-        if not start.jobs and not workload.jobs and trace is None:
-            others = [*start.held, *(f"{name} never ends" for name in start.staying)]
-            what = f"no gang that can start and finish ({sample(others, 3)})" if others else "no gang"
-            raise InputError(what, "batch work in the cluster, or a trace", where="trace")
-        empty, scheduler, workload = (
-            start.cluster,
-            start.scheduler,
-            replace(workload, jobs=(*start.jobs, *workload.jobs)),
-        )
-        caveats += _assumptions(start, given.generator.duration_ms)
-        if "release_ms" in chosen.simulator_flags and (given.release_ms or profile_of(policy) is None):
-            what = "the release of a placeholder" if profile_of(policy) else f"a placeholder timeout of {policy}"
-            caveats.append(Caveat("policy", f"in a run that starts from the snapshot, {what} takes no time"))
-    else:
-        empty = reduced
-        scheduler = make(policy, reduced, order, strict=strict, release_ms=given.release_ms, options=options)
-        if reduced.running:
-            caveats.append(Caveat("running pods", "the pods that run in the input are assumed never to end"))
-        if reduced.settings.kueue is not None and policy != "kueue":
-            caveats.append(Caveat("kueue", "a simulation adds up the quotas of all flavors and uses no queue policies"))
-    warnings += _missing_resources(reduced, workload, given.settings)
-    warnings += _missing_labels(reduced, workload, given.settings)
-    scaling = given.settings.autoscaler
-    if scaling and any(near.required for job in workload.jobs for near in job.application.all_topology):
-        warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
-    started = time.monotonic()
-    run = simulate(empty, workload, scheduler, given.settings, RayAutoscaler(scaling) if scaling else None)
-    seconds = time.monotonic() - started
+        others = (each for each in (trace, settings, throughputs) if each and not isinstance(each, Workload))
+        check_file(Path(log), [*inputs, *map(Path, others)])
+    read = read_input(cluster, system, trace, settings, steps_per_second, throughputs, gpu_type)
+    result = run_policy(read, Choice(policy, options, order, strict, time_limit), seed)
     if log is not None:
-        head = {"policy": policy, "order": order, "strict": strict, "seed": seed}
-        write_text(Path(log), (line + "\n" for line in lines(head, run.log)))
-    return Simulated(run, reduced, policy, order, strict, seed, seconds, tuple(caveats), tuple(warnings))
+        head = {"policy": result.policy, "order": order, "strict": strict, "seed": seed}
+        write_text(Path(log), (line + "\n" for line in lines(head, result.run.log)))
+    return result
+
+
+@dataclass(frozen=True, slots=True)
+class _Start:
+    """The arguments of ``simulate``, and the input without the rules that the policy lacks."""
+
+    reduced: Cluster
+    cluster: Cluster
+    workload: Workload
+    scheduler: OnlineScheduler
+    caveats: list[Caveat]
+    dropped: Sequence[str] = ()
+    bound: Fraction | None = None
+
+
+def run_policy(read: SimulationInput, choice: Choice, seed: int, is_live: bool | None = None) -> Simulated:
+    """Run one policy. ``is_live`` overrides ``starts_from_snapshot``, so that several policies get the same jobs."""
+    settings, started = replace(read.given.settings, seed=seed), time.monotonic()
+    policy = default_policy(read.cluster) if choice.policy is None else choice.policy
+    is_live = starts_from_snapshot(read, choice) if is_live is None else is_live
+    if not knows_durations(policy):
+        start = _start_policy(read, choice, get_policy(policy), settings, is_live=is_live)
+        started = time.monotonic()
+    elif is_live:
+        what = f"{policy} needs the duration of every job, and cannot start from a snapshot's running work or rules"
+        raise InputError(f"{what}; give it only nodes, queues and services, and a trace or gangs that wait", "")
+    else:
+        start = _start_with_durations(read, choice, policy, settings)
+    warnings = (*read.warnings, *start.dropped, *trace_warnings(start.reduced, start.workload, settings))
+    autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
+    run = simulate(start.cluster, start.workload, start.scheduler, settings, autoscaler)
+    seconds, caveats = time.monotonic() - started, tuple(start.caveats)
+    flags = policy, choice.order, choice.strict, seed
+    return Simulated(run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound)
+
+
+def knows_durations(policy: str | None) -> bool:
+    """Return whether a policy exists only over time: a baseline, or the optimum."""
+    return policy in OVER_TIME and not isinstance(policy, PolicyName)
+
+
+def starts_from_snapshot(read: SimulationInput, choice: Choice, *, may_replay: bool = True) -> bool:
+    """Return whether the snapshot's work is there at time 0. A cluster's own scheduler ``may_replay`` its gangs so."""
+    if knows_durations(choice.policy):
+        return _has_live_work(read.cluster, replays=read.replays)
+    chosen = get_policy(default_policy(read.cluster) if choice.policy is None else choice.policy)
+    if _with_flags(chosen, choice.options, choice.order, strict=choice.strict) is None:
+        return False
+    is_own = bool(read.cluster.system) and chosen.name == default_policy(read.cluster)
+    rules = features(read.cluster) & RULES & chosen.supported(choice.options) - {Feature.COMPOSITE}
+    lacks_rules = not rules <= simulated_features(chosen, choice.options)
+    return _has_live_work(read.cluster, replays=read.replays) or (is_own and read.replays and may_replay) or lacks_rules
+
+
+def _start_with_durations(read: SimulationInput, choice: Choice, policy: str, settings: Settings) -> _Start:
+    cluster = read.cluster if read.trace is None else replace(read.cluster, applications=(), statuses=())
+    if policy == OPTIMAL:
+        _refuse_for_optimum(cluster, choice)
+    reduced, dropped = reduce_to(cluster, BaselineScheduler.knows, f"the simulation of {policy}")
+    caveats = [*_caveats(reduced, dropped, has_gangs=read.trace is None), *_adapter_caveats(reduced, policy)]
+    workload = generate(reduced, read.given.generator, settings.seed) if read.trace is None else read.trace
+    if policy != OPTIMAL:
+        scheduler = make(policy, reduced, choice.order, strict=choice.strict, options=choice.options)
+        return _Start(reduced, reduced, workload, scheduler, caveats, dropped)
+    from solver_placement.over_time import PlannedScheduler, best_schedule
+
+    best = best_schedule(reduced, workload, settings, _TIME_LIMIT if choice.time_limit is None else choice.time_limit)
+    return _Start(reduced, reduced, workload, PlannedScheduler(best.schedule), caveats, dropped, best.mean_bound)
+
+
+def _refuse_for_optimum(cluster: Cluster, choice: Choice) -> None:
+    """A policy may drop a rule with a caveat. The optimum would then be that of another problem."""
+    for flag, is_given in (("order", choice.order != "fifo"), ("strict", choice.strict), ("option", choice.options)):
+        if is_given:
+            raise InputError(f"optimal does not support --{flag}", "")
+    if unknown := sorted(each.value for each in features(cluster) & RULES - BaselineScheduler.knows):
+        raise InputError(f"optimal does not support {', '.join(unknown)}", "")
+
+
+def _start_policy(
+    read: SimulationInput, choice: Choice, chosen: Policy, settings: Settings, *, is_live: bool
+) -> _Start:
+    policy, options, given = chosen.name if choice.policy is None else choice.policy, choice.options, read.given
+    in_model = _with_flags(chosen, options, choice.order, strict=choice.strict)
+    if is_live and in_model is None:
+        raise InputError(f"with these flags, {policy} cannot start from the snapshot as the other policies do", "")
+    known = chosen.supported(options) - {Feature.COMPOSITE} if is_live else simulated_features(chosen, options)
+    reduced, dropped = reduce_to(read.cluster, known, f"the simulation of {policy}")
+    stand_in = stand_in_caveats(read.cluster, policy) if choice.policy is None else ()
+    caveats = _caveats(reduced, dropped, stand_in, has_gangs=is_live or read.trace is None)
+    caveats += installation_caveats(reduced, policy, lambda: chosen.run(reduced, options).placement)
+    if read.trace is None:
+        workload = Workload(()) if is_live and read.replays else generate(reduced, given.generator, settings.seed)
+    else:
+        workload = read.trace if Feature.DEVICES in known else _with_whole_cards(read.trace, read.cluster)
+    if not in_model or not (is_live or _adapter_differs(reduced, chosen, options, workload)):
+        flags = {"strict": choice.strict, "release_ms": given.release_ms, "options": options}
+        scheduler = make(policy, reduced, choice.order, **flags)  # type: ignore[arg-type]
+        return _Start(reduced, reduced, workload, scheduler, [*caveats, *_adapter_caveats(reduced, policy)], dropped)
+    analysis = Analysis(reduced if is_live else _without_waiting(reduced), *in_model)
+    if policy == default_policy(reduced) and not options:
+        caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
+    may_evict = _may_lose_services(analysis, workload, settings)
+    start = from_snapshot(analysis.model, given.generator.duration_ms, settings.seed, may_evict=may_evict)
+    if not start.jobs and not workload.jobs and read.trace is None:
+        others = [*start.held, *(f"{name} never ends" for name in start.staying)]
+        what = f"no gang that can start and finish ({sample(others, 3)})" if others else "no gang"
+        raise InputError(what, "batch work in the cluster, or a trace", where="trace")
+    caveats += _assumptions(start, chosen, given)
+    workload = replace(workload, jobs=(*start.jobs, *workload.jobs))
+    return _Start(reduced, start.cluster, workload, start.scheduler, caveats, dropped)
+
+
+def _caveats(cluster: Cluster, dropped: Sequence[str], more: Sequence[Caveat] = (), *, has_gangs: bool) -> list[Caveat]:
+    """``has_gangs`` says that the cluster's gangs are the jobs, or their models."""
+    caveats = [
+        *(each for each in cluster.caveats if not each.gang),
+        *(Caveat("policy", text) for text in dropped),
+        *more,
+    ]
+    if has_gangs:
+        support, gangs = Support(cluster, cluster.caveats), cluster.gangs()
+        caveats += (each for each in cluster.caveats if each.gang in gangs and support.may_block(each, each.gang))
+    return caveats
+
+
+def _adapter_caveats(cluster: Cluster, policy: str) -> Iterator[Caveat]:
+    if cluster.running:
+        yield Caveat("running pods", "the pods that run in the input are assumed never to end")
+    if cluster.settings.kueue is not None and policy != "kueue":
+        yield Caveat("kueue", "a simulation adds up the quotas of all flavors and uses no queue policies")
+
+
+def _with_whole_cards(workload: Workload, cluster: Cluster) -> Workload:
+    if not (names := device_resources(cluster.nodes)):
+        return workload
+    jobs = (replace(job, application=with_whole_cards(job.application, names)) for job in workload.jobs)
+    return replace(workload, jobs=tuple(jobs))
 
 
 def _with_flags(
@@ -157,19 +284,15 @@ def _with_flags(
     return name, {"strict": strict, **(options or {})}
 
 
-def _needs_model(cluster: Cluster, policy: Policy, options: Mapping[str, object] | None, *, replays: bool) -> bool:
-    """Return whether the run needs more than a policy's own adapter, which is faster but starts from an idle cluster.
+def _has_live_work(cluster: Cluster, *, replays: bool) -> bool:
+    """Return whether the run needs the model. An adapter is faster, but starts from an idle cluster.
 
     With ``replays``, the jobs are the cluster's own gangs.
     """
     if any(pod.lifetime is not Lifetime.SERVICE for pod in cluster.running):
         if cluster.system or cluster.statuses or replays:  # otherwise they are the background load of a trace
             return True
-    if any(map(leaves, cluster.foreign)) or cluster.resource_quotas:
-        return True
-    rules = features(cluster) & RULES & policy.supported(options) - {Feature.COMPOSITE}
-    is_own = bool(cluster.system) and policy.name == default_policy(cluster)
-    return (is_own and replays) or not rules <= simulated_features(policy, options)
+    return any(map(leaves, cluster.foreign)) or bool(cluster.resource_quotas)
 
 
 def _adapter_differs(
@@ -221,42 +344,15 @@ def _without_waiting(cluster: Cluster) -> Cluster:
     return replace(cluster, applications=(), statuses=tuple(each for each in cluster.statuses if each.name in bound))
 
 
-def _assumptions(start: SnapshotRun, duration_ms: int) -> Iterator[Caveat]:
+def _assumptions(start: SnapshotRun, policy: Policy, given: SettingsFile) -> Iterator[Caveat]:
     if start.jobs:
-        text = f"the input has no durations, so they are drawn with a mean of {duration_ms // 1000} s"
+        text = f"the input has no durations, so they are drawn with a mean of {given.generator.duration_ms // 1000} s"
         yield Caveat("durations", f"{text} (generator.duration_ms in --settings)")
     if start.held:
         yield Caveat("on hold", f"not counted as jobs: {sample(list(start.held), 3)}")
     if start.staying:
         yield Caveat("services", f"assumed never to end, and not counted as jobs: {sample(list(start.staying))}")
-
-
-def _missing_resources(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
-    """Warn about resources that jobs need and no node has. The usual cause is a misspelt column."""
-    kinds = settings.autoscaler.node_types if settings.autoscaler else ()
-    offered = {name for node in _all_nodes(cluster, workload) for name in node.capacity}
-    offered |= {name for kind in kinds for name in kind.resources}
-    asked = {name for job in workload.jobs for name, amount in job.application.placeholder_ask.items() if amount}
-    have = ", ".join(sorted(offered)) or "nothing"
-    return [
-        f"no node has {name!r}, so the jobs that ask for it never start; nodes have {have}"
-        for name in sorted(asked - offered - {PODS})
-    ]
-
-
-def _missing_labels(cluster: Cluster, workload: Workload, settings: Settings) -> list[str]:
-    """Warn about labels of a required topology that no node has."""
-    kinds = settings.autoscaler.node_types if settings.autoscaler else ()
-    offered = {key for node in _all_nodes(cluster, workload) for key in node.labels}
-    offered |= {key for kind in kinds for key in kind.labels}
-    asked = {
-        key for job in workload.jobs for near in job.application.all_topology if near.required for key in near.keys
-    }
-    return [
-        f"no node has the label {key!r}, so pods whose topology requires it never start"
-        for key in sorted(asked - offered)
-    ]
-
-
-def _all_nodes(cluster: Cluster, workload: Workload) -> list[Node]:
-    return [*cluster.nodes, *(change.node for change in workload.node_changes if change.node)]
+    has_profile = profile_of(policy.name) is not None
+    if "release_ms" in policy.simulator_flags and (given.release_ms or not has_profile):
+        what = "the release of a placeholder" if has_profile else f"a placeholder timeout of {policy.name}"
+        yield Caveat("policy", f"in a run that starts from the snapshot, {what} takes no time")

@@ -14,22 +14,39 @@ from gangproof.commands.terminal import Bar, print_answer, warn
 from gangproof.errors import UsageError
 from specs.registry import SHIPPED
 
-_OF_WALKS = ("walks", "steps", "time_limit", "shown")
-_OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
+_UNKNOWN = 3
+_OF_WALKS = ("walks", "steps", "shown")
+_OF_COMPARISONS = ("seeds", "backend", "workers", "address")
+_OF_CLUSTERS: tuple[str, ...] = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
+_OF_CLUSTERS += ("throughputs", "gpu_type", *_OF_COMPARISONS)
 
 
 @click.command("simulate")
 @click.argument("target", metavar="SPEC|INPUT")
 @click.argument("more", nargs=-1, metavar="[NAME=VALUE|INPUT]...")
 @click.option("--seed", type=Count(0, 2**63), default=0, show_default=True, help="Random seed.")
+@click.option(
+    "--seeds", type=Count(1, 10_000), default=1, help="Run this many seeds, and give means with 95 % intervals."
+)
 @click.option("--walks", type=Count(1, 10**9), default=1_000, show_default=True, help="Number of walks.")
 @click.option("--steps", type=Count(1, 10**6), default=100, show_default=True, help="Maximum steps per walk.")
-@click.option("--time-limit", type=Seconds(), help="Stop the walks after this many seconds.")
+@click.option("--time-limit", type=Seconds(), help="Seconds for the walks, or for optimal.  [default for optimal: 60]")
 @click.option("--property", "shown", metavar="NAME", help="Show the trace of this property.")
-@click.option("--policy", metavar="NAME", help="Policy, such as first-fit.  [default: the cluster's own scheduler]")
+@click.option(
+    "--policy",
+    "policies",
+    multiple=True,
+    metavar="NAME",
+    help="Policy, such as first-fit, easy, shortest-first, smallest-gpu-time-first or optimal. Repeat it to compare "
+    "policies.  [default: the cluster's own scheduler]",
+)
 @policy_options
 @system_option
-@click.option("--trace", metavar="FILE", help="Job trace: Gavel, openb, CSV or JSON.  [default: random jobs]")
+@click.option(
+    "--trace",
+    metavar="FILE",
+    help="Job trace: SWF, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",
+)
 @click.option(
     "--order",
     metavar="NAME",
@@ -46,42 +63,77 @@ _OF_CLUSTERS = ("trace", "order", "strict", "settings", "steps_per_second", "log
     show_default=True,
     help="Training steps per second, for a Gavel trace.",
 )
+@click.option("--throughputs", metavar="FILE", help="CSV with the steps per second of each type of a Gavel job.")
+@click.option("--gpu-type", metavar="NAME", help="GPU type in that table.  [default: the nodes' model]")
+@click.option(
+    "--backend",
+    type=click.Choice(["loky", "ray", "dask"]),
+    default="loky",
+    help="Where to run several seeds.  [default: loky, local processes]",
+)
+@click.option("--address", metavar="ADDRESS", help="Address of a Ray or Dask cluster.  [default: start a local one]")
+@click.option("--workers", type=Count(1, 1024), help="Number of local processes.  [default: one per core]")
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
-    ctx: click.Context, /, target: str, more: tuple[str, ...], policy: str | None, as_json: bool, **options: Any
+    ctx: click.Context, /, target: str, more: tuple[str, ...], policies: tuple[str, ...], as_json: bool, **options: Any
 ) -> int:
     """Simulate jobs on a cluster, or random runs of a spec.
 
     Jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
     output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/designers/simulation.md.
+    Several policies or seeds give one table. The policy optimal has the least mean completion time without preemption.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
     checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
     shortest. Walks never prove a property.
 
-    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found).
+    Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found, or the
+    schedule of optimal is not proved to be the best).
     """
     is_input = target not in SHIPPED and not target.endswith(".py") and os.path.exists(target)  # noqa: PTH110 - never raises
-    is_spec = policy is None and not is_input
+    is_spec = not policies and not is_input
     for name in _OF_CLUSTERS if is_spec else _OF_WALKS:
         del options[name]
         if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE:
             if is_spec:
                 raise UsageError(f"`{name}` needs a cluster, but {target} is a spec or does not exist")
-            raise UsageError(f"`{name}` cannot be combined with {'a cluster' if policy is None else '`policy`'}")
+            raise UsageError(f"`{name}` cannot be combined with {'--policy' if policies else 'a cluster'}")
     if is_spec:
         return _walk(target, more, as_json, **options)
+    is_comparison = len(set(policies)) > 1 or any(
+        ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in _OF_COMPARISONS
+    )
+    if is_comparison:
+        return _compare((target, *more), policies, as_json, **options)
     from gangproof.render.cluster_simulation import cluster_simulation_text
 
-    result = gangproof.simulate_cluster((target, *more), policy, **options)
+    options = {name: value for name, value in options.items() if name not in _OF_COMPARISONS}
+    result = gangproof.simulate_cluster((target, *more), policies[0] if policies else None, **options)
     warn(result.warnings, result.caveats)
     if as_json:
         print_answer(result)
     else:
         click.echo(cluster_simulation_text(result))
-    return 0
+    return _UNKNOWN if result.status == "feasible" else 0
+
+
+def _compare(paths: tuple[str, ...], policies: tuple[str, ...], as_json: bool, log: str | None, **options: Any) -> int:
+    from gangproof.render.over_time import over_time_text
+
+    if log is not None:
+        raise UsageError("`log` holds one run, so it needs one policy and one seed")
+    with Bar() as bar:
+        result = gangproof.compare_over_time(
+            paths, policies or None, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} runs")
+        )
+    warn(result.warnings, result.caveats)
+    if as_json:
+        print_answer(result)
+    else:
+        click.echo(over_time_text(result))
+    return _UNKNOWN if result.status == "feasible" else 0
 
 
 def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:

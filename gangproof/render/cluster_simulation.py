@@ -57,6 +57,8 @@ def _text(result: Simulated) -> str:
     parts = [paragraph(head, indent="  ")]
     if others:
         parts.append(paragraph(", ".join(others)))
+    if result.completion_bound is not None:
+        parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
     parts += ["", table(["metric", "value"], rows), "", _times_text(m)]
     if len(m.queues) > 1:
         shown = [
@@ -68,6 +70,15 @@ def _text(result: Simulated) -> str:
     if lost:
         parts += ["", cut(["gang", "not finished because"], lost)]
     return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+
+
+def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
+    if not gap:
+        return f"OPTIMAL: no schedule without preemption has a mean completion time below {span(bound)}."
+    return (
+        f"FEASIBLE: the mean completion time is {percent(gap)} above the proved bound of {span(bound)}. "
+        "A larger --time-limit may improve both."
+    )
 
 
 def _waits(job: TrackedJob) -> str:
@@ -97,7 +108,10 @@ def _mean(times: Times | None) -> str:
 
 def span(ms: int | Fraction) -> str:
     """Format a duration: ``1.5 h``, ``90.0 s``, ``0 s``."""
-    for unit, size in _MS.items():
-        if ms >= 2 * size:
-            return f"{float(Fraction(ms, size)):,.1f} {unit}"
-    return f"{float(ms):,.0f} ms" if ms else "0"
+    unit, size = unit_for(ms)
+    return f"{float(Fraction(ms, size)):,.{int(size > 1)}f} {unit}" if ms else "0"
+
+
+def unit_for(ms: int | Fraction) -> tuple[str, int]:
+    """Return the unit in which to show a duration, and its length in milliseconds."""
+    return next((each for each in _MS.items() if ms >= 2 * each[1]), ("ms", 1))

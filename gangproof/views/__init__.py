@@ -21,6 +21,7 @@ VIEWS: Final = {
     "gangproof.api.export.Exported": "specs:export",
     "gangproof.api.fuzz.Fuzzed": "placements:fuzz",
     "gangproof.api.mutants.MutantReport": "specs:mutants",
+    "gangproof.api.over_time.ComparedOverTime": "over_time:comparison",
     "gangproof.api.pending.PendingReport": "clusters:pending",
     "gangproof.api.place.Placed": "placements:optimum",
     "gangproof.api.prove.Proved": "specs:proof",

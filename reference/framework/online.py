@@ -17,7 +17,7 @@ from reference.cluster import Application, Node
 from reference.cluster.features import Feature
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True, unsafe_hash=True)  # not frozen, because that takes four times as long to create
 class Bound:
     """A pod was bound to a node. A ``placeholder`` reserves room for a member, and does no work."""
 
@@ -121,6 +121,15 @@ class SupportsElasticGroups(Protocol):
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
         """Delete the pending pods of a finished group. ``pod_ended`` was called for its bound ones."""
+        ...
+
+
+@runtime_checkable
+class UsesDurations(Protocol):
+    """Implemented by a scheduler that plans with the durations of jobs."""
+
+    def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
+        """Learn when a gang first arrived, and how long each task group works. ``submit`` follows."""
         ...
 
 

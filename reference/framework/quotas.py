@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 from collections import Counter
 from dataclasses import dataclass
 
@@ -32,6 +33,13 @@ class Quotas:
             queue.name: [limited[each.name] for each in cluster.queues.path(queue.name) if each.name in limited]
             for queue in cluster.queues
         }
+
+    def copy(self) -> Quotas:
+        """Return quotas with the same usage, which change independently."""
+        other, usages = copy.copy(self), {each.queue.name: each for path in self._paths.values() for each in path}
+        copies = {name: _Usage(each.queue, each.used, each.applications.copy()) for name, each in usages.items()}
+        other._paths = {leaf: [copies[each.queue.name] for each in path] for leaf, path in self._paths.items()}
+        return other
 
     def charge(self, leaf: str, amount: Resources, sign: int = 1) -> None:
         """Add ``amount`` to the usage of ``leaf``, or subtract it if ``sign`` is -1."""

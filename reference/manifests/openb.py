@@ -37,7 +37,9 @@ LEAST_WORTH: Final = 3
 """A gang weighs 3 to 5 per member and GPU. The narrow range makes the choice in a full cluster hard."""
 
 _OPTIONAL: Final = ("model", "gpu_milli", "gpu_spec", "creation_time", "deletion_time", "scheduled_time")
-_KNOWN: Final = (*NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
+_SPOT_NODE_COLUMNS: Final = ("node_name", "gpu_model", "gpu_capacity_num", "cpu_num")
+"""The node list of Alibaba's spot GPU trace, which has no memory."""
+_KNOWN: Final = (*NODE_COLUMNS, *_SPOT_NODE_COLUMNS, *POD_COLUMNS, *_OPTIONAL)
 _MIB: Final = 2**20
 _MAX_NUMBER: Final = 10**12
 
@@ -63,9 +65,9 @@ class PodClass:
 def recognise(file: str, text: str, is_named: bool) -> Table | None:
     """Return the table in ``text``, or None if it lacks openb's columns."""
     names = header(text, _KNOWN).columns
-    for columns in (NODE_COLUMNS, POD_COLUMNS):
+    for columns in (NODE_COLUMNS, POD_COLUMNS, _SPOT_NODE_COLUMNS):
         if set(columns) <= set(names):
-            return Table(file, text, columns is NODE_COLUMNS, is_named)
+            return Table(file, text, columns is not POD_COLUMNS, is_named)
     return None
 
 
@@ -90,12 +92,15 @@ def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Fiel
     """Return the nodes with their rows. With ``shared_gpus``, GPUs are allocated by device."""
     result: list[tuple[Node, Field]] = []
     for row in _rows(table):
-        gpus = _number(row, "gpu")
-        capacity = {VCORE: _number(row, "cpu_milli"), MEMORY: _number(row, "memory_mib") * _MIB}
+        if is_spot := row.get("sn") is None:
+            gpus, capacity = _number(row, "gpu_capacity_num"), {VCORE: _number(row, "cpu_num") * 1000}
+        else:
+            gpus = _number(row, "gpu")
+            capacity = {VCORE: _number(row, "cpu_milli"), MEMORY: _number(row, "memory_mib") * _MIB}
         if gpus:
             capacity[GPU] = gpus * 1000
-        model = row.optional("model", Field.string, "")
-        name = row.need("sn", "a name").name("the node's name")
+        model = row.optional("gpu_model" if is_spot else "model", Field.string, "")
+        name = row.need("node_name" if is_spot else "sn", "a name").name("the node's name")
         devices = (GPU,) if gpus and shared_gpus else ()
         result.append((Node(name, Resources(capacity), {MODEL_LABEL: model} if model else {}, devices=devices), row))
     return result

@@ -39,24 +39,40 @@ def header(text: str, known: Collection[str]) -> Header:
 
 def rows(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterator[Field]:
     """Yield each row below the header as a mapping from the ``wanted`` columns to text. Raise ManifestError."""
+    for line, cells in records(file, text, head, wanted):
+        if isinstance(cells, int):
+            raise ManifestError(f"the row has {cells} values, but the table has {_width(head)} columns", "", file, line)
+        yield row_field(file, line, cells)
+
+
+def records(file: str, text: str, head: Header, wanted: Collection[str]) -> Iterator[tuple[int, dict[str, str] | int]]:
+    """Yield the line and the ``wanted`` cells of each row, or its length if that is wrong. Raise ManifestError."""
     indices = {column: index for index, column in enumerate(head.columns) if column in wanted}
     for column in indices:
         if head.columns.count(column) > 1:
             raise ManifestError(f"the column {column!r} appears twice", "", file, head.line)
-    width = max(index for index, column in enumerate(head.columns, 1) if column)
+    width = _width(head)
+    names = [_normalized(column) for column in head.columns]
     for line, cells in _records(file, text, head):
         if len(cells) < width or any(cells[len(head.columns) :]):
-            raise ManifestError(f"the row has {len(cells)} values, but the table has {width} columns", "", file, line)
-        if all(_normalized(cell) == _normalized(column) for cell, column in zip(cells, head.columns, strict=False)):
+            yield line, len(cells)
+            continue
+        if _normalized(cells[0]) == names[0] and all(map(str.__eq__, map(_normalized, cells), names)):
             continue  # the header of the next file after `cat`
         first = next(filter(None, cells))
         if first.lower() in _TOTALS:  # it would be read as one more node or job, as large as all others
             raise ManifestError(f"the row {first!r} looks like a row of totals: delete or rename it", "", file, line)
-        yield row_field(file, line, {column: cells[index] for column, index in indices.items()})
+        yield line, {column: cells[index] for column, index in indices.items()}
+
+
+def _width(head: Header) -> int:
+    return max(index for index, column in enumerate(head.columns, 1) if column)
 
 
 def whole_number(text: str) -> int | None:
     """Read ``12``, pandas' ``12.0`` or R's ``1.2e+01``. ``12.000`` gives None: it may mean thousands."""
+    if text.isdigit() and text.isascii() and len(text) < 20:
+        return int(text)
     if not re.fullmatch(r"[0-9]{1,19}(\.0)?|[0-9](\.[0-9]{1,18})?[eE]\+[01]?[0-9]", text):
         return None
     number = Decimal(text)

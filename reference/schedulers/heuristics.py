@@ -66,6 +66,7 @@ def policy(name: str) -> Policy:
     return Policy(
         name,
         schedule,
+        HeuristicScheduler.knows,
         simulator="reference.schedulers.packing.heuristic:HeuristicScheduler",
         simulator_flags=frozenset({"strict"} if order else {"strict", "order"}),
         simulator_arguments={"rule": NodeRule(rule), **({"order": Order(order)} if order else {})},

@@ -58,7 +58,7 @@ class Autoscaler(Protocol):
 
 def node_of(kind: NodeTypeSettings, name: str) -> Node:
     """Return a node of this type."""
-    return Node(name, kind.resources, dict(kind.labels))
+    return Node(name, kind.resources, dict(kind.labels), devices=kind.devices)
 
 
 @dataclass(frozen=True, slots=True)

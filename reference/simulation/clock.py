@@ -28,7 +28,7 @@ class Rank(enum.IntEnum):
     AUTOSCALE = 5
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Event:
     """An event at ``time``. ``subject`` is the name of a job or node.
 

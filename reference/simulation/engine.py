@@ -6,12 +6,16 @@ gang's work starts when its minimum is bound. If a pod fails or is lost with its
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster, Node
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
+from reference.parsing.memory import collector_paused
 from reference.schedulers.limits import MAX_PODS
+from reference.schedulers.packing.heuristic import HeuristicScheduler
 from reference.simulation.autoscaler import Autoscaler
 from reference.simulation.clock import Event, Rank
 from reference.simulation.gangs import Gangs, OfAttempt
@@ -34,7 +38,7 @@ class Run:
     policy: str
     metrics: Metrics
     jobs: tuple[TrackedJob, ...]
-    log: tuple[Entry, ...]
+    log: Sequence[Entry]
 
 
 def simulate(
@@ -49,13 +53,20 @@ def simulate(
     The cluster's own applications are not submitted, and its running pods never end. Raises InputError for an invalid
     workload or an unsupported rule, and SchedulerError if the scheduler breaks the protocol.
     """
+    check_workload(cluster, workload, scheduler)
+    # A heuristic makes no reference cycles, and collections would scan all jobs again and again.
+    with collector_paused() if isinstance(scheduler, HeuristicScheduler) and not autoscaler else nullcontext():
+        return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
+
+
+def check_workload(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
+    """Raise InputError if ``scheduler`` cannot run ``workload``."""
     _refuse_features(cluster, workload, scheduler)
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
-    for job in workload.jobs:
-        if (pods := sum(group.max_pods for group in job.application.task_groups)) > MAX_PODS:
-            raise InputError(f"{pods:,} pods", f"at most {MAX_PODS:,} in a gang", where=f"job {job.name!r}")
-    return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
+    for app in workload.gangs():
+        if (pods := sum(group.max_pods for group in app.task_groups)) > MAX_PODS:
+            raise InputError(f"{pods:,} pods", f"at most {MAX_PODS:,} in a gang", where=f"job {app.name!r}")
 
 
 def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
@@ -65,7 +76,8 @@ def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineSche
     who = f"the simulation of {scheduler.name}"
     refuse(replace(cluster, applications=()), known, who)
     # The scheduler has the workloads of a snapshot already. Their jobs only say which pods the work needs.
-    for number, job in enumerate(job for job in workload.jobs if not job.has_controller):
+    used = {feature for app in workload.gangs() for feature in gang_features(app)} & (RULES - known)
+    for number, job in enumerate(job for job in workload.jobs if used and not job.has_controller):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
             expected = f"only features that {who} supports; see docs/designers/simulation.md"
             raise InputError(", ".join(unknown), expected, where=f"trace: jobs[{number}].application")
@@ -87,8 +99,8 @@ class _Simulation(Gangs):
         self.own = {node.name: (node, free[node.name]) for node in cluster.nodes}
         for node in cluster.nodes:
             self._add_node(node, settings.node_type(node))
-        for job in sorted(workload.jobs, key=lambda job: job.arrival):
-            self.queue.put(Event(job.arrival, Rank.SUBMIT, job.name))
+        self._coming = iter(sorted(workload.jobs, key=lambda job: job.arrival))
+        self._queue_arrival()
         for change in workload.node_changes:
             rank = Rank.NODE_COMES if change.node else Rank.NODE_GOES
             self.queue.put(Event(change.time, rank, change.name, change))
@@ -106,24 +118,28 @@ class _Simulation(Gangs):
             self._cycle()
         jobs = tuple(self.jobs.values())
         metrics = summarise(jobs, self.meter, (self.start, max(self.now, self.start)))
-        return Run(self.scheduler.name, metrics, jobs, tuple(self.log.entries))
+        return Run(self.scheduler.name, metrics, jobs, self.log)
+
+    def _queue_arrival(self) -> None:
+        """Only the next arrival is queued, which keeps the queue short."""
+        if (job := next(self._coming, None)) is not None:
+            self.queue.put(Event(job.arrival, Rank.SUBMIT, job.name))
 
     def _next_time(self) -> int | None:
         """Return the next event time, or None if only background events remain and the patience has run out."""
         timer, event = self.scheduler.next_timer(), self.queue.next_time()
-        times = [time for time in (timer, event) if time is not None]
-        if not times:
+        if timer is not None:
+            return max(timer if event is None else min(timer, event), self.now)
+        if event is None or (not self.queue.foreground and event > self.progress + self.settings.patience_ms):
             return None
-        waits_in_vain = timer is None and not self.queue.foreground
-        if waits_in_vain and min(times) > self.progress + self.settings.patience_ms:
-            return None
-        return max(min(times), self.now)
+        return max(event, self.now)
 
     def _handle(self, event: Event) -> None:
         subject, detail = event.subject, event.detail
         match event.rank:
             case Rank.SUBMIT:
                 self._submit(self.jobs[str(subject)])
+                self._queue_arrival()
             case Rank.GROUP_ENDS:
                 job = self.jobs[str(subject)]
                 if isinstance(detail, OfAttempt) and job.state is JobState.RUNNING and job.epoch == detail.attempt:

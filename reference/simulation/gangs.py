@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections import Counter
+import itertools
+from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from reference.cluster import Cluster, Node
+from reference.cluster import Cluster, Node, TaskGroup
 from reference.framework.fragmentation import pod_classes
 from reference.simulation.autoscaler import Autoscaler, Fleet
 from reference.simulation.clock import Event, EventQueue, Rank
@@ -25,12 +26,13 @@ from reference.simulation.scheduler import (
     SchedulerError,
     SchedulerEvent,
     SupportsElasticGroups,
+    UsesDurations,
 )
 from reference.simulation.settings import Settings
 from reference.simulation.workload import Job, PodFailure, Workload
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class OfAttempt:
     """The task group or pod of an event, within one attempt of a gang."""
 
@@ -59,6 +61,7 @@ class Gangs:
     ) -> None:
         self.cluster, self.scheduler, self.settings = cluster, scheduler, settings
         self._elastic_scheduler = scheduler if isinstance(scheduler, SupportsElasticGroups) else None
+        self._planning_scheduler = scheduler if isinstance(scheduler, UsesDurations) else None
         self.jobs = {job.name: TrackedJob(job) for job in workload.jobs}
         self.start = min((job.arrival for job in workload.jobs), default=0)
         self.now = 0
@@ -67,7 +70,7 @@ class Gangs:
         self.queue = EventQueue()
         self.log = Log()
         self.nodes: dict[str, Node] = {}
-        self.held: Counter[str] = Counter()
+        self.held: defaultdict[str, int] = defaultdict(int)
         nodes = (
             *cluster.nodes,
             *(c.node for c in workload.node_changes if c.node),
@@ -75,6 +78,8 @@ class Gangs:
         )
         classes = pod_classes(group for job in workload.jobs for group in job.application.task_groups)
         self.meter = Meter(self.start, nodes, classes, settings)
+        self._ended: set[str] = set()
+        """The gangs whose attempt has ended since the scheduler last reported changes."""
         self.faults = Faults(settings)
         self.fleet = Fleet(autoscaler, settings.autoscaler) if autoscaler and settings.autoscaler else None
 
@@ -82,60 +87,70 @@ class Gangs:
 
     def _take_all(self, changes: Sequence[Change]) -> None:
         """Apply ``changes`` in order, skipping those of a gang that an earlier one has withdrawn."""
-        lives = {c.application: self.jobs[c.application].life for c in changes if not isinstance(c, SchedulerEvent)}
-        for change in changes:
-            if isinstance(change, SchedulerEvent) or self.jobs[change.application].life == lives[change.application]:
-                self._take(change)
+        self._ended.clear()
+        for key, alike in itertools.groupby(changes, _binds):
+            if key is not None:
+                if key[0] not in self._ended:
+                    self._bind(self.jobs[key[0]], list(alike))  # type: ignore[arg-type]
+                continue
+            for change in alike:
+                if isinstance(change, SchedulerEvent):
+                    self.log.add(self.now, self.scheduler.name, change.event, change.fields)
+                elif change.application in self._ended:
+                    continue
+                elif isinstance(change, Released):
+                    job = self.jobs[change.application]
+                    self._release(job, change.pod, change.reason, is_tolerated=change.is_tolerated)
+                elif isinstance(change, Closed):
+                    self._close(self.jobs[change.application], change.ending, change.reason)
 
-    def _take(self, change: Change) -> None:
-        match change:
-            case SchedulerEvent(event, fields):
-                self.log.add(self.now, self.scheduler.name, event, fields)
-            case Bound():
-                self._bind(change)
-            case Released(application, number, reason):
-                self._release(self.jobs[application], number, reason, is_tolerated=change.is_tolerated)
-            case Closed(application, ending, reason):
-                self._close(self.jobs[application], ending, reason)
-
-    def _bind(self, bound: Bound) -> None:
-        job = self.jobs[bound.application]
-        group = next((g for g in job.application.task_groups if g.name == bound.task_group), None)
-        joins = job.state is JobState.RUNNING and bound.task_group in job.open_groups and not bound.placeholder
-        is_wanted = joins or job.state is JobState.PENDING
-        if not is_wanted or group is None or bound.pod in job.pods or bound.node not in self.nodes:
-            raise SchedulerError(f"{self.scheduler.name} made an invalid binding at {self.now} ms: {bound}")
-        pod = Pod(bound.pod, group.name, bound.node, group.pod_resource, bound.placeholder)
-        try:
-            self.meter.allocate(pod.number, job.application.queue, pod.node, pod.resources, self.now)
-        except ValueError as error:
-            raise SchedulerError(f"{self.scheduler.name} at {self.now} ms: {error}") from None
-        job.pods[pod.number] = pod
-        self.held[pod.node] += 1
-        self.progress = self.now
-        self._touch(pod.node)
-        self._say(
-            "allocate",
-            application=job.name,
-            task_group=group.name,
-            pod=pod.number,
-            node=pod.node,
-            placeholder=pod.placeholder,
-        )
-        if not pod.placeholder:
-            job.bound[group.name] += 1
-            if job.bound[group.name] > group.max_pods:
-                raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {bound}")
-            if joins:
-                self._join(job, pod)
+    def _bind(self, job: TrackedJob, alike: list[Bound]) -> None:
+        """Bind pods of one task group. Those that it still needs cannot start the gang, so they are bound together."""
+        first = alike[0]
+        group = next((g for g in job.job.application.task_groups if g.name == first.task_group), None)
+        joins = job.state is JobState.RUNNING and first.task_group in job.open_groups and not first.placeholder
+        if group is None or not (joins or job.state is JobState.PENDING):
+            raise self._invalid(first)
+        if first.placeholder:
+            self._allocate(job, group, alike)
+            return
+        needed = max(group.min_member - job.bound.get(group.name, 0), 1) if not joins else 1
+        for step in [alike] if len(alike) <= needed else [alike[:needed], *([each] for each in alike[needed:])]:
+            pods = self._allocate(job, group, step)
+            count = job.bound[group.name] = job.bound.get(group.name, 0) + len(pods)
+            if count > group.max_pods:
+                raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {step[0]}")
+            if job.state is JobState.RUNNING:
+                self._join(job, pods[0])
             elif job.is_whole:
                 self._start(job)
+
+    def _allocate(self, job: TrackedJob, group: TaskGroup, bounds: Sequence[Bound]) -> list[Pod]:
+        request, pods = group.pod_resource, []
+        for bound in bounds:
+            if bound.pod in job.pods or bound.node not in self.nodes:
+                raise self._invalid(bound)
+            pod = job.pods[bound.pod] = Pod(bound.pod, group.name, bound.node, request, bound.placeholder)
+            self.held[bound.node] += 1
+            pods.append(pod)
+        try:
+            self.meter.change(pods, job.job.application.queue, 1, self.now)
+        except ValueError as error:
+            raise SchedulerError(f"{self.scheduler.name} at {self.now} ms: {error}") from None
+        self.progress = self.now
+        for pod in pods if self.fleet else ():
+            self._touch(pod.node)
+        self.log.add_each(self.now, "allocate", _allocation, job.job, pods)
+        return pods
+
+    def _invalid(self, bound: Bound) -> SchedulerError:
+        return SchedulerError(f"{self.scheduler.name} made an invalid binding at {self.now} ms: {bound}")
 
     def _release(self, job: TrackedJob, number: int, reason: str, *, is_tolerated: bool) -> None:
         pod = job.pods.get(number)
         if pod is None:
             raise SchedulerError(f"{self.scheduler.name} releases pod {number} of {job.name!r}, which has no such pod")
-        self._drop(job, pod)
+        self._drop(job, [pod])
         self._say("release", application=job.name, pod=number, reason=reason)
         if pod.placeholder or job.state.is_over:
             return
@@ -159,37 +174,39 @@ class Gangs:
         if job.state is not JobState.PENDING and not (job.state is JobState.RUNNING and job.job.has_controller):
             return
         for pod in list(job.pods.values()):
-            self._drop(job, pod)
+            self._drop(job, [pod])
             self._say("release", application=job.name, pod=pod.number, reason=ending.value)
+        self._ended.add(job.name)
         self._say(ending.value, application=job.name, reason=reason)
         self._over(job, JobState.REJECTED if ending is Ending.REJECTED else JobState.KILLED, reason)
 
     # --- gangs ---
 
     def _submit(self, job: TrackedJob) -> None:
+        application = job.job.application
         job.attempt += 1
         job.state = JobState.PENDING
         job.bound.clear()
-        job.open_groups = {group.name for group in job.application.task_groups}
-        self._say("submit", application=job.name, attempt=job.attempt, **_described(job.job))
+        job.open_groups = {group.name for group in application.task_groups}
+        self.log.add_each(self.now, "submit", _submission, job.job, (job.attempt,))
         self.progress = self.now
         if self.fleet:
             self.fleet.submitted()
-        self.scheduler.submit(job.application, self.now)
+        if self._planning_scheduler:
+            self._planning_scheduler.expect(job.name, job.job.arrival, job.job.durations)
+        self.scheduler.submit(application, self.now)
 
     def _start(self, job: TrackedJob) -> None:
         """Start the work of a gang whose minimum is bound."""
         job.state = JobState.RUNNING
         job.started = self.now if job.started is None else job.started
-        self._say("start", application=job.name, attempt=job.attempt)
-        groups = zip(job.application.task_groups, job.job.durations, strict=True)
-        for duration, name in sorted((duration, group.name) for group, duration in groups):
-            job.ends[name] = self.now + duration
-            ends = OfAttempt(job.epoch, group=name)
-            self.queue.put(Event(job.ends[name], Rank.GROUP_ENDS, job.name, ends))
-        members = [pod for pod in job.pods.values() if not pod.placeholder]
-        for pod in members:
-            self.meter.run(pod.resources, 1, self.now)
+        application, epoch = job.job.application, job.epoch
+        self.log.add_each(self.now, "start", _attempt, job.job, (job.attempt,))
+        groups = zip(job.job.durations, application.task_groups, strict=True)
+        for duration, name, group in sorted([(duration, group.name, group) for duration, group in groups]):
+            end = job.ends[name] = self.now + duration
+            self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
+            self.meter.run(group.pod_resource, len(job.members(name)), self.now)
         failure = self.faults.first_failure(job, self.now)
         if failure is not None:
             time, number = failure
@@ -203,10 +220,12 @@ class Gangs:
             self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.epoch, pod=pod.number)))
 
     def _end_group(self, job: TrackedJob, group: str) -> None:
-        for pod in [p for p in job.pods.values() if p.task_group == group and not p.placeholder]:
-            self._drop(job, pod)
-            self._say("finish_pod", application=job.name, pod=pod.number)
-            self.scheduler.pod_ended(job.name, pod.number, self.now)
+        name = job.name
+        if pods := job.members(group):
+            self._drop(job, pods)
+            self.log.add_each(self.now, "finish_pod", _of_pod, job.job, pods)
+        for pod in pods:
+            self.scheduler.pod_ended(name, pod.number, self.now)
         if self._elastic_scheduler:
             self._elastic_scheduler.group_ended(job.name, group, self.now)
         job.open_groups.discard(group)
@@ -226,16 +245,17 @@ class Gangs:
             number = detail.pod
         pod = job.pods.get(number)
         if pod is not None:
-            self._drop(job, pod)
+            self._drop(job, [pod])
             self._say("fail_pod", application=job.name, pod=number)
             self._gang_fails(job, "a pod failed")
 
     def _gang_fails(self, job: TrackedJob, reason: str) -> None:
         """Stop the attempt's other pods, and resubmit the gang if it has attempts left."""
         for pod in list(job.pods.values()):
-            self._drop(job, pod)
+            self._drop(job, [pod])
             self._say("stop_pod", application=job.name, pod=pod.number)
         self.scheduler.withdraw(job.name, self.now)
+        self._ended.add(job.name)
         final = job.attempt >= self.settings.attempts
         self._say("fail", application=job.name, attempt=job.attempt, reason=reason, final=final)
         self.progress = self.now
@@ -249,14 +269,16 @@ class Gangs:
         self.progress = self.now
         self.left -= 1
 
-    def _drop(self, job: TrackedJob, pod: Pod) -> None:
-        """Free the resources of ``pod``."""
-        del job.pods[pod.number]
-        self.held[pod.node] -= 1
-        self.meter.release(pod.number, job.application.queue, pod.node, pod.resources, self.now)
-        if job.state is JobState.RUNNING and not pod.placeholder:
-            self.meter.run(pod.resources, -1, self.now)
-        self._touch(pod.node)
+    def _drop(self, job: TrackedJob, pods: Sequence[Pod]) -> None:
+        """Free the resources of equal pods."""
+        for pod in pods:
+            del job.pods[pod.number]
+            self.held[pod.node] -= 1
+        self.meter.change(pods, job.job.application.queue, -1, self.now)
+        if job.state is JobState.RUNNING and not pods[0].placeholder:
+            self.meter.run(pods[0].resources, -len(pods), self.now)
+        for pod in pods if self.fleet else ():
+            self._touch(pod.node)
 
     def _touch(self, node: str) -> None:
         if self.fleet:
@@ -266,11 +288,36 @@ class Gangs:
         self.log.add(self.now, SIMULATION, event, fields)
 
 
-def _described(job: Job) -> dict[str, Any]:
-    """Return the fields of a gang's ``submit`` entry in the log."""
+def _binds(change: Change) -> tuple[str, str, bool] | None:
+    return (change.application, change.task_group, change.placeholder) if isinstance(change, Bound) else None
+
+
+# --- the fields of the frequent entries in the log ---
+
+
+def _allocation(job: Job, pod: Pod) -> dict[str, Any]:
+    return {
+        "application": job.name,
+        "task_group": pod.task_group,
+        "pod": pod.number,
+        "node": pod.node,
+        "placeholder": pod.placeholder,
+    }
+
+
+def _of_pod(job: Job, pod: Pod) -> dict[str, Any]:
+    return {"application": job.name, "pod": pod.number}
+
+
+def _attempt(job: Job, attempt: int) -> dict[str, Any]:
+    return {"application": job.name, "attempt": attempt}
+
+
+def _submission(job: Job, attempt: int) -> dict[str, Any]:
     application = job.application
     groups = zip(application.task_groups, job.durations, strict=True)
     return {
+        **_attempt(job, attempt),
         "queue": application.queue,
         "weight": application.weight,
         "task_groups": [

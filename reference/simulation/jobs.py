@@ -27,7 +27,7 @@ class JobState(enum.Enum):
         return self not in (JobState.COMING, JobState.PENDING, JobState.RUNNING)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Pod:
     """A pod on a node."""
 
@@ -49,7 +49,7 @@ class TrackedJob:
     state: JobState = JobState.COMING
     attempt: int = 0
     pods: dict[int, Pod] = field(default_factory=dict)
-    bound: Counter[str] = field(default_factory=Counter)
+    bound: dict[str, int] = field(default_factory=dict)
     open_groups: set[str] = field(default_factory=set)
     ends: dict[str, int] = field(default_factory=dict)
     """When each task group's work ends, in the latest attempt that started."""
@@ -69,7 +69,7 @@ class TrackedJob:
     @property
     def name(self) -> str:
         """The job's name."""
-        return self.job.name
+        return self.job.application.name
 
     @property
     def application(self) -> Application:
@@ -77,21 +77,23 @@ class TrackedJob:
         return self.job.application
 
     @property
-    def life(self) -> tuple[int, bool]:
-        """A value that changes when an attempt ends."""
-        return self.attempt, self.state.is_over
-
-    @property
     def is_whole(self) -> bool:
         """Whether the minimum of every group, and that of the gang, has been bound in this attempt."""
-        groups = all(self.bound[group.name] >= group.min_member for group in self.application.task_groups)
-        return groups and self.bound.total() >= (self.application.min_members or 0)
+        application = self.job.application
+        for group in application.task_groups:
+            if self.bound.get(group.name, 0) < group.min_member:
+                return False
+        return not application.min_members or sum(self.bound.values()) >= application.min_members
+
+    def members(self, task_group: str) -> list[Pod]:
+        """Return the real pods of a task group that are on nodes."""
+        return [pod for pod in self.pods.values() if pod.task_group == task_group and not pod.placeholder]
 
     def missing(self) -> dict[str, int]:
         """Return by task group the members without a node. Placeholders count as members."""
         held = Counter(pod.task_group for pod in self.pods.values() if pod.placeholder)
         groups = self.application.task_groups
-        have = self.bound + held
+        have = Counter(self.bound) + held
         wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
         for group in groups:  # the first groups make up the gang's total minimum
             short = max((self.application.min_members or 0) - sum(wanted.values()), 0)

@@ -6,10 +6,11 @@ A scheduler's entries use its own event names, which ``specs/<system>/binding.py
 
 from __future__ import annotations
 
+import itertools
 import json
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, overload
 
 FORMAT = "log/v1"
 SIMULATION = "simulation"
@@ -30,14 +31,63 @@ class Entry:
         return {"number": self.number, "time": self.time, "by": self.by, "event": self.event, **self.fields}
 
 
-class Log:
-    """Entries in the order in which they happened."""
+Describe = Callable[[Any, Any], Mapping[str, Any]]
+"""Returns the fields of an entry, from a job and an item such as one of its pods."""
+
+
+class Log(Sequence[Entry]):
+    """Entries in the order in which they happened, which read like a tuple.
+
+    A run has ten for each job, and few callers read them. An ``Entry`` is therefore made only when it is read.
+    """
 
     def __init__(self) -> None:
-        self.entries: list[Entry] = []
+        self._rows: list[tuple[int, str, str, Describe, object, Sequence[object]]] = []
+        self._entries: tuple[Entry, ...] = ()
+        self._count = 0
 
     def add(self, time: int, by: str, event: str, fields: Mapping[str, Any]) -> None:
-        self.entries.append(Entry(len(self.entries) + 1, time, by, event, fields))
+        self._rows.append((time, by, event, _as_given, None, (fields,)))
+        self._count += 1
+
+    def add_each(self, time: int, event: str, describe: Describe, job: object, items: Sequence[object]) -> None:
+        """Add an entry by the simulation for each of ``items``, which must not change."""
+        self._rows.append((time, SIMULATION, event, describe, job, items))
+        self._count += len(items)
+
+    def __len__(self) -> int:
+        return self._count
+
+    def __iter__(self) -> Iterator[Entry]:
+        numbers = itertools.count(1)
+        for time, by, event, describe, job, items in self._rows:
+            for item in items:
+                yield Entry(next(numbers), time, by, event, describe(job, item))
+
+    @overload
+    def __getitem__(self, index: int) -> Entry: ...
+    @overload
+    def __getitem__(self, index: slice) -> tuple[Entry, ...]: ...
+    def __getitem__(self, index: int | slice) -> Entry | tuple[Entry, ...]:
+        if len(self._entries) != self._count:
+            self._entries = tuple(self)
+        return self._entries[index]
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Log | tuple) and tuple(self) == tuple(other)
+
+    def __add__(self, other: Iterable[Entry]) -> tuple[Entry, ...]:
+        return (*self, *other)
+
+    def __radd__(self, other: Iterable[Entry]) -> tuple[Entry, ...]:
+        return (*other, *self)
+
+    def __repr__(self) -> str:
+        return repr(tuple(self))
+
+
+def _as_given(job: object, fields: Mapping[str, Any]) -> Mapping[str, Any]:
+    return fields
 
 
 def lines(head: Mapping[str, Any], entries: Iterable[Entry]) -> Iterator[str]:

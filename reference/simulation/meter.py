@@ -5,13 +5,16 @@ An integral is updated only when its value changes, so the cost of an event does
 
 from __future__ import annotations
 
-from collections.abc import ItemsView, Iterable, Mapping
+import functools
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction
 
-from reference.cluster import PODS, Node, Resources
+from reference.cluster import PODS, Node, Resources, total
 from reference.cluster.resources import dominant_share
-from reference.framework.fragmentation import Devices, Fragmentation, PodClass, gpu_resource
+from reference.framework.fragmentation import DEVICE, Devices, Fragmentation, PodClass, gpu_resource
 from reference.simulation.clock import MS_PER_HOUR
+from reference.simulation.jobs import Pod
 from reference.simulation.metrics import Fragmented
 from reference.simulation.settings import ONE, Settings
 
@@ -56,16 +59,42 @@ class _Amounts:
         return {name: integral.until(end) for name, integral in sorted(self._of.items())}
 
 
-class _NodeUsage:
-    """The free resources of one node, and the devices of its pods."""
+class _Pods:
+    """The pod-time of equal pods. Each adds the time at which it goes, and subtracts that at which it came."""
 
-    def __init__(self, node: Node, capacity: Resources, node_type: str, gpu: str | None) -> None:
+    __slots__ = ("area", "count")
+
+    def __init__(self) -> None:
+        self.area = self.count = 0
+
+
+def _areas(pods: Iterable[tuple[Resources, _Pods]], end: int) -> dict[str, int]:
+    """Return the integral of each resource."""
+    return dict(total(request * (each.area + each.count * end) for request, each in pods).items())
+
+
+_unshared = functools.lru_cache(maxsize=256)(Devices)
+"""Without shares, the free amount says what the devices hold."""
+
+
+class _NodeUsage:
+    """The free resources of one node. Its devices are tracked only if some pod shares one."""
+
+    def __init__(self, node: Node, capacity: Resources, node_type: str, gpu: str) -> None:
         self.node = node
         self.capacity = capacity
         self.node_type = node_type
         self.free = dict(capacity)
+        self.limits_pods = PODS in node.capacity
         self.devices = Devices(capacity.amount(gpu)) if gpu else None
         self.held: dict[int, tuple[tuple[int, int], ...]] = {}
+
+    def assign(self, pod: int, amount: int) -> None:
+        """Give a pod its devices, or take them back if ``amount`` is negative."""
+        if self.devices and amount > 0:
+            self.held[pod] = self.devices.take(amount)
+        elif self.devices and amount:
+            self.devices.give(self.held.pop(pod))
 
 
 class Meter:
@@ -76,20 +105,22 @@ class Meter:
         self._settings = settings
         self._gpu = gpu_resource(nodes)
         self._nodes: dict[str, _NodeUsage] = {}
-        self._capacity, self._allocated, self._running = _Amounts(start), _Amounts(start), _Amounts(start)
-        self._queues: dict[str, _Amounts] = {}
+        self._capacity = _Amounts(start)
+        self._allocated: defaultdict[tuple[str, Resources], _Pods] = defaultdict(_Pods)
+        self._running: defaultdict[Resources, _Pods] = defaultdict(_Pods)
+        has_shares = any(each.request.amount(self._gpu or "") % DEVICE for each in classes)
+        self._shared_gpu = (has_shares and self._gpu) or ""
         self._hours = _Amounts(start)
         self._fragmentation = Fragmentation(classes, self._gpu) if self._gpu else None
         self._fragmented = Integral(start)
-        self._touched: dict[str, None] = {}
-        self._of_node: dict[tuple[bool, Resources], ItemsView[str, int]] = {}
+        self._touched: dict[str, _NodeUsage | None] = {}
 
     def add_node(self, node: Node, capacity: Resources, node_type: str, now: int) -> None:
         """Add a node with ``capacity`` free, priced by its type."""
-        self._nodes[node.name] = _NodeUsage(node, capacity, node_type, self._gpu)
+        self._nodes[node.name] = _NodeUsage(node, capacity, node_type, self._shared_gpu)
         self._capacity.add(capacity, 1, now)
         self._hours.add({node_type: 1}, 1, now)
-        self._touched[node.name] = None
+        self._touched[node.name] = self._nodes[node.name]
 
     def remove_node(self, name: str, now: int) -> None:
         """Remove a node, whose pods must have been released."""
@@ -98,34 +129,31 @@ class Meter:
         self._hours.add({usage.node_type: 1}, -1, now)
         self._touched[name] = None
 
-    def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
-        """Add a pod to ``node``. Raises ValueError if it does not fit."""
-        usage = self._nodes[node]
-        for name, amount in self._counted(usage, resources):
-            if amount:
-                left = usage.free.get(name, 0) - amount
-                if left < 0:
-                    raise ValueError(f"node {node!r} has no room for pod {pod}: {name} {amount} > {left + amount}")
-                usage.free[name] = left
-        if usage.devices is not None and self._gpu is not None:
-            usage.held[pod] = usage.devices.take(resources.amount(self._gpu))
-        self._count(queue, resources, 1, now)
-        self._touched[node] = None
+    def change(self, pods: Sequence[Pod], queue: str, sign: int, now: int) -> None:
+        """Add equal pods to their nodes, or remove them if ``sign`` is -1. Raises ValueError if one does not fit."""
+        request, counts = pods[0].resources, dict[str, int]()
+        for pod in pods:
+            counts[pod.node] = counts.get(pod.node, 0) + sign
+        for node, count in counts.items():
+            usage = self._touched[node] = self._nodes[node]
+            free = usage.free
+            for name, amount in request.items():
+                if amount and (usage.limits_pods or name != PODS):
+                    left = free[name] = free.get(name, 0) - amount * count
+                    if left < 0 < count:
+                        last = max(pod.number for pod in pods if pod.node == node)
+                        raise ValueError(f"node {node!r} has no room for pod {last}: {name} {amount} > {left + amount}")
+        for pod in pods if self._shared_gpu else ():
+            self._nodes[pod.node].assign(pod.number, sign * request.amount(self._shared_gpu))
+        held = self._allocated[queue, request]
+        held.count += sign * len(pods)
+        held.area -= sign * len(pods) * now
 
-    def release(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
-        """Remove a pod from ``node``."""
-        usage = self._nodes[node]
-        for name, amount in self._counted(usage, resources):
-            if amount:
-                usage.free[name] += amount
-        if usage.devices is not None:
-            usage.devices.give(usage.held.pop(pod))
-        self._count(queue, resources, -1, now)
-        self._touched[node] = None
-
-    def run(self, resources: Resources, sign: int, now: int) -> None:
-        """Record that a member of a running gang starts (1) or stops (-1) working."""
-        self._running.add(resources, sign, now)
+    def run(self, resources: Resources, count: int, now: int) -> None:
+        """Record that ``count`` members of a running gang start working, or stop if it is negative."""
+        pods = self._running[resources]
+        pods.count += count
+        pods.area -= count * now
 
     def free(self, node: str) -> Mapping[str, int]:
         """Return the free resources of ``node``."""
@@ -134,40 +162,29 @@ class Meter:
     def settle(self, now: int) -> None:
         """Update the fragmentation, after all events at ``now``."""
         fragmentation = self._fragmentation
-        if fragmentation is None:
+        if fragmentation is None or not self._touched:
             return
         before = fragmentation.sum
-        for name in self._touched:
-            usage = self._nodes.get(name)
-            if usage is None or usage.devices is None:
+        for name, usage in self._touched.items():
+            if usage is None:
                 fragmentation.remove(name)
             else:
-                fragmentation.update(usage.node, usage.free, usage.devices.free)
+                devices = usage.devices or _unshared(usage.free.get(fragmentation.gpu, 0))
+                fragmentation.update(usage.node, usage.free, devices.free)
         self._touched.clear()
         if fragmentation.sum != before:
             self._fragmented.add(fragmentation.sum - before, now)
 
-    def _counted(self, usage: _NodeUsage, resources: Resources) -> ItemsView[str, int]:
-        """Return ``Node.counted``, cached because there are few distinct requests."""
-        key = PODS in usage.node.capacity, resources
-        found = self._of_node.get(key)
-        if found is None:
-            found = self._of_node[key] = usage.node.counted(resources).items()
-        return found
-
-    def _count(self, queue: str, resources: Resources, sign: int, now: int) -> None:
-        self._allocated.add(resources, sign, now)
-        held = self._queues.get(queue)
-        if held is None:
-            held = self._queues[queue] = _Amounts(self._start)
-        held.add(resources, sign, now)
+    def _held(self, end: int, queue: str | None = None) -> dict[str, int]:
+        pods = ((request, each) for (own, request), each in self._allocated.items() if queue in (None, own))
+        return _areas(pods, end)
 
     # --- results ---
 
     def utilisation(self, end: int) -> tuple[dict[str, Fraction], dict[str, Fraction]]:
         """Return by resource the shares of the capacity that running gangs held, and that all pods held."""
         capacity = {name: area for name, area in self._capacity.until(end).items() if area > 0}
-        running, allocated = self._running.until(end), self._allocated.until(end)
+        running, allocated = _areas(self._running.items(), end), self._held(end)
         return (
             {name: Fraction(running.get(name, 0), area) for name, area in capacity.items()},
             {name: Fraction(allocated.get(name, 0), area) for name, area in capacity.items()},
@@ -175,8 +192,7 @@ class Meter:
 
     def queue_share(self, queue: str, end: int) -> Fraction:
         """Return the dominant share of ``queue`` over the window."""
-        held = self._queues.get(queue)
-        return dominant_share(held.until(end), self._capacity.until(end)) if held else Fraction(0)
+        return dominant_share(self._held(end, queue), self._capacity.until(end))
 
     def node_hours(self, end: int) -> dict[str, Fraction]:
         """Return the node-hours by node type."""
@@ -193,7 +209,7 @@ class Meter:
         if fragmentation is None or gpu is None:
             return None
         area = Fraction(self._fragmented.until(end), max(fragmentation.pods, 1))
-        idle = self._capacity.until(end).get(gpu, 0) - self._allocated.until(end).get(gpu, 0)
+        idle = self._capacity.until(end).get(gpu, 0) - self._held(end).get(gpu, 0)
         length = end - self._start
         mean = Fraction(area, length) if length > 0 else Fraction(0)
         return Fragmented(mean, Fraction(area, idle) if idle > 0 else None)

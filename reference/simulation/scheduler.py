@@ -11,9 +11,10 @@ from reference.framework.online import (
     SchedulerError,
     SchedulerEvent,
     SupportsElasticGroups,
+    UsesDurations,
 )
 
 __all__ = [
     "Bound", "Change", "Closed", "Ending", "KnowsFeatures", "OnlineScheduler", "Released", "SchedulerError",
-    "SchedulerEvent", "SupportsElasticGroups",
+    "SchedulerEvent", "SupportsElasticGroups", "UsesDurations",
 ]  # fmt: skip

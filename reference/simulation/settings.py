@@ -23,6 +23,7 @@ class NodeTypeSettings:
     least: int = 0
     labels: Mapping[str, str] = field(default_factory=dict)
     launch_ms: int = 60_000
+    devices: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -21,10 +21,10 @@ def summarise(jobs: Sequence[TrackedJob], meter: Meter, window: tuple[int, int])
     weight = sum(job.application.weight for job in came)
     end = window[1]
     utilisation, allocation = meter.utilisation(end)
-    queues = tuple(
-        _queue(name, [job for job in came if job.application.queue == name], meter, end)
-        for name in sorted({job.application.queue for job in came})
-    )
+    by_queue: dict[str, list[TrackedJob]] = {}
+    for job in came:
+        by_queue.setdefault(job.application.queue, []).append(job)
+    queues = tuple(_queue(name, by_queue[name], meter, end) for name in sorted(by_queue))
     return Metrics(
         submitted=len(came),
         admitted=len(admitted),

@@ -78,18 +78,29 @@ class Workload:
     def problems(self, cluster: Cluster) -> list[Problem]:
         """Return the errors that keep this workload from running on ``cluster``."""
         leaves = {queue.name for queue in cluster.queues.leaves()}
-        groups: dict[str, set[str]] = {}
+        named: dict[str, Job] = {}
         found: list[Problem] = []
+        sound: set[int] = set()  # the jobs of a trace share few tuples of task groups
         for number, job in enumerate(self.jobs):
-            for path, text in _job_problems(job, leaves, job.name in groups):
-                found.append(Problem("jobs", number, path, text))
-            groups.setdefault(job.name, {group.name for group in job.application.task_groups})
+            app = job.application
+            problems = list(_job_problems(job, leaves, app.name in named))
+            named.setdefault(app.name, job)
+            if id(app.task_groups) not in sound:
+                problems += _group_problems(app)
+                sound.update(() if problems or not app.members else (id(app.task_groups),))
+            found += [Problem("jobs", number, path, text) for path, text in problems] if problems else ()
         for number, failure in enumerate(self.pod_failures):
-            if failure.task_group not in groups.get(failure.job, ()):
-                path = ("task_group",) if failure.job in groups else ("job",)
+            groups = named[failure.job].application.task_groups if failure.job in named else ()
+            if all(group.name != failure.task_group for group in groups):
+                path = ("task_group",) if groups else ("job",)
                 text = f"a pod failure names {failure.job}/{failure.task_group}, which no job has"
                 found.append(Problem("pod_failures", number, path, text))
         return found + self._node_problems(cluster)
+
+    def gangs(self) -> list[Application]:
+        """Return one gang for all that have the same object as their task groups, and the same rules of their own."""
+        apps = (job.application for job in self.jobs)
+        return list({(id(a.task_groups), a.topology, a.min_members, a.composites): a for a in apps}.values())
 
     def _node_problems(self, cluster: Cluster) -> list[Problem]:
         there = {node.name for node in cluster.nodes}
@@ -112,13 +123,16 @@ def _job_problems(job: Job, leaves: Collection[str], again: bool) -> Iterator[tu
         yield ("application", "name"), f"two jobs are named {job.name!r}"
     if app.queue not in leaves:
         yield ("application", "queue"), f"job {job.name!r}: {app.queue!r} is not a leaf queue of the cluster"
-    if not app.task_groups:
-        yield ("application", "task_groups"), f"job {job.name!r} has no task group"
-    elif not app.members and not app.min_members:
-        yield ("application", "task_groups"), f"job {job.name!r} needs no pod: every task group has the minimum 0"
-    if len({group.name for group in app.task_groups}) != len(app.task_groups):
-        yield ("application", "task_groups"), f"job {job.name!r}: two task groups have the same name"
-    if len(job.durations) != len(app.task_groups) or min(job.durations, default=1) < 1:
+    if len(job.durations) != len(app.task_groups) or (job.durations and min(job.durations) < 1):
         yield ("durations_ms",), f"job {job.name!r}: each task group needs a duration of at least 1 ms"
     if job.arrival < 0:
         yield ("arrival_ms",), f"job {job.name!r}: it arrives before time 0"
+
+
+def _group_problems(app: Application) -> Iterator[tuple[tuple[str, ...], str]]:
+    if not app.task_groups:
+        yield ("application", "task_groups"), f"job {app.name!r} has no task group"
+    elif not app.members and not app.min_members:
+        yield ("application", "task_groups"), f"job {app.name!r} needs no pod: every task group has the minimum 0"
+    if len({group.name for group in app.task_groups}) != len(app.task_groups):
+        yield ("application", "task_groups"), f"job {app.name!r}: two task groups have the same name"

@@ -12,6 +12,7 @@ from console_blocks import ROOT, Command, blocks, run, steady
 from gangproof.cli import run as gangproof
 
 PAGE = (ROOT / "docs" / "designers" / "simulation.md").read_text(encoding="utf-8")
+TRACES = (ROOT / "docs" / "designers" / "traces.md").read_text(encoding="utf-8")
 
 
 def test_every_command_prints_what_the_page_shows() -> None:
@@ -23,7 +24,7 @@ def test_every_command_prints_what_the_page_shows() -> None:
 
 
 def test_the_files_on_the_page_are_read(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    trace, settings = re.findall(r"^```json\n(.*?)^```$", PAGE, re.MULTILINE | re.DOTALL)
+    trace, settings = re.findall(r"^```json\n(.*?)^```$", TRACES + PAGE, re.MULTILINE | re.DOTALL)
     node = {"name": "n1", "capacity": {"vcore": 8000}}
     cluster = {
         "gangproof": "cluster/v1",
@@ -40,6 +41,6 @@ def test_the_files_on_the_page_are_read(tmp_path: Path, capsys: pytest.CaptureFi
 
 def test_every_event_of_the_log_is_on_the_page() -> None:
     source = "".join((ROOT / "reference" / "simulation" / f).read_text() for f in ("gangs.py", "engine.py"))
-    events = set(re.findall(r"_say\(\s*\"(\w+)\"", source)) | {"reject", "kill"}
+    events = set(re.findall(r"(?:_say\(\s*|add_each\(self.now, )\"(\w+)\"", source)) | {"reject", "kill"}
     assert len(events) >= 14
     assert {event for event in events if f"`{event}`" not in PAGE} == set()

@@ -20,6 +20,7 @@ WRITERS: Final = {
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),
     "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
+    "gangproof.api.over_time.ComparedOverTime": ("simulate_comparison", "simulation:OVER_TIME"),
     "gangproof.api.pending.PendingReport": ("explain-pending", "solver:PENDING"),
     "gangproof.api.place.Placed": ("place", "solver:PLACE"),
     "gangproof.api.prove.Proved": ("prove", "specs:prove_answer"),

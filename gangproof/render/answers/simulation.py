@@ -44,7 +44,33 @@ SIMULATION = View(
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
     "policy order strict seed",
     At("run.metrics", _METRICS),
-    "seconds caveats warnings release owners",
+    "seconds caveats warnings release owners skipped_rows status gap",
+    completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _JOB),
     log_entries=At("run", _log_entries),
+)
+
+_SAMPLE = View(
+    "Sample",
+    "One policy under one seed.",
+    "seed",
+    At("metrics", _METRICS),
+    "gap",
+    completion_bound_ms="completion_bound",
+)
+_POLICY = View(
+    "PolicyOverTime",
+    "The means of one policy over the seeds. A margin is half of the 95 % confidence interval.",
+    "policy order strict never_started unfinished gap",
+    completion_ms="completion",
+    wait_ms="wait",
+    p99_wait_ms="p99_wait",
+    runs=each("samples", _SAMPLE),
+)
+OVER_TIME = View(
+    "ComparisonOverTime",
+    "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
+    "seeds status caveats warnings release owners skipped_rows",
+    completion_bound_ms="completion_bound",
+    policies=each("rows", _POLICY),
 )

@@ -75,13 +75,18 @@ def history(log: Sequence[Entry]) -> History:
     return found
 
 
+def time_unit(longest: int) -> tuple[str, int]:
+    """Return the unit of an axis of times, and its length in milliseconds."""
+    return next((each for each in _UNITS.items() if longest >= 3 * each[1]), ("seconds", 1000))
+
+
 def timeline(log: Sequence[Entry], system: str) -> str | None:
     """Draw a bar for each job, or the number of jobs if there are many, above the utilisation."""
     found = history(log)
     jobs = list(dict.fromkeys(span[0] for span in sorted(found.spans, key=lambda span: span[2])))
     if not jobs:
         return None
-    title, unit = next((each for each in _UNITS.items() if found.end >= 3 * each[1]), ("seconds", 1000))
+    title, unit = time_unit(found.end)
     height = max(0.17 * len(jobs), 0.6) + 0.3 if len(jobs) <= _MAX_JOBS else 2.0
     with canvas(height + 2.1) as figure:
         top, bottom = figure.subplots(2, sharex=True, height_ratios=[height, 1.6])

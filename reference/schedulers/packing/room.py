@@ -6,8 +6,11 @@ being multiplied by a million, so nothing overflows.
 
 from __future__ import annotations
 
+import copy
 import enum
 import itertools
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 import numpy.typing as npt
@@ -22,13 +25,18 @@ from reference.cluster import (
     ReasonCode,
     Resources,
     TaskGroup,
+    TopologyConstraint,
     total,
 )
+from reference.cluster.cards import Cards, cards_of
 
+Mask = npt.NDArray[np.bool_]
 Row = npt.NDArray[np.int64]
 
 _MILLION = 1_000_000
 _BITS = 42
+_FEW_NODES = 64
+"""Up to here, a loop is faster than further calls of NumPy."""
 _ENOUGH = 2**62
 """The pod limit of a node that has none (``Node.counted``)."""
 
@@ -49,113 +57,310 @@ def why_no_room(app: Application, placed: int) -> Reason:
     return Reason(f"{text} pod of {group}", ReasonCode.NO_NODE_FITS, task_group=group, fit=placed, minimum=app.members)
 
 
-class Room:
-    """The free amounts by node, in order of first arrival."""
+@dataclass(frozen=True, slots=True, eq=False)
+class Ask:
+    """The minimum of a task group. ``amounts`` has the row and the amount of each resource that a pod requests."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    count: int
+    amounts: tuple[tuple[int, int], ...]
+    constraints: Constraints
+    topology: tuple[TopologyConstraint, ...]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Shape:
+    """What a gang needs of the nodes. ``pooled`` is the sum of its requests, by row."""
+
+    asks: tuple[Ask, ...]
+    topology: tuple[TopologyConstraint, ...]
+    pooled: tuple[tuple[int, int], ...]
+
+
+@dataclass(slots=True, eq=False)
+class Cell:
+    """``pods`` of task group number ``group`` on node number ``node``."""
+
+    group: int
+    ask: Ask
+    node: int
+    pods: int
+
+
+class Room:
+    """The free amounts by node, in order of first arrival. With ``keeps_topology``, gangs stay in their domains."""
+
+    def __init__(self, cluster: Cluster, *, keeps_topology: bool = False) -> None:
         self._start = {node.name: node for node in cluster.nodes}
         self._free_at_start = cluster.free_by_node()
-        self._types = [PODS]
-        self._nodes: list[Node] = []
+        self._running: dict[str, list[Resources]] = {}
+        for pod in cluster.running:
+            self._running.setdefault(pod.node, []).append(pod.resources)
+        self._keeps_topology = keeps_topology
+        self._types = {PODS: 0}
+        self.nodes: list[Node] = []
         self._index: dict[str, int] = {}
-        self._free = self._capacity = np.zeros((1, 0), dtype=np.int64)
+        self._free, self._capacity = np.zeros((1, 0), dtype=np.int64), np.zeros((1, 0), dtype=np.int64)
+        self._pooled = [0]
+        """The free amounts of all nodes together, which rule out most waiting gangs without a look at any node."""
+        self._cards: dict[int, dict[int, Cards]] = {}
+        """By node and row."""
+        self._borrowed: set[int] = set()
+        """The nodes whose cards a copy still shares with its original."""
         self._there = np.zeros(0, dtype=np.bool_)
+        self._limit_pods: set[int] = set()
         self._largest = [1]
-        self._allowed: dict[Constraints, npt.NDArray[np.bool_]] = {}
-        self._wanted: dict[Resources, Row | None] = {}
+        self._allowed: dict[Constraints, Mask | None] = {}
+        self._domains: dict[tuple[TopologyConstraint, ...], Row] = {}
+        self._scales: tuple[Row, Row] | None = None
+        self._shapes: dict[object, Shape] = {}
+
+    # --- nodes ---
 
     def add(self, node: Node) -> None:
         """Add a node. One of the initial cluster comes with its running pods."""
         for name in node.capacity:
-            if name not in self._types:
-                self._types.append(name)
-                self._largest.append(1)
-                row = np.zeros((1, len(self._nodes)), dtype=np.int64)
-                self._free, self._capacity = (np.vstack([rows, row]) for rows in (self._free, self._capacity))
-                self._wanted.clear()
-        free = self._free_at_start[node.name] if self._start.get(node.name) is node else node.available
+            self._row(name)
+        is_initial = self._start.get(node.name) is node
+        free = self._free_at_start[node.name] if is_initial else node.available
         rows = [[each.amount(name) for name in self._types] for each in (free, node.capacity)]
         self._largest = list(map(max, self._largest, rows[1]))
         if PODS not in node.capacity:
             rows[0][0] = rows[1][0] = _ENOUGH
-        place = self._index.get(node.name)
-        if place is None:
-            self._index[node.name] = len(self._nodes)
-            self._nodes.append(node)
+        place = self._index.setdefault(node.name, len(self.nodes))
+        (self._limit_pods.add if PODS in node.capacity else self._limit_pods.discard)(place)
+        if place == len(self.nodes):
+            self.nodes.append(node)
             self._free = np.hstack([self._free, np.array(rows[0], dtype=np.int64)[:, None]])
             self._capacity = np.hstack([self._capacity, np.array(rows[1], dtype=np.int64)[:, None]])
             self._there = np.append(self._there, True)
         else:
-            self._nodes[place], self._there[place] = node, True
+            self.nodes[place], self._there[place] = node, True
             self._free[:, place], self._capacity[:, place] = rows
-        self._allowed.clear()
+        for name, cards in cards_of(node).items():
+            self._cards.setdefault(place, {})[self._row(name)] = cards
+            for request in self._running.get(node.name, ()) if is_initial else ():
+                cards.add(request.amount(name))
+        self._pool(place, 1)
 
     def remove(self, node: str) -> None:
-        self._there[self._index[node]] = False
+        """Remove a node whose pods have been given back."""
+        place = self._index[node]
+        self._there[place] = False
+        self._cards.pop(place, None)
+        self._pool(place, -1)
 
     def total(self) -> Resources:
         """Return the total capacity of the current nodes."""
-        return total(node.capacity for node, there in zip(self._nodes, self._there, strict=True) if there)
+        return total(node.capacity for node, there in zip(self.nodes, self._there, strict=True) if there)
 
-    def best(self, rule: NodeRule, group: TaskGroup) -> str | None:
-        """Return the node that ``rule`` chooses for a member of ``group``, or None if none has room."""
-        want = self._want(group.pod_resource)
-        if want is None or not self._nodes:
-            return None
-        fits = self._admits(group.constraints) & self._there
-        for free, amount in zip(self._free, want, strict=True):
-            if amount:
-                fits &= free >= amount
-        first = int(fits.argmax())
-        if not fits[first]:
-            return None
-        if rule is NodeRule.FIRST_FIT:
-            return self._nodes[first].name
-        places = np.flatnonzero(fits)
-        # Row 0 is pods, which not all nodes limit, so scores leave it out.
-        if rule is NodeRule.BEST_FIT:
-            left = self._free[1:, places] - want[1:, None]
-            scores = -self._millionths(left, self._capacity[1:, places]).sum(axis=0)
-        else:
-            largest = np.array(self._largest[1:], dtype=np.int64)[:, None]
-            asked = self._millionths(np.minimum(want[1:, None], largest), largest)
-            scores = (self._millionths(self._free[1:, places], largest) * asked).sum(axis=0)
-        return self._nodes[int(places[int(scores.argmax())])].name
+    def copy(self) -> Room:
+        """Return a room with the same nodes, in which pods come and go. It is valid until this one changes."""
+        other = copy.copy(self)
+        other._free, other._pooled, other._cards = self._free.copy(), self._pooled.copy(), self._cards.copy()
+        other._borrowed = set(self._cards)
+        return other
 
-    def take(self, node: str, group: TaskGroup) -> None:
-        """Add a member of ``group`` to ``node``."""
-        self._free[:, self._index[node]] -= self._taken(group)
+    def _pool(self, place: int, sign: int) -> None:
+        for row, free in enumerate(self._free[:, place].tolist()):
+            self._pooled[row] += sign * max(free, 0)
+        self._allowed.clear()
+        self._domains.clear()
+        self._scales = None
 
-    def give(self, node: str, group: TaskGroup) -> None:
-        """Remove a member of ``group`` from ``node``."""
-        self._free[:, self._index[node]] += self._taken(group)
+    def _row(self, name: str) -> int:
+        if name not in self._types:
+            self._types[name] = len(self._types)
+            self._largest.append(1)
+            self._pooled.append(0)
+            row = np.zeros((1, len(self.nodes)), dtype=np.int64)
+            self._free, self._capacity = (np.vstack([rows, row]) for rows in (self._free, self._capacity))
+            self._scales = None
+        return self._types[name]
 
-    def _taken(self, group: TaskGroup) -> Row:
-        """Return the request of a member that has a node."""
-        want = self._want(group.pod_resource)
-        if want is None:
-            raise ValueError(f"no node has what a member of {group.name!r} asks for")
-        return want
+    # --- gangs ---
 
-    def _want(self, request: Resources) -> Row | None:
-        """Return ``request`` as a row, or None if it needs a resource that no node has."""
-        if request not in self._wanted:
-            known = all(name in self._types for name, amount in request.items() if amount > 0)
-            row = np.array([request.amount(name) for name in self._types], dtype=np.int64)
-            self._wanted[request] = row if known else None
-        return self._wanted[request]
+    def shape(self, app: Application) -> Shape:
+        """Return the same object for gangs that need the same."""
+        key = app.topology, *[(g.min_member, g.min_resource, g.constraints, g.topology) for g in app.task_groups]
+        shape = self._shapes.get(key)
+        if shape is None:
+            asks = tuple(map(self._ask, app.task_groups))
+            shape = self._shapes[key] = Shape(asks, self._required(app.topology), self._rows(app.placeholder_ask))
+        return shape
 
-    def _admits(self, constraints: Constraints) -> npt.NDArray[np.bool_]:
-        allowed = self._allowed.get(constraints)
-        if allowed is None:
-            allowed = np.array([node.admits(constraints) for node in self._nodes], dtype=np.bool_)
-            self._allowed[constraints] = allowed
-        return allowed
+    def _ask(self, group: TaskGroup) -> Ask:
+        return Ask(group.min_member, self._rows(group.pod_resource), group.constraints, self._required(group.topology))
 
-    def _millionths(self, amounts: Row, wholes: Row) -> Row:
-        """Return ``amounts`` in millionths of ``wholes``, rounded down. Both first lose the same low bits."""
-        shift = np.array([max(largest.bit_length() - _BITS, 0) for largest in self._largest[1:]], dtype=np.int64)[
-            :, None
-        ]
-        shares: Row = (amounts >> shift) * _MILLION // np.maximum(wholes >> shift, 1)
+    def _rows(self, request: Resources) -> tuple[tuple[int, int], ...]:
+        return tuple((self._row(name), amount) for name, amount in request.items() if amount > 0)
+
+    def _required(self, topology: Sequence[TopologyConstraint]) -> tuple[TopologyConstraint, ...]:
+        return tuple(each for each in topology if each.required and self._keeps_topology)
+
+    def may_fit(self, shape: Shape) -> bool:
+        """Return whether all nodes together have room for the gang."""
+        pooled = self._pooled
+        for row, amount in shape.pooled:  # noqa: SIM110  # a hot path
+            if amount > pooled[row]:
+                return False
+        return True
+
+    def place(self, rule: NodeRule, shape: Shape) -> list[Cell] | int:
+        """Take a node for each member. If one finds none, change nothing and return how many did."""
+        most = 0
+        for domain in self._within(shape.topology, shape.asks, None):
+            cells: list[Cell] = []
+            for group, ask in enumerate(shape.asks):
+                if ask.count and not self._place_group(rule, group, ask, domain, cells):
+                    break
+            else:
+                return cells
+            most = max(most, sum(cell.pods for cell in cells))
+            self.give_all(cells)
+        return most
+
+    def fits(self, rule: NodeRule, shape: Shape) -> bool:
+        """Return whether ``place`` would succeed."""
+        if not self.may_fit(shape) or isinstance(cells := self.place(rule, shape), int):
+            return False
+        self.give_all(cells)
+        return True
+
+    def give(self, cell: Cell, pods: int) -> None:
+        """Remove this many pods of ``cell``, or add them if the number is negative."""
+        node = cell.node
+        for row, amount in cell.ask.amounts:
+            self._pooled[row] += amount * pods
+            if row or node in self._limit_pods:
+                self._free[row, node] += amount * pods
+        if node in self._cards:
+            if node in self._borrowed:
+                self._borrowed.remove(node)
+                self._cards[node] = {row: cards.copy() for row, cards in self._cards[node].items()}
+            for cards, amount in self._shared(cell.ask, node):
+                for _ in range(abs(pods)):
+                    (cards.remove if pods > 0 else cards.add)(amount, cell)
+
+    def give_all(self, cells: Iterable[Cell]) -> None:
+        """Remove all pods of ``cells``."""
+        for cell in cells:
+            self.give(cell, cell.pods)
+
+    def _place_group(self, rule: NodeRule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
+        """Append the group's cells. After a failure they are those of the last domain that was tried."""
+        before = len(cells)
+        for domain in self._within(ask.topology, (ask,), outer):
+            if len(cells) > before:
+                self.give_all(cells[before:])
+                del cells[before:]
+            left = ask.count
+            for node, pods in self._choices(rule, ask, domain):
+                cell = Cell(group, ask, node, 0)
+                for step in self._steps(ask, node, min(pods, left)) if node in self._cards else (min(pods, left),):
+                    self.give(cell, -step)
+                    cell.pods += step
+                if cell.pods:
+                    cells.append(cell)
+                    left -= cell.pods
+                    if not left:
+                        return True
+        return False
+
+    def _steps(self, ask: Ask, node: int, pods: int) -> Iterator[int]:
+        """Yield 1 for each pod, while the cards have room for another."""
+        for _ in range(pods):
+            if not all(cards.fits(amount) for cards, amount in self._shared(ask, node)):
+                return
+            yield 1
+
+    def _shared(self, ask: Ask, node: int) -> list[tuple[Cards, int]]:
+        cards = self._cards[node]
+        return [(cards[row], amount) for row, amount in ask.amounts if row in cards]
+
+    def _choices(self, rule: NodeRule, ask: Ask, domain: Mask | None) -> Iterable[tuple[int, int]]:
+        """Return the nodes with room, the best first, and how many pods may go to each in a row."""
+        counts = self._counts(ask, domain)
+        if rule is NodeRule.FIRST_FIT and len(counts) <= _FEW_NODES:
+            return [each for each in enumerate(counts.tolist()) if each[1] > 0]
+        places = (counts > 0).nonzero()[0]
+        if rule is NodeRule.DOT_PRODUCT:
+            return self._by_product(ask, places, counts)
+        if rule is NodeRule.BEST_FIT and len(places) > 1:  # a pod only makes its node a better fit
+            places = places[self._left_over(ask, places).argsort(kind="stable")]
+        if not self._cards:
+            places = places[: ask.count]
+        return zip(places.tolist(), counts[places].tolist(), strict=True)
+
+    def _counts(self, ask: Ask, domain: Mask | None) -> Row:
+        """Return how many pods each node has room for, without regard to cards."""
+        counts = None
+        for row, amount in ask.amounts:
+            if row or self._limit_pods or len(ask.amounts) == 1:
+                each = self._free[row] // amount
+                counts = each if counts is None else np.minimum(counts, each)
+        assert counts is not None  # every pod asks for one of ``pods``
+        if (allowed := self._admits(ask.constraints)) is not None:
+            counts *= allowed
+        return counts if domain is None else counts * domain
+
+    def _admits(self, constraints: Constraints) -> Mask | None:
+        """Return the nodes that a pod may use, or None for all."""
+        if constraints not in self._allowed:
+            allowed = np.array([node.admits(constraints) for node in self.nodes], dtype=np.bool_) & self._there
+            self._allowed[constraints] = None if allowed.all() else allowed
+        return self._allowed[constraints]
+
+    def _within(
+        self, topology: tuple[TopologyConstraint, ...], asks: Sequence[Ask], outer: Mask | None
+    ) -> Sequence[Mask | None]:
+        """Return the domains inside ``outer`` that have room for each of ``asks`` on its own."""
+        if not topology:
+            return (outer,)
+        if topology not in self._domains:
+            numbers: dict[object, int] = {None: 0}
+            keys = ([each.domain(node.labels) for each in topology] for node in self.nodes)
+            found = [numbers.setdefault(None if None in key else tuple(key), len(numbers)) for key in keys]
+            self._domains[topology] = np.array(found, dtype=np.int64)
+        of_node = self._domains[topology]
+        has_room = np.arange(of_node.max(initial=0) + 1) > 0
+        for ask in asks:
+            has_room &= np.bincount(of_node, self._counts(ask, outer).clip(0, ask.count), 1) >= ask.count
+        return [(of_node == each) & (True if outer is None else outer) for each in has_room.nonzero()[0]]
+
+    # --- scores: they leave out row 0, because not all nodes limit pods ---
+
+    def _left_over(self, ask: Ask, places: Row) -> Row:
+        shift, capacity = self._scaled()
+        free = self._free.take(places, axis=1)
+        for row, amount in ask.amounts:
+            free[row] -= amount
+        shares: Row = ((free >> shift)[1:] * _MILLION // capacity[1:].take(places, axis=1)).sum(axis=0)
         return shares
+
+    def _by_product(self, ask: Ask, places: Row, counts: Row) -> Iterator[tuple[int, int]]:
+        """Yield a node for one pod at a time. The caller takes it before it asks again."""
+        weights = []
+        for row, amount in ask.amounts:
+            bits = max(self._largest[row].bit_length() - _BITS, 0)
+            if row and (whole := self._largest[row] >> bits):
+                weights.append((row, bits, whole, (min(amount, self._largest[row]) >> bits) * _MILLION // whole))
+        scores, left = np.zeros(len(places), dtype=np.int64), len(places)
+        for row, bits, whole, asked in weights:
+            scores += (self._free[row].take(places) >> bits) * _MILLION // whole * asked
+        while left:
+            best = scores.argmax()
+            node = places.item(best)
+            yield node, 1
+            counts[node] -= 1
+            if counts[node] and (node not in self._cards or any(self._steps(ask, node, 1))):
+                free = self._free[:, node].tolist()
+                scores[best] = sum([(free[r] >> bits) * _MILLION // whole * a for r, bits, whole, a in weights])
+            else:
+                scores[best], left = -1, left - 1
+
+    def _scaled(self) -> tuple[Row, Row]:
+        """Return the low bits that each row loses, and the capacities without them."""
+        if self._scales is None:
+            shift = np.array([max(each.bit_length() - _BITS, 0) for each in self._largest], dtype=np.int64)[:, None]
+            self._scales = shift, np.maximum(self._capacity >> shift, 1)
+        return self._scales

@@ -17,6 +17,7 @@ from reference.framework.registry import RegistryView
 from reference.schedulers.packing.heuristic import Order
 from reference.schedulers.packing.room import NodeRule
 from reference.simulation.scheduler import OnlineScheduler
+from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler
 from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
 
 
@@ -30,9 +31,14 @@ def make(
     options: Mapping[str, object] | None = None,
 ) -> OnlineScheduler:
     """Return a new scheduler with the queues of ``cluster``. Raises InputError for an unknown name or option."""
-    chosen, options = get_policy(policy), options or {}
+    options = options or {}
     if order not in (orders := [each.value for each in Order]):
         raise unknown_name("order", order, orders)
+    if policy in BASELINES and not isinstance(policy, PolicyName):
+        if order != "fifo":
+            raise InputError(f"{policy} does not support --order", "")
+        return BaselineScheduler(policy, cluster, options, strict=strict)
+    chosen = get_policy(policy)
     for flag, is_given in (("order", order != "fifo"), ("strict", strict)):
         if is_given and flag not in chosen.simulator_flags:
             raise InputError(f"{policy} does not support --{flag}", "")

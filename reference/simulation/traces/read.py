@@ -6,13 +6,19 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError, InputWarning, sample
 from reference.manifests.openb import recognise
+from reference.parsing.archives import is_archive, members
 from reference.parsing.document import Field, ManifestError, json_field
-from reference.parsing.files import read_text
-from reference.simulation.traces.gavel import is_gavel, read_gavel
+from reference.parsing.files import decode, read_bytes
+from reference.parsing.memory import collector_paused
+from reference.simulation.traces.gavel import is_gavel, read_gavel, read_gavel_with
+from reference.simulation.traces.gpu_logs import is_helios, is_spot, read_helios, read_spot
 from reference.simulation.traces.native import read_native_trace
+from reference.simulation.traces.rows import Converted
+from reference.simulation.traces.swf import is_swf, read_swf
 from reference.simulation.traces.tables import is_table, read_openb, read_table
+from reference.simulation.traces.throughputs import Throughputs
 from reference.simulation.workload import Problem, Workload
 
 STEPS_PER_SECOND = 10
@@ -26,6 +32,10 @@ class Trace:
     warnings: tuple[InputWarning, ...] = ()
     root: Field | None = None
     rows: tuple[Field, ...] = ()
+    skipped: int = 0
+    """The number of rows that cannot be jobs."""
+    has_cards: bool = False
+    """Whether the format says that a fraction of a GPU is a share of one card."""
 
     def error(self, problem: Problem, file: str) -> InputError:
         """Return the error for ``problem``, with its position in the file."""
@@ -39,19 +49,28 @@ class Trace:
         return InputError(problem.text, problem.EXPECTED, file, where=problem.where)
 
 
-def read_trace(path: Path | str, cluster: Cluster, steps_per_second: int = STEPS_PER_SECOND) -> Trace:
-    """Read a Gavel trace, an openb pod list, or gangproof's CSV or JSON (``docs/designers/simulation.md``).
+def read_trace(
+    path: Path | str,
+    cluster: Cluster,
+    steps_per_second: int = STEPS_PER_SECOND,
+    *,
+    throughputs: Throughputs | None = None,
+) -> Trace:
+    """Read a trace in one of the formats of ``docs/designers/traces.md``. ``throughputs`` are for Gavel's.
 
     Raises InputError with the file, line and field.
     """
-    file = str(path)
-    text = read_text(Path(path))
-    trace = _read(file, text, cluster, steps_per_second)
+    file, text = _text_of(Path(path), str(path))
+    if throughputs is not None and not is_gavel(text):
+        raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
+    with collector_paused():
+        if throughputs is None:
+            trace = _read(file, text, cluster, steps_per_second)
+        else:
+            trace = _converted(read_gavel_with(file, text, cluster, throughputs))
     for problem in trace.workload.problems(cluster):
         raise trace.error(problem, file)
-    pods = {
-        (g.pod_resource, g.constraints): j.application for j in trace.workload.jobs for g in j.application.task_groups
-    }
+    pods = {(g.pod_resource, g.constraints): app for app in trace.workload.gangs() for g in app.task_groups}
     for (request, rules), app in pods.items() if any(node.taints for node in cluster.nodes) else ():
         large = [node for node in cluster.nodes if request.fits_in(node.capacity)]
         if large and not any(node.admits(rules) for node in large):
@@ -60,20 +79,43 @@ def read_trace(path: Path | str, cluster: Cluster, steps_per_second: int = STEPS
     return trace
 
 
+def _text_of(path: Path, file: str) -> tuple[str, str]:
+    """Return the name and the text of a file, or of the only file in an archive."""
+    if path.is_file() and is_archive(path):
+        inside = members(path, lambda name: True)
+        if len(inside) != 1:
+            names = sample([str(each.relative_to(path)) for each in inside])
+            raise InputError(f"the archive has {len(inside)} files ({names}); extract the trace first", "", file)
+        path, file = inside[0], str(inside[0])
+    data = read_bytes(path)
+    if data.lstrip()[:1] == b";":  # the comments of old SWF files are in any encoding
+        data = data.decode(errors="replace").encode()
+    return file, decode(data, file)
+
+
+def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
+    return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards)
+
+
 def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trace:
     if text.lstrip()[:1] == "{":
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
     table = recognise(file, text, True)
     if table is not None and not table.is_nodes:
-        return Trace(*read_openb(table, cluster))
+        return Trace(*read_openb(table, cluster), has_cards=True)
     if is_table(text):
         workload, warnings, rows = read_table(file, text, cluster)
         return Trace(workload, warnings, rows=rows)
+    if is_helios(text):
+        return _converted(read_helios(file, text, cluster))
+    if is_spot(text):
+        return _converted(read_spot(file, text, cluster), has_cards=True)
+    if is_swf(text):
+        return _converted(read_swf(file, text, cluster))
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
-    expected = (
-        "a trace: Gavel's four columns, openb's pod list, or CSV or JSON as described in docs/designers/simulation.md"
-    )
+    expected = "a trace: SWF, Helios, Acme, Alibaba's spot GPU jobs, openb's pod list, Gavel's four columns, "
+    expected += "or CSV or JSON as described in docs/designers/traces.md"
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

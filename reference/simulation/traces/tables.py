@@ -10,7 +10,6 @@ amounts is a member's request in base units, and ``cpu`` means ``vcore``. The re
 from __future__ import annotations
 
 import re
-from dataclasses import replace
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
@@ -72,23 +71,30 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     queues = round_robin_queues(cluster)
     jobs: list[Job] = []
     rows = tuple(tables.rows(file, text, head, wanted))
+    gangs: dict[tuple[str, ...], Application] = {}  # most rows differ only in their names and times
     for number, row in enumerate(rows):
-        cells = row.string_map()
-        asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
-        size = _whole(row, "members", 1, 1)
-        least = _whole(row, "min_members", 1, size)
-        if least > size:
-            raise row.need("min_members", "a number").error(f"1 to {size}, the members")
-        keys = tuple(dict.fromkeys(cells.get("topology", "").split()))
-        near = (TopologyConstraint(keys),) if keys else ()
-        group = TaskGroup("members", least, Resources(asked), size=size if least < size else None, topology=near)
-        group = replace(group, constraints=_constraints(row))
-        queue = cells.get("queue") or next(queues)
-        name = row.need("name", "a name").name("the job's name")
-        application = Application(name, queue, (group,), submitted=number, weight=_whole(row, "weight", 0, 1))
-        application = replace(application, priority=_whole(row, "priority_value", 0, 0))
+        cells: dict[str, str] = row.value
+        key = tuple([text for column, text in cells.items() if column not in NEEDED])
+        like = gangs.get(key) or gangs.setdefault(key, _gang(row))
+        name, queue = row.need("name", "a name").name("the job's name"), like.queue or next(queues)
+        application = Application(name, queue, like.task_groups, number, like.weight, priority=like.priority)
         jobs.append(Job(application, _whole(row, "arrival_ms", 0), (_whole(row, "duration_ms", 1),)))
     return Workload(tuple(jobs)), warnings, rows
+
+
+def _gang(row: Field) -> Application:
+    """Return the gang of a row, without its name."""
+    cells = row.string_map()
+    asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
+    size = _whole(row, "members", 1, 1)
+    least = _whole(row, "min_members", 1, size)
+    if least > size:
+        raise row.need("min_members", "a number").error(f"1 to {size}, the members")
+    keys = tuple(dict.fromkeys(cells.get("topology", "").split()))
+    near = (TopologyConstraint(keys),) if keys else ()
+    group = TaskGroup("members", least, Resources(asked), _constraints(row), size if least < size else None, near)
+    weight, priority = _whole(row, "weight", 0, 1), _whole(row, "priority_value", 0, 0)
+    return Application("", cells.get("queue", ""), (group,), weight=weight, priority=priority)
 
 
 def _constraints(row: Field) -> Constraints:
@@ -101,7 +107,7 @@ def _constraints(row: Field) -> Constraints:
 
 
 def _whole(row: Field, column: str, least: int, default: int | None = None) -> int:
-    text = row.string_map().get(column, "")
+    text: str = row.value.get(column, "")
     if not text and default is not None:
         return default
     number = tables.whole_number(text)

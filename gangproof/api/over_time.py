@@ -1,0 +1,131 @@
+"""The result of `compare_over_time`: the means of each policy, and its gap to the optimum."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from fractions import Fraction
+from typing import Literal
+
+from gangproof.api.about import AboutCluster
+from gangproof.api.simulate import (
+    Simulated,
+)
+from gangproof.api.simulation_input import SimulationInput
+from reference.cluster import Caveat, Cluster
+from reference.cluster.features import Feature, features
+from reference.simulation import Metrics
+from reference.simulation.estimates import Estimate
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """One policy under one seed. ``gap`` is None unless it finished the same jobs as ``optimal``, by the same rules."""
+
+    seed: int
+    metrics: Metrics
+    completion_bound: Fraction | None
+    gap: Fraction | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class PolicyOverTime:
+    """The results of one policy, as means over the seeds. ``first`` is the whole run of the first seed.
+
+    Times are in milliseconds, and cover only the jobs that started or finished. ``unfinished`` jobs include those that
+    ``never_started``.
+    """
+
+    policy: str
+    order: str
+    strict: bool
+    completion: Estimate | None
+    wait: Estimate | None
+    p99_wait: Estimate | None
+    never_started: Estimate
+    unfinished: Estimate
+    gap: Estimate | None
+    samples: tuple[Sample, ...] = field(repr=False)
+    first: Simulated = field(repr=False)
+
+    @property
+    def label(self) -> str:
+        """The policy with its flags."""
+        return self.policy + f" by {self.order}" * (self.order != "fifo") + ", strict" * self.strict
+
+
+@dataclass(frozen=True, slots=True)
+class ComparedOverTime(AboutCluster):
+    """``rows`` are in the order of the policies. ``completion_bound`` is the mean of the bounds of ``optimal``."""
+
+    rows: tuple[PolicyOverTime, ...]
+    seeds: tuple[int, ...]
+    completion_bound: Fraction | None
+    status: Literal["optimal", "feasible"] | None
+    """Whether ``optimal`` proved its schedule for every seed. None if it is not among the policies."""
+    snapshot: Cluster = field(repr=False)
+    caveats: tuple[Caveat, ...]
+    warnings: tuple[str, ...]
+    skipped_rows: int
+
+
+Result = tuple[Sample, Simulated | None]
+"""The figures of a run, and for the first seed the whole run."""
+
+
+def compared(
+    read: SimulationInput, by_policy: Sequence[Sequence[Result]], seeds: tuple[int, ...], warnings: list[str]
+) -> ComparedOverTime:
+    """Return the comparison, from the results of each policy in the order of ``seeds``."""
+    runs = [(first, [sample for sample, _ in results]) for results in by_policy if (first := results[0][1])]
+    optimum = next((each for each in runs if each[0].status), None)
+    rows = []
+    for first, samples in runs:
+        # A policy that drops the topology solves an easier problem.
+        if optimum and Feature.TOPOLOGY not in features(optimum[0].cluster) - features(first.cluster):
+            rows.append(_row(first, list(map(_with_gap, samples, optimum[1]))))
+        else:
+            rows.append(_row(first, samples))
+    best = next((row for row in rows if row.first.status), None)
+    bound = _estimate(each.completion_bound for each in best.samples) if best else None
+    return ComparedOverTime(
+        tuple(rows),
+        seeds,
+        bound and bound.mean,
+        None if best is None else "feasible" if any(each.gap for each in best.samples) else "optimal",
+        read.cluster,
+        tuple(dict.fromkeys(each for first, _ in runs for each in first.caveats)),
+        tuple(dict.fromkeys((*warnings, *(each for first, _ in runs for each in first.warnings)))),
+        read.skipped_rows,
+    )
+
+
+def _with_gap(sample: Sample, best: Sample) -> Sample:
+    times, bound = sample.metrics.completion, best.completion_bound
+    if not times or not bound or sample.metrics.finished != best.metrics.finished:
+        return sample
+    return replace(sample, gap=times.mean / bound - 1)
+
+
+def _row(first: Simulated, samples: Sequence[Sample]) -> PolicyOverTime:
+    metrics = [each.metrics for each in samples]
+    return PolicyOverTime(
+        first.policy,
+        first.order,
+        first.strict,
+        _estimate(m.completion and m.completion.mean for m in metrics),
+        _estimate(m.wait and m.wait.mean for m in metrics),
+        _estimate(m.wait and m.wait.percentiles[99] for m in metrics),
+        Estimate.of([m.submitted - m.admitted for m in metrics]),
+        Estimate.of([m.submitted - m.finished for m in metrics]),
+        _estimate(each.gap for each in samples),
+        tuple(samples),
+        first,
+    )
+
+
+def _estimate(values: Iterable[Fraction | int | None]) -> Estimate | None:
+    """A mean over only the seeds that have a value would flatter the policy."""
+    given = list(values)
+    known = [each for each in given if each is not None]
+    return Estimate.of(known) if len(known) == len(given) else None

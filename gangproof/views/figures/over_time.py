@@ -1,0 +1,86 @@
+"""Draws the runs of several policies on the same jobs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+import numpy as np
+
+from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, to_svg
+from gangproof.views.figures.timelines import time_unit
+
+if TYPE_CHECKING:
+    from matplotlib.axes import Axes
+
+    from reference.simulation.jobs import TrackedJob
+
+Runs = Sequence[tuple[str, Sequence["TrackedJob"]]]
+
+_MAX_BARS: Final = 25
+_POINTS: Final = 400
+_LINES: Final = ("#4477aa", "#ee6677", "#228833", "#ccbb44", "#66ccee", "#aa3377", "#000000")
+"""Paul Tol's bright scheme, which suits thin lines."""
+
+
+def timelines(runs: Runs, note: str) -> str | None:
+    """Draw a panel for each policy: a bar for each job, or the number of jobs if there are many."""
+    count = max(len(jobs) for _, jobs in runs)
+    if not count:
+        return None
+    end = max(max(job.ended or 0, job.started or 0, job.job.arrival, 1) for _, jobs in runs for job in jobs)
+    title, unit = time_unit(end)
+    height = max(0.13 * count, 0.5) + 0.4 if count <= _MAX_BARS else 1.15
+    with canvas(height * len(runs) + 0.5) as figure:
+        panels = figure.subplots(len(runs), sharex=True, sharey=count > _MAX_BARS, squeeze=False)[:, 0]
+        for axes, (name, jobs) in zip(panels, runs, strict=True):
+            (_bars if count <= _MAX_BARS else _counts)(axes, jobs, end, unit)
+            axes.set_title(label(name, 60))
+        panels[0].legend(loc="upper left", bbox_to_anchor=(1, 1))
+        panels[-1].set(xlabel=title + note, xlim=(0, end / unit))
+        return to_svg(figure)
+
+
+def _times(jobs: Sequence[TrackedJob], end: int) -> np.ndarray:
+    """Return the arrivals, starts and ends. A job that is never closed waits or runs until ``end``."""
+    ends = [end + 1 if job.ended is None else job.ended for job in jobs]
+    starts = [last if job.started is None else job.started for job, last in zip(jobs, ends, strict=True)]
+    return np.array([[job.job.arrival for job in jobs], starts, ends], dtype=float)
+
+
+def _bars(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
+    arrivals, starts, ends = _times(jobs, end) / unit
+    axes.barh(range(len(jobs)), starts - arrivals, 0.75, arrivals, color=GREY, label="waiting")
+    axes.barh(range(len(jobs)), ends - starts, 0.75, starts, color=COLOURS[0], label="running")
+    axes.set_yticks(range(len(jobs)), [label(job.name) for job in jobs], fontsize=7)
+    axes.set_ylim(len(jobs) - 0.5, -0.5)
+
+
+def _counts(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
+    grid = np.linspace(0, end, _POINTS)
+    arrived, started, ended = (np.searchsorted(np.sort(each), grid, side="right") for each in _times(jobs, end))
+    layers = started - ended, arrived - started
+    axes.stackplot(grid / unit, *layers, labels=("running", "waiting"), colors=(COLOURS[0], GREY), linewidth=0)
+    axes.set_ylabel("jobs")
+
+
+def waits(runs: Runs, note: str) -> str | None:
+    """Draw the cumulative distribution of waits. A curve stays below 100 % if jobs never start."""
+    found = [np.sort([j.started - j.job.arrival for j in jobs if j.started is not None]) for _, jobs in runs]
+    if not (longest := max((int(each[-1]) for each in found if len(each)), default=0)):
+        return None
+    title, unit = time_unit(longest)
+    shortest = max(min(each[each > 0][0] for each in found if each.any()), longest / 10**4)
+    grid = np.geomspace(shortest / 2, longest * 1.5, _POINTS)
+    with canvas(3.0) as figure:
+        axes = figure.subplots()
+        for number, ((name, jobs), each) in enumerate(zip(runs, found, strict=True)):
+            shares = 100 * np.searchsorted(each, grid, side="right") / max(len(jobs), 1)
+            never = f" ({len(jobs) - len(each):,} never start)" if len(each) < len(jobs) else ""
+            colour, dashes = _LINES[number % len(_LINES)], ("-", "--", ":")[number % 3]
+            axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name) + never)
+        axes.set(xscale="log", xlabel=f"wait, {title}{note}", ylabel="% of jobs started", ylim=(0, 102))
+        axes.xaxis.set_major_formatter("{x:g}")
+        axes.xaxis.set_minor_formatter("")
+        axes.legend(loc="upper left", bbox_to_anchor=(1, 1))
+        return to_svg(figure)
