@@ -11,6 +11,7 @@ from typing import Any, Final, TypeVar, cast
 
 from reference.cluster import Reason
 from reference.framework.causes import DeferredCauses
+from reference.framework.choices import Choices
 
 T = TypeVar("T")
 
@@ -26,6 +27,8 @@ class Kept:
         self._runs = 0
         self._causes: DeferredCauses | None = None
         self._rerun: Callable[[], Mapping[str, Reason]] = dict
+        self.choices: Choices | None = None
+        """The random choices of this run. Without them, each takes its first option."""
 
     def next_run(self, rerun: Callable[[], Mapping[str, Reason]]) -> Kept:
         """Begin a run. ``rerun`` repeats it from nothing for its reasons, if those are read after the next one."""

@@ -62,6 +62,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     chosen = Options.parse(options)
     refuse_too_many_pods(cluster)
     run = _Run(Snapshot(cluster, chosen, kept))
+    run.snapshot.scheduler.ties.choices = kept.choices
     run.settle()
     run.snapshot.keep(kept)
     placement = run.placement(kept)

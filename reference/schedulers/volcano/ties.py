@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from reference.framework.choices import Choices
 from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.plugins.plugin import Key
 
 
 class Ties:
     """Oldest first, then by name. Upstream compares creation times and then UIDs, and picks nodes at random."""
+
+    choices: Choices | None = None
+    """If set, these decide the order in which an eviction visits nodes and their pods."""
 
     def job(self, job: Job) -> Key:
         return (job.number, job.name)

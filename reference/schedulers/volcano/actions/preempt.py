@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 
 from reference.cluster import PODS, InterPodConstraints
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
@@ -14,6 +14,8 @@ from reference.schedulers.volcano.actions.victims import (
     by_queue,
     candidate_nodes,
     commit_if_pipelined,
+    drawn_nodes,
+    drawn_victims,
     own_filter,
     running_tasks,
     starving_jobs,
@@ -113,8 +115,15 @@ class Preemption:
             batch = session.batch_scores(task, nodes, "")
             own_scores = session.scores(task, [session.nodes[name] for name in usable])
             scores = {name: score + batch.get(name, 0) for name, score in zip(usable, own_scores, strict=True)}
-            for name in sorted(usable, key=lambda name: -scores[name]):
-                if self._on_node(statement, task, session.nodes[name], usable[name]):
+            ranked = sorted(usable, key=lambda name: -scores[name])
+            best = [name for name in ranked if scores[name] == scores[ranked[0]]]
+            for name in (*drawn_nodes(session, best), *ranked[len(best) :]):
+                node, victims = session.nodes[name], usable[name]
+                if victims and session.ties.choices:
+                    victims = drawn_victims(
+                        session, self._candidates(task, node, own), partial(session.preemptable, task)
+                    )
+                if self._on_node(statement, task, node, victims):
                     self._failed.clear()
                     return True
         if len(nodes) == len(resolvable):
@@ -145,16 +154,18 @@ class Preemption:
         return left
 
     def _victims(self, task: Task, node: NodeInfo, own: bool) -> list[Task]:
-        candidates = [
+        candidates = self._candidates(task, node, own)
+        return self._session.preemptable(task, candidates) if candidates else []
+
+    def _candidates(self, task: Task, node: NodeInfo, own: bool) -> list[Task]:
+        candidates = (
             each
             for each in self._running.get(node.name, ())
             if each.status is TaskStatus.RUNNING
             and (each.job is task.job) == own
             and (each.is_best_effort or not task.is_best_effort)
-        ]
-        if not candidates:
-            return []
-        return self._session.preemptable(task, sorted(candidates, key=lambda each: (each.job.number, each.number)))
+        )
+        return sorted(candidates, key=lambda each: (each.job.number, each.number))
 
     def _on_node(self, statement: Statement, task: Task, node: NodeInfo, victims: list[Task]) -> bool:
         on_node = Statement(self._session)

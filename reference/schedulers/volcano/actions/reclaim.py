@@ -6,8 +6,8 @@ the evictions: a task can reclaim a node that its anti-affinity forbids.
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable
-from functools import cached_property
+from collections.abc import Collection, Hashable, Iterable
+from functools import cached_property, partial
 
 from reference.schedulers.volcano.actions.turns import Jobs, tasks_in_order
 from reference.schedulers.volcano.actions.victims import (
@@ -16,11 +16,14 @@ from reference.schedulers.volcano.actions.victims import (
     by_queue,
     candidate_nodes,
     commit_if_pipelined,
+    drawn_nodes,
+    drawn_victims,
     running_tasks,
     starving_jobs,
     would_fit,
 )
 from reference.schedulers.volcano.api import Job, Task, TaskStatus
+from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import Statement, StepKind
 
@@ -98,19 +101,28 @@ class Reclamation:
         """Pipeline the task on the first node on which the plugins' victims make room for it."""
         session, queue = self._session, task.job.queue
         free, spare_by_node = session.with_room(task), self._spare
-        for node in [
-            each for each in candidate_nodes(session, task) if each.name in spare_by_node or each.name in free
-        ]:
-            if node.name not in free:
-                spare = [each for name, own in spare_by_node[node.name].items() if name != queue for each in own]
-                if not spare or not would_fit(task, node, spare):
-                    continue
+
+        def may_help(node: NodeInfo) -> bool:
+            spare = [each for name, own in spare_by_node[node.name].items() if name != queue for each in own]
+            return bool(spare and would_fit(task, node, spare))
+
+        nodes: Iterable[NodeInfo] = (
+            each
+            for each in candidate_nodes(session, task)
+            if each.name in free or (each.name in spare_by_node and may_help(each))
+        )
+        if session.ties.choices:
+            nodes = [session.nodes[name] for name in drawn_nodes(session, [each.name for each in nodes])]
+        for node in nodes:
             there = (t for t in node.tasks.values() if t.status is TaskStatus.RUNNING and t.spec.preemptable)
             if not (reclaimees := [t for t in there if t.job.queue != queue and t.job.queue in self._reclaimable]):
                 continue
             # gang picks victims in the given order, and capacity in victim order. Upstream's order is random, so the
             # two agree in some session. With any other fixed order they might never agree.
-            victims = [] if node.name in free else session.reclaimable(task, session.victims_in_order(reclaimees, task))
+            victims = []
+            if node.name not in free:
+                ordered = session.victims_in_order(reclaimees, task)
+                victims = drawn_victims(session, ordered, partial(session.reclaimable, task))
             if not would_fit(task, node, victims):
                 continue
             on_node = Statement(session)

@@ -103,3 +103,32 @@ def commit_if_pipelined(session: Session, statement: Statement, job: Job) -> Non
     else:
         statement.discard()
         session.note(StepKind.DISCARD, job)
+
+
+def drawn_victims(session: Session, candidates: list[Task], select: Callable[[list[Task]], list[Task]]) -> list[Task]:
+    """Return the victims that ``select`` finds. Upstream gives it the candidates in random order.
+
+    The plugins accept pods one by one, so each result is that of an order which starts with its own pods.
+    """
+    victims, choices = select(candidates), session.ties.choices
+    if choices is None or not 0 < len(victims) < len(candidates):
+        return victims
+    kinds: dict[Hashable, list[Task]] = {}
+    for task in candidates:
+        kinds.setdefault((task.job.name, task.role, task.shape), []).append(task)
+
+    def after(first: list[Task]) -> list[Task]:
+        return select([*first, *(task for task in candidates if task not in first)])
+
+    if all(set(after(own)) == set(victims) for own in kinds.values()):
+        return victims
+    counts = (choices.choose(range(len(own) + 1), (kind, own[0].node, len(own))) for kind, own in kinds.items())
+    return after([task for own, count in zip(kinds.values(), counts, strict=True) for task in own[:count]])
+
+
+def drawn_nodes(session: Session, names: list[str]) -> list[str]:
+    """Return nodes that upstream tries in random order. Each can be first, and then is so in all sessions of a run."""
+    if session.ties.choices is None or not names:
+        return names
+    first = session.ties.choices.choose(names, tuple(names))
+    return [first, *(name for name in names if name != first)]

@@ -14,7 +14,7 @@ from reference.schedulers.volcano.plugins.plugin import Plugin
 if TYPE_CHECKING:
     from reference.schedulers.volcano.session import Session
 
-_DEFAULT_FACTOR: Final = "1.2"
+DEFAULT_FACTOR: Final = "1.2"
 
 
 class Overcommit(Plugin):
@@ -22,8 +22,8 @@ class Overcommit(Plugin):
 
     def __init__(self, session: Session, hierarchy: bool, arguments: Mapping[str, str] | None = None) -> None:
         super().__init__(session, hierarchy, arguments)
-        stated = self.arguments.get("overcommit-factor", _DEFAULT_FACTOR)
-        self._factor = stated if Fraction(stated) >= 1 else _DEFAULT_FACTOR
+        stated = self.arguments.get("overcommit-factor", DEFAULT_FACTOR)
+        self._factor = stated if Fraction(stated) >= 1 else DEFAULT_FACTOR
         excess = Fraction(self._factor) - 1
         idle = [node.idle for node in session.nodes.values()]
         self._budget = {

@@ -1,0 +1,41 @@
+"""The random choices of a scheduler. A run follows a script, and running every script gives every outcome."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Hashable, Iterator, Sequence
+from typing import TypeVar
+
+T = TypeVar("T")
+
+
+class Choices:
+    """The choices of one run. After the end of ``script``, each takes its first option."""
+
+    def __init__(self, script: Sequence[int] = ()) -> None:
+        self.script = tuple(script)
+        self._counts: list[int] = []
+        self._answers: dict[Hashable, int] = {}
+
+    def choose(self, options: Sequence[T], question: Hashable = None) -> T:
+        """Return one of the options. A ``question`` that a run asks again gets the same answer."""
+        if len(options) > 1 and (question is None or question not in self._answers):
+            position = len(self._counts)
+            self._counts.append(len(options))
+            self._answers[question] = self.script[position] if position < len(self.script) else 0
+        return options[self._answers[question] if len(options) > 1 else 0]
+
+    def deviations(self) -> Iterator[tuple[int, ...]]:
+        """Yield the scripts that differ from this run at one choice after its script."""
+        for position in range(len(self.script), len(self._counts)):
+            same = self.script + (0,) * (position - len(self.script))
+            yield from ((*same, option) for option in range(1, self._counts[position]))
+
+
+def every_outcome(run: Callable[[Choices], T]) -> Iterator[T]:
+    """Yield the result of ``run`` under every script, starting with those that have the fewest deviations."""
+    scripts: deque[Iterator[tuple[int, ...]]] = deque([iter([()])])
+    while scripts:
+        for script in scripts.popleft():
+            yield run(choices := Choices(script))
+            scripts.append(choices.deviations())
