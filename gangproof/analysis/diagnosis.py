@@ -55,13 +55,31 @@ class Diagnosis:
     holders: tuple[Holder, ...] = ()
     """The workloads that hold most of what it lacks."""
     is_sampled: bool = False
-    """Whether the outlook rests partly on sample runs, because there are too many orders to try."""
+    """Whether only sample runs were tried. The outlook is then UNKNOWN, and ``likely`` has their result."""
     owner: str | None = None
     """The Job or other object that the user created, as ``namespace/name``."""
     times_out: bool = False
     """Whether it cannot start, and a timeout of its own ends the wait. ``advice`` says how."""
     is_one_by_one: bool = False
     """Whether it is a Job whose pods are sure to make room for each other."""
+    likely: Outlook | None = None
+    """The outlook in the orders that were tried, if those were not all."""
+    orders_tried: int = 0
+    """How many orders ``likely`` rests on."""
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The part of a ``Diagnosis`` that is about the future."""
+
+    outlook: Outlook
+    advice: str
+    depends_on_order: bool = False
+    after_timeouts: tuple[str, ...] = ()
+    times_out: bool = False
+    is_one_by_one: bool = False
+    likely: Outlook | None = None
+    orders: int = 0
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,66 +1,111 @@
-"""Proves that a gang cannot start in any order of events, without trying the orders.
+"""Proves that a gang cannot start in any order of events, from what its blockers hold. It works at any size.
 
-Some workloads hold a part of what they need already. If none of them gets further even when all other work is gone and
-it is served first, none is ever the first to finish. A gang that finds no room beside them then waits for a timeout.
-The proof does not cover an eviction of their pods by a third workload.
+Services keep their pods, and so do some workloads that have a part of what they need. If none of those gets further
+even when all other work is gone and it is served first, none is ever the first to finish. A gang that finds no room
+beside them then waits for a timeout, or for ever. A workload that a third one may evict counts as gone.
 """
 
 from __future__ import annotations
 
-from dataclasses import replace
+from functools import cached_property
+from typing import TYPE_CHECKING
 
+from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.packing import may_fit_otherwise
-from gangproof.analysis.verification.progress import holders
+from gangproof.analysis.verification.bounds import Room
+from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import Runs
-from reference.dynamics import State
+from reference.dynamics import State, variants
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.analysis import Analysis
 
 
 class Impasse:
-    """The proof for the state ``present``. Its method raises Exhausted."""
+    """The proof for one snapshot."""
 
-    def __init__(self, runs: Runs, present: State) -> None:
-        self._runs, self._present = runs, present
-        self._stalled: dict[frozenset[str], frozenset[str]] = {}
-        self._finishes: dict[tuple[str, frozenset[str]], tuple[State, State]] = {}
+    def __init__(self, analysis: Analysis) -> None:
+        self._analysis, self._model = analysis, analysis.model
+        self._stalled: dict[tuple[int, frozenset[str]], frozenset[str]] = {}
+        self._finishes: dict[tuple[int, str, frozenset[str]], tuple[State, State]] = {}
 
-    def blocks(self, gang: str, final: State) -> bool:
-        """Return whether the gang cannot start. ``final`` ends a run in which it has not, and suggests the blockers."""
-        present = self._present
-        if gang not in present.gangs:
-            return False
-        admitted = (each.workload for each in present.gangs.values() if each.status.holds_quota)
-        waiting = (name for name in (*holders(self._runs.model, present), *admitted) if name not in present.running)
-        candidates = frozenset(name for name in waiting if name in final.members and name not in final.running)
-        if candidates not in self._stalled:
-            self._stalled[candidates] = self._never_finishing(candidates)
-        stalled = self._stalled[candidates]
-        if not stalled:
-            return False
-        workload = self._runs.model.workloads[present.gangs[gang].workload]
-        before, after = self._served_first(workload.name, stalled)
-        return not (
-            after.has_started(gang) or may_fit_otherwise(self._runs, before, after, workload.name, workload.may_need)
-        )
+    def fits_alone(self, gang: str) -> bool:
+        """Return whether counting finds room for a gang beside the services, so that only other gangs can block it."""
+        room = self._room
+        return room is None or gang not in room.inventory.left or not room.blockable([room.claim(gang)])
 
-    def _never_finishing(self, names: frozenset[str]) -> frozenset[str]:
+    @cached_property
+    def _room(self) -> Room | None:
+        return Room(self._analysis.rules.inventory) if self._analysis.rules else None
+
+    def blocks(self, gang: str, final: State | None, budget: Budget) -> State | None:
+        """If the gang cannot start, return the state in which it has had its best chance. Raises Exhausted.
+
+        ``final`` ends a run in which it has not started, and suggests the blockers.
+        """
+        if not self._analysis.has_known_races:
+            return None
+        runs, opening = Runs(self._model, budget), self._analysis.opening
+        if blocked := self._blocks_in(self._model.initial, gang, final, runs):
+            return blocked
+        if final and self._analysis.present().is_idle and self._blocks_in(self._analysis.present(), gang, final, runs):
+            if opening.is_complete(budget) and all(self._blocks_in(each, gang, final, runs) for each in opening.ends):
+                return final
+        return None
+
+    def _blocks_in(self, first: State, gang: str, final: State | None, runs: Runs) -> State | None:
+        if gang not in first.gangs or first.has_started(gang):
+            return first if gang in first.failed else None
+        workload = self._model.workloads[first.gangs[gang].workload]
+        admitted = (each.workload for each in first.gangs.values() if each.status.holds_quota)
+        waiting = {*holders(self._model, first), *admitted} - first.running
+        left = waiting & final.members.keys() - final.running if final else ()
+        candidates = frozenset(name for name in left if self._stays(first, name, gang))
+        if (key := (id(first), candidates)) not in self._stalled:
+            self._stalled[key] = self._never_finishing(first, candidates, gang, runs)
+        before, after = self._served_first(first, workload.name, self._stalled[key], gang, runs)
+        is_free = after.has_started(gang) or may_fit_otherwise(runs, before, after, workload.name, workload.may_need)
+        return None if is_free else after
+
+    def _stays(self, state: State, workload: str, gang: str) -> bool:
+        """Return whether the workload keeps its pods, unless the gang itself evicts them."""
+        if not self._model.may_evict or self._preemptors <= {gang}:
+            return True
+        evictable = self._analysis.evictable
+        known = {pod.name for pod in self._model.snapshot.pods_of(workload)}
+        return all(pod.name in known and pod.name not in evictable for pod in state.pods_of(workload))
+
+    @cached_property
+    def _preemptors(self) -> set[str]:
+        return {gang.name for gang in self._model.initial.gangs.values() if gang.waiting or gang.uncreated}
+
+    def _never_finishing(self, first: State, names: frozenset[str], gang: str, runs: Runs) -> frozenset[str]:
         """Drop the workloads that may finish beside the others, until none is left to drop."""
-        while free := {name for name in names if self._may_finish(name, *self._served_first(name, names))}:
+
+        def may_finish(name: str) -> bool:
+            before, after = self._served_first(first, name, names, gang, runs)
+            ending = {each.subjects[0] for each in self._model.endings(after)}
+            if (
+                name in ending
+                or name in after.running
+                or name not in after.members
+                or after.evictions != first.evictions
+            ):
+                return True
+            return may_fit_otherwise(runs, before, after, name, self._model.workloads[name].needs)
+
+        while free := set(filter(may_finish, sorted(names))):
             names -= free
         return names
 
-    def _may_finish(self, name: str, before: State, after: State) -> bool:
-        ending = {each.subjects[0] for each in self._runs.model.endings(after)}
-        if name in ending or name in after.running or name not in after.members:
-            return True
-        return may_fit_otherwise(self._runs, before, after, name, self._runs.model.workloads[name].needs)
-
-    def _served_first(self, workload: str, stalled: frozenset[str]) -> tuple[State, State]:
-        """Schedule one workload beside only services and what the stalled ones hold. Return both ends of that run."""
-        if (workload, stalled) not in self._finishes:
-            present = self._present
-            state = self._runs.beside_services(present, workload, stalled)
-            # A gang that has been admitted keeps its quota, even without a bound pod.
-            others = (g for name in stalled - {workload} for g in present.members[name][0] if g.status.holds_quota)
-            state = replace(state.with_gangs(others), memory=self._runs.model.scheduler.no_memory)
-            self._finishes[workload, stalled] = state, self._runs.past_stages(state, workload)
-        return self._finishes[workload, stalled]
+    def _served_first(
+        self, first: State, workload: str, stalled: frozenset[str], gang: str, runs: Runs
+    ) -> tuple[State, State]:
+        """Schedule one workload beside only what the services and the stalled ones hold. Return both ends of that."""
+        staying = stalled.union(
+            name for name in variants.services(self._model, first) if self._stays(first, name, gang)
+        )
+        if (key := (id(first), workload, staying)) not in self._finishes:
+            state = variants.served_first(self._model, first, workload, staying)
+            self._finishes[key] = state, runs.past_stages(state, workload)
+        return self._finishes[key]

@@ -47,7 +47,7 @@ def prospect_of(diagnosis: Diagnosis | None) -> Prospect:
     if diagnosis is None:
         return Prospect.RUNS
     if diagnosis.outlook is Outlook.WAIT and not diagnosis.after_timeouts:
-        return Prospect.UNSURE if diagnosis.is_sampled else Prospect.WAITS
+        return Prospect.WAITS
     return Prospect.UNSURE if diagnosis.outlook is Outlook.UNKNOWN else Prospect.BLOCKED
 
 
@@ -262,15 +262,14 @@ class Forecast:
     def is_likely(self, gang: str) -> bool:
         """Return whether a gang that waits has started in all sample runs."""
         found = self.diagnosis(gang)
-        return found is not None and found.is_sampled and not found.after_timeouts
+        return found is not None and found.likely is Outlook.WAIT and not found.after_timeouts
 
     def is_cleared(self, gang: str) -> bool:
         """Return whether counting shows that a gang starts in every order of arrival."""
         analysis = self._analysis
         with contextlib.suppress(Exhausted):
             budget = Budget(self._seconds, sys.maxsize)
-            if analysis.gap(budget) is None and not analysis.support.against_start(gang):
-                return gang not in analysis.suspects(budget).gangs
+            return not analysis.support.against_start(gang) and gang not in analysis.may_wait(budget)
         return False
 
     def prospect(self, gang: str) -> Prospect:

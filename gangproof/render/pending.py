@@ -112,8 +112,8 @@ def _heading(gang: Diagnosis) -> str:
         return "whether waiting helps depends on the order of events"
     if gang.is_one_by_one:
         return "its pods start one by one as running pods finish"
-    if gang.outlook is Outlook.WAIT and gang.is_sampled and not gang.after_timeouts:
-        return "can start after others finish, in every order that was tried"
+    if gang.likely:
+        return "probably starts, but that is not proved" if gang.likely is Outlook.WAIT else "probably stays pending"
     return "a timeout must pass first" if gang.after_timeouts else _OUTLOOKS[gang.outlook]
 
 

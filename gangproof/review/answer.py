@@ -128,9 +128,10 @@ _ACTION = View(
 )
 _CHECK = View(
     "Check",
-    "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.",
+    "The verdict of one question. mapping is always empty, and dropped repeats the texts of the caveats.\n"
+    "likely is set if the verdict is unknown only because not every order was tried.",
     "title result.question result.summary result.by_design result.gangs result.queues result.resources result.caveats",
-    "result.depends_on_order result.after_timeouts",
+    "result.depends_on_order result.after_timeouts result.likely",
     At("verdict", Verdict.to_json),
     violations=each("result.violations", _COUNTEREXAMPLE),
     mapping=_no_mapping,
@@ -156,7 +157,7 @@ _BEST = View(
 _OUTLOOK = View(
     "GangOutlook",
     "Whether waiting helps a pending gang. message is the real scheduler's.",
-    "gang outlook advice message depends_on_order after_timeouts holders is_sampled owner",
+    "gang outlook advice message depends_on_order after_timeouts holders is_sampled owner likely orders_tried",
 )
 _REVIEW = View(
     "Review",

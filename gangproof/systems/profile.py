@@ -26,7 +26,7 @@ class Profile:
     counting: str = "gangproof.analysis.verification.suspects:Counting"
     """A ``Proof`` that gangs start in every run."""
     races: str = ""
-    """A class like ``Races``, if the system has a search of its own."""
+    """Deprecated and not used. A scheduler offers its races in ``Scheduler.actions``."""
     policy_location: str = ""
     """Its ``Policy``, unless ``policy`` is registered already."""
     releases: str = ""

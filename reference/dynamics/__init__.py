@@ -1,8 +1,8 @@
 """The transition model of a running cluster. Every answer about the future is a question about its runs.
 
-A `State` is a cluster with its controllers' state. `Model.actions` lists what can happen next, and `Model.next_state`
-makes it happen. The events come from the system's `Scheduler`, from workload controllers, from ResourceQuota admission,
-from timers, and from nodes that join or leave.
+A `State` is a cluster with its controllers' state. `Transitions` lists the first states, what can happen next and
+where it can lead. A `Model` has the effect of each event. The events come from the system's `Scheduler`, from workload
+controllers, from ResourceQuota admission, from timers, and from nodes that join or leave.
 
 Whether some work ends is not known. Its action is then not `is_certain`: a run may take it, or rest without it.
 """
@@ -11,6 +11,19 @@ from reference.dynamics.events import Action, Event, Step
 from reference.dynamics.model import Model
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.state import Gang, State
+from reference.dynamics.transitions import Transitions
 from reference.dynamics.workloads import Workload
 
-__all__ = ["Action", "Cycle", "Event", "Gang", "Model", "Scheduler", "State", "Step", "Timer", "Workload"]
+__all__ = [
+    "Action",
+    "Cycle",
+    "Event",
+    "Gang",
+    "Model",
+    "Scheduler",
+    "State",
+    "Step",
+    "Timer",
+    "Transitions",
+    "Workload",
+]

@@ -143,6 +143,19 @@ class Controllers:
             found += [(gang, name, n) for name, n in gang.uncreated.items() if name not in early]
         return found
 
+    def _trying(self, state: State) -> list[tuple[Gang, str, int]]:
+        return [each for each in self.due(state) if each[0].name not in state.backing_off]
+
+    def refused(self, state: State) -> frozenset[str]:
+        """Return the gangs with due pods that count against a ResourceQuota. In an idle state, it has refused them."""
+        return frozenset(gang.name for gang, *_ in self.due(state) if self._admission.quotas_of(gang.name))
+
+    def retrying(self, state: State) -> list[str]:
+        """Return the gangs that are backing off, although their ResourceQuotas have room for a pod."""
+        due = [each for each in self.due(state) if each[0].name in state.backing_off] if state.backing_off else []
+        room = self._admission.room(state) if due else {}
+        return list(dict.fromkeys(g.name for g, group, _ in due if self._admission.take(dict(room), g.name, group, 1)))
+
     def _too_early(self, state: State, gang: Gang) -> list[str]:
         """Return the task groups whose pods wait for others of their workload."""
         workload, peers = self._workloads[gang.workload], state.members[gang.workload][0]
@@ -157,12 +170,12 @@ class Controllers:
         """Return whether a stage has ended, and the pods of the next one have yet to be created."""
         if not self._has_stages:
             return False
-        due = (each for each in self.due(state) if follows_completion(*each[:2]))
+        due = (each for each in self._trying(state) if follows_completion(*each[:2]))
         return any(self._admission.take(self._admission.room(state), gang.name, group, 1) for gang, group, _ in due)
 
     def competing(self, state: State) -> list[str]:
         """Return the gangs that race for the room of a ResourceQuota. It is empty if the order does not matter."""
-        due = self.due(state)
+        due = self._trying(state)
         if len({gang.name for gang, *_ in due}) < 2:
             return []
         room = self._admission.room(state)
@@ -181,7 +194,7 @@ class Controllers:
             return state
         room, new = self._admission.room(state), dict[str, Counter[str]]()
         for gang, group, count in due:
-            if not only or (gang.name == only and not new):
+            if gang.name not in state.backing_off and (not only or (gang.name == only and not new)):
                 if count := self._admission.take(room, gang.name, group, 1 if only else count):
                     new.setdefault(gang.name, Counter())[group] = count
         changed = []

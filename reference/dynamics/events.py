@@ -26,11 +26,18 @@ class Event(enum.Enum):
     TIMEOUT = "timeout"
     NODE_JOIN = "node_join"
     NODE_LEAVE = "node_leave"
+    OBSERVE = "observe"
+    """The scheduler sees a workload that is in the snapshot for the first time."""
+    RETRY = "retry"
+    """The back-off of a controller or of the scheduler ends for a gang."""
 
 
 @record
 class Action:
-    """An event that can happen. ``subjects`` are workloads, or the gang of a CREATE or a TIMEOUT."""
+    """An event that can happen.
+
+    ``subjects`` are workloads, or the gangs of a CREATE, a RETRY or a TIMEOUT. A CYCLE with a gang serves only it.
+    """
 
     event: Event
     subjects: tuple[str, ...] = ()
@@ -42,6 +49,8 @@ class Action:
     """The node that wins if a BIND's scores are tied."""
     pods: tuple[tuple[str, str], ...] = ()
     """For a BIND without subjects, the gang and task group of each request, in order. An EVICT has one request."""
+    pod: str = ""
+    """The pod that ends next in a POD_END."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,9 +1,9 @@
-"""The actions of a state, and the state after each."""
+"""The first state of a snapshot, and the effect of each event. `Transitions` says which events can happen."""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cached_property
 from typing import Final
@@ -33,10 +33,15 @@ from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
 from reference.framework.causes import causes_of, known_cause, with_causes
+from reference.framework.choices import Choices, every_outcome
 
 MAX_ENDING_STEPS: Final = 8
 """The pods of a workload that ends gradually end in at most this many steps."""
 _MAX_CACHED: Final = 20_000
+_VICTIMS_PER_CYCLE: Final = 4
+"""Finding this many victims takes about as long as a cycle without evictions."""
+_MAX_REPEATS: Final = 64
+"""An eviction loop counts as endless if no controller has given up after this many turns."""
 DEADLINE: Final = "deadline"
 """The name of a controller's timer."""
 _NOTHING_PLACED: Final = Placement((), ())
@@ -51,7 +56,7 @@ class Model:
         self.caveats: dict[Caveat, None] = {}
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
-        """Called before the scheduler runs. It may raise an exception to stop a search."""
+        """Called before the scheduler runs, and after it for every few victims. An exception stops a search."""
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
@@ -75,18 +80,23 @@ class Model:
         held = (g for n, g in staged.gangs.items() if g is not state.gangs[n])
         return state.with_gangs(gang for gang in held if any((gang.name, group) not in due for group in gang.uncreated))
 
+    @cached_property
+    def may_evict(self) -> bool:
+        """Whether the scheduler may evict a pod in some run."""
+        return self.scheduler.may_evict(self.cluster)
+
     def unsubmitted(self) -> State:
         """Return the snapshot before the submission of the workloads that hold nothing yet."""
-        state, absent = self.initial, []
-        for name, (gangs, pods) in state.members.items():
-            is_new = all(not (g.pods or g.status.holds_quota or g.has_started) for g in gangs)
-            if is_new and not pods and not any(map(is_held, gangs)):
-                absent.append(name)
+        state = self.initial
+        absent = [name for name in state.members if is_new(state, name)]
         return replace(state.with_absent(absent), memory=self.scheduler.no_memory)
 
     def key(self, state: State) -> Hashable:
         """Return a value that is equal for states with the same future."""
-        return state.key, self.scheduler.key(state), state.memory
+        return state.key, self.scheduler.key(state)
+
+    def _visible_key(self, state: State) -> Hashable:
+        return state.visible_key, self.scheduler.key(state)
 
     def cluster_of(self, state: State) -> Cluster:
         """Return the cluster as the scheduler sees it."""
@@ -103,25 +113,10 @@ class Model:
     # Actions
 
     def actions(self, state: State) -> list[Action]:
-        """Return what can happen next. A timeout passes only when no work is sure to finish first."""
-        if competing := self.controllers.competing(state):
-            return [Action(Event.CREATE, (name,)) for name in competing]
-        found = [] if state.is_idle else [Action(Event.CYCLE)]
-        if state.ending:
-            return [*found, Action(Event.POD_END)]
-        if not state.is_idle:
-            found += [Action(Event.CREATE)] * self.controllers.is_between_stages(state)
-            found += [Action(Event.ENQUEUE)] * self.scheduler.has_admission
-            found += [Action(Event.BIND, (name,)) for name in self.interleaved(state)]
-        found += [Action(Event.ARRIVE, (name,)) for name in state.absent]
-        for each in (ends := self.endings(state)):
-            found.append(each)
-            if len(state.pods_of(each.subjects[0])) > 1 and not self.controllers.stage(state, each.subjects[0]):
-                found.append(replace(each, event=Event.POD_END))
-        if state.is_idle and not state.absent and not any(each.is_certain for each in ends):
-            timers = sorted(self.timers(state), key=lambda timer: (timer.remaining, timer.gang))
-            found += [Action(Event.TIMEOUT, (each.gang,), is_certain=each.is_harmless) for each in timers]
-        return found
+        """Deprecated: ``Transitions.actions`` also has the races that a snapshot leaves open."""
+        from reference.dynamics.transitions import released_actions  # it builds on this module
+
+        return released_actions(self, state)
 
     def endings(self, state: State) -> list[Action]:
         """Return a FINISH action for each workload that can finish, or complete a stage."""
@@ -155,11 +150,17 @@ class Model:
     def next_state(self, state: State, action: Action) -> State:
         """Return the state after an action. ARRIVE, BIND and FINISH accept several subjects."""
         match action.event:
+            case Event.CYCLE if action.subjects:
+                return self._serve_first(state, *action.subjects)
             case Event.CYCLE:
                 *_, state = self.cycles(state)
                 return state
             case Event.ARRIVE:
                 return self._submit(state, action.subjects)
+            case Event.OBSERVE:
+                return _observe(state, action.subjects)
+            case Event.RETRY:
+                return replace(state, backing_off=state.backing_off.difference(action.subjects)).changed()
             case Event.CREATE:
                 return self.controllers.create(state, *action.subjects[:1]).changed()
             case Event.ENQUEUE:
@@ -179,7 +180,7 @@ class Model:
             case Event.FINISH:
                 return self._finish(state, action.subjects)
             case Event.POD_END:
-                return self._end_pods(state, action.subjects, action.node)
+                return self._end_pods(state, action.subjects, action.node, action.pod)
             case _:
                 return self.expire(state, next(each for each in self.timers(state) if (each.gang,) == action.subjects))
 
@@ -212,6 +213,8 @@ class Model:
 
     def expire(self, state: State, timer: Timer) -> State:
         """Return the state after one of ``timers`` has fired."""
+        if not timer.is_harmless:
+            state = replace(state, timed_out=(*state.timed_out, timer.gang))
         if timer.name == DEADLINE:
             return self.controllers.give_up(state, state.gangs[timer.gang].workload, timer.gang)
         return self.scheduler.expire(state, timer)
@@ -272,26 +275,78 @@ class Model:
     def cycles(self, state: State) -> Iterator[State]:
         """Yield the state after each run of the scheduler and the controllers' reaction to it. The last one is idle."""
         seen: dict[Hashable, int] = {}
+        turns: Counter[Hashable] = Counter()
         history: list[Collection[str]] = []
-        is_resuming = any(gang.is_resumed and gang.uncreated and not gang.pods for gang in state.gangs.values())
-        if not is_resuming and not self.controllers.is_between_stages(state):
-            state = self.controllers.create(state)  # after a timeout or a stage, the others see the free room first
+        state = self._before_cycle(state)
         while True:
-            seen[self.key(state)] = len(history)
+            seen[self._visible_key(state)] = len(history)
             cycle = self.cycle(state)
-            after = self._apply(state, cycle)
-            victims = {each.victim for each in cycle.placement.evictions if each.preemptor}
+            victims = _victims(cycle)
             history.append([n for n, gang in state.gangs.items() if any(pod.name in victims for pod in gang.pods)])
-            has_changed = after.steps != state.steps
-            state = replace(after, is_idle=not victims and not (has_changed and self._lacks_a_cause(after)))
-            state = state if self.controllers.competing(state) else self.controllers.create(state)
-            if not state.is_idle and (start := seen.get(self.key(state))) is not None:
-                state = replace(state, is_idle=True, looping=frozenset(n for names in history[start:] for n in names))
-            if state.is_idle and (others := dict(self._other_causes(state))):
-                state = replace(state, causes=with_causes(state.causes, others))
-            yield state
+            state = self._after_cycle(state, cycle)
+            if not state.is_idle:
+                start = seen.get(self._visible_key(state))
+                turns[where := frozenset((pod.name, pod.node) for pod in state.pods.values())] += 1
+                if start is not None or turns[where] > _MAX_REPEATS:
+                    loop = history[len(history) // 2 if start is None else start :]
+                    state = replace(state, is_idle=True, looping=frozenset(n for names in loop for n in names))
+            yield (state := self._with_other_causes(state))
             if state.is_idle:
                 return
+
+    def other_cycles(self, state: State) -> Iterator[State]:
+        """Yield the state after each way in which the first of ``cycles`` can evict pods. More cycles follow."""
+        state = self._before_cycle(state)
+        if not _victims(first := self.cycle(state)):
+            return
+        if not self.scheduler.chooses_victims:
+            yield self._with_other_causes(self._after_cycle(state, first))
+            return
+
+        def run(choices: Choices) -> Cycle:
+            self.before_cycle()
+            self.scheduler.choices = choices
+            try:
+                return self.scheduler.cycle(self.cluster_of(state), None, state.memory)
+            finally:
+                self.scheduler.choices = None
+
+        for cycle in every_outcome(run):
+            self._note(cycle)
+            yield self._with_other_causes(self._after_cycle(state, cycle))
+            # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
+            early = self._apply(state, Cycle(Placement((), (), evictions=cycle.placement.evictions)))
+            if len(early.pods) < len(state.pods) - len(cycle.placement.evictions):
+                yield replace(early.changed(), broken=early.broken)
+
+    def _before_cycle(self, state: State) -> State:
+        """After a timeout or a stage, the others see the free room before the next pods are created."""
+        is_resuming = any(gang.is_resumed and gang.uncreated and not gang.pods for gang in state.gangs.values())
+        return state if is_resuming or self.controllers.is_between_stages(state) else self.controllers.create(state)
+
+    def _after_cycle(self, state: State, cycle: Cycle) -> State:
+        after = self._apply(state, cycle)
+        has_changed = len(after.steps) != len(state.steps)
+        after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
+        return after if self.controllers.competing(after) else self.controllers.create(after)
+
+    def _with_other_causes(self, state: State) -> State:
+        others = dict(self._other_causes(state)) if state.is_idle else {}
+        return replace(state, causes=with_causes(state.causes, others)) if others else state
+
+    def _serve_first(self, state: State, name: str) -> State:
+        before = self.controllers.create(state)
+        self.before_cycle()
+        own = tuple(filter(None, [before.gangs[name].left]))
+        cycle = self.scheduler.cycle(replace(self.cluster_of(before), applications=own), None, self.scheduler.no_memory)
+        if not (cycle.placement.assignments or cycle.placement.partial or cycle.placement.evictions or cycle.enqueued):
+            return state
+        self.caveats.update(dict.fromkeys(cycle.caveats))
+        before = replace(
+            before, steps=(*before.steps, Step(Event.RETRY, (name,), f"{name} is tried before the others"))
+        )
+        after = self._apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {name}))
+        return replace(after.changed(), broken=after.broken, is_settling=state.is_settling or bool(_victims(cycle)))
 
     def _lacks_a_cause(self, state: State) -> bool:
         """A gang that has just grown, or just lost its new pods, has not been refused yet."""
@@ -314,15 +369,25 @@ class Model:
         """Return the scheduler's decisions in a state."""
         if not any(gang.left or gang.status.hold for gang in state.gangs.values()) and state is not self._as_read:
             return Cycle(_NOTHING_PLACED, memory=self.scheduler.no_memory)
-        if (cycle := self._cycles.get(key := self.key(state))) is None:
+        if (cycle := self._cycles.get(key := self._visible_key(state))) is None:
+            state = self._as_read if state.base is self._as_read.base and key == self._first_key else state
             known = self._known if state is self._as_read else None
             if known is None:
                 self.before_cycle()
             if len(self._cycles) >= _MAX_CACHED:
                 self._cycles.clear()
             cycle = self._cycles[key] = self.scheduler.cycle(self.cluster_of(state), known, state.memory)
-            self.caveats.update(dict.fromkeys(cycle.caveats))
+            self._note(cycle)
         return cycle
+
+    def _note(self, cycle: Cycle) -> None:
+        self.caveats.update(dict.fromkeys(cycle.caveats))
+        for _ in range(len(cycle.placement.evictions) // _VICTIMS_PER_CYCLE):
+            self.before_cycle()
+
+    @cached_property
+    def _first_key(self) -> Hashable:
+        return self._visible_key(self._as_read)
 
     def _apply(self, state: State, cycle: Cycle) -> State:
         placement, before, steps = cycle.placement, state, list[Step]()
@@ -432,16 +497,14 @@ class Model:
             state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
         return state
 
-    def _end_pods(self, state: State, workloads: tuple[str, ...], node: str = "") -> State:
-        """End the next pods of the workload that is ending, or the first pods of another. ``node`` goes first."""
+    def _end_pods(self, state: State, workloads: tuple[str, ...], node: str, pod: str) -> State:
+        """End the next pods of the workload that is ending, or the first pods of another."""
         if workloads and self.controllers.stage(state, workloads[0]):
             return self._finish(state, workloads)
         if workloads:
-            pods = state.pods_of(workloads[0])
-            size = -(-len(pods) // MAX_ENDING_STEPS)
-            ending = tuple(tuple(pods[i : i + size]) for i in range(0, len(pods), size))
+            ending = in_steps(state.pods_of(workloads[0]))
             state = replace(state.without_workloads(workloads, keep_pods=True), ending=ending)
-        now = next((pods for pods in state.ending if pods[0].node == node), state.ending[0])
+        now = next((pods for pods in state.ending if pods[0].node == node or pods[0].name == pod), state.ending[0])
         name = now[0].application or now[0].name
         text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
@@ -486,6 +549,29 @@ class Model:
                 gang = replace(gang, waiting=lacking - counts, uncreated=counts & lacking)
                 changed[name] = refreshed(gang, self.labels)
         return state.with_gangs(changed.values())
+
+
+def in_steps(pods: Sequence[RunningPod]) -> tuple[tuple[RunningPod, ...], ...]:
+    """Return the groups in which the pods of a workload end, if it ends gradually."""
+    size = -(-len(pods) // MAX_ENDING_STEPS)
+    return tuple(tuple(pods[i : i + size]) for i in range(0, len(pods), size))
+
+
+def is_new(state: State, workload: str) -> bool:
+    """Return whether a workload holds nothing and is not on hold, as if it had just been submitted."""
+    gangs, pods = state.members[workload]
+    return not pods and not any(g.pods or g.status.holds_quota or g.has_started or is_held(g) for g in gangs)
+
+
+def _observe(state: State, workloads: Collection[str]) -> State:
+    gangs = [gang for name in workloads for gang in state.absent[name]]
+    names = tuple(gang.name for gang in gangs)
+    state = replace(state, absent={name: own for name, own in state.absent.items() if name not in workloads})
+    return state.with_gangs(gangs).changed(Step(Event.OBSERVE, names, f"the scheduler sees {listed(names)}"))
+
+
+def _victims(cycle: Cycle) -> set[str]:
+    return {each.victim for each in cycle.placement.evictions if each.preemptor}
 
 
 def _sorted_first(cluster: Cluster, node: str) -> Cluster:

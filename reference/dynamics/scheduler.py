@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason, Settings
+from reference.dynamics.events import Action, Event
 from reference.dynamics.state import Gang, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.causes import causes_of
+from reference.framework.choices import Choices
 from reference.framework.kept import Kept
+
+if TYPE_CHECKING:
+    from reference.dynamics.model import Model
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,6 +63,14 @@ class Scheduler:
     """Whether a gang can be admitted beside the last pods of another, so that it matters which pods end first."""
     interleaves = False
     """Whether pods that exist already are placed in no fixed order, unless they are in a gang."""
+    races: frozenset[str] = frozenset()
+    """The names of its own ``actions``, ``alternatives`` and choices. A proof is used only if it covers them all."""
+    chooses_victims = False
+    """Whether a cycle that evicts pods makes random choices, and may bind its preemptors only in a later session."""
+    counts_succeeded_pods = True
+    """Whether pods that have succeeded count towards the minimum of their gang."""
+    choices: Choices | None = None
+    """The choices of the next cycle. The model sets them."""
 
     def __init__(self, policy: Policy, options: Mapping[str, object] | None = None) -> None:
         self.policy, self.options = policy, options or {}
@@ -72,10 +86,26 @@ class Scheduler:
 
     def tables(self, cluster: Cluster, memory: Hashable = None) -> Kept:
         """Begin a cycle, and return what the earlier ones have left for it."""
-        kind, policy, options = type(self), self.policy, self.options
-        return self._kept.next_run(
-            lambda: causes_of(kind(policy, options).cycle(cluster, None, memory).placement.pending)
-        )
+        kind, policy, options, choices = type(self), self.policy, self.options, self.choices
+
+        def causes() -> Mapping[str, Reason]:
+            fresh = kind(policy, options)
+            fresh.choices = choices and Choices(choices.script)
+            return causes_of(fresh.cycle(cluster, None, memory).placement.pending)
+
+        self._kept.choices = choices
+        return self._kept.next_run(causes)
+
+    def actions(self, model: Model, state: State) -> Iterator[Action]:
+        """Yield what it may do out of turn in a state that is not idle. A whole cycle is always possible too."""
+        if self.has_admission:
+            yield Action(Event.ENQUEUE)
+        if self.interleaves or not state.is_settling:
+            yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
+
+    def may_evict(self, cluster: Cluster) -> bool:
+        """Return False only if it evicts no pod in any run from this snapshot."""
+        return True
 
     def resumed_policy(self, kept: Kept) -> Policy:
         """Return the policy as it runs on ``kept``, if it can."""
@@ -107,6 +137,10 @@ class Scheduler:
 
     def racing(self, state: State, names: Collection[str]) -> Sequence[str]:
         """Return those of these gangs that it has yet to see, and may see in any order."""
+        return ()
+
+    def unseen(self, state: State, names: Collection[str]) -> Collection[str]:
+        """Return those of these gangs that it may have yet to see. It can run after seeing only the older ones."""
         return ()
 
     def head_starts(self, state: State, names: Collection[str]) -> Iterator[tuple[str, State]]:
@@ -158,6 +192,10 @@ class Scheduler:
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
         """Return whether work that shares no node and no quota with these gangs can change what they get."""
         return True
+
+    def is_affected_by(self, state: State, gangs: Collection[Gang], queue: str) -> bool:
+        """Return whether such work can if it is in this queue."""
+        return self.is_coupled(gangs)
 
     # The settings hold the state that only this system has.
 

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Hashable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
+from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
+from typing import Any, Final
 
 from reference.cluster import Application, Cluster, Eviction, GangStatus, Reason, RunningPod
+from reference.cluster.controller import Controller
 from reference.cluster.edits import without_foreign
 from reference.cluster.status import is_whole
 from reference.dynamics.events import Step
@@ -33,9 +35,11 @@ class Gang:
     is_resumed: bool = False
     """Whether the scheduler has given up reserving room for it, and places its pods one by one."""
     losses: int = 0
-    """How many pods it has lost in this run. It is no part of ``key``, so that an eviction loop repeats a state."""
+    """How many pods it has lost in this run."""
     restarts: int = 0
     """How often its workload has restarted in this run, if that is limited."""
+    has_timed_out_alone: bool = False
+    """Whether it has reached a timeout that no deadlock caused."""
 
     @property
     def name(self) -> str:
@@ -79,9 +83,12 @@ class Gang:
     @cached_property
     def key(self) -> Hashable:
         """A value that is equal for records with the same future."""
-        pods = frozenset((pod.name, pod.node, pod.is_placeholder) for pod in self.pods)
-        counts = frozenset(self.waiting.items()), frozenset(self.uncreated.items())
-        return self.name, pods, counts, self.status.holds_quota, self.has_started, self.is_resumed, self.restarts
+        return _key(self, _GANG_PARTS)
+
+    @cached_property
+    def key_without_evictions(self) -> Hashable:
+        """The same if no pod is ever evicted, so that it does not matter which of its equal pods is where."""
+        return _key(self, {**_GANG_PARTS, "pods": lambda gang: _counted(gang.pods)})
 
 
 def has_minimum(status: GangStatus, definition: Application, pods: Collection[RunningPod]) -> bool:
@@ -122,6 +129,12 @@ class State:
     """The gangs that were left running below their minimum."""
     looping: frozenset[str] = frozenset()
     """The gangs that lose their pods and get them back, without end."""
+    backing_off: frozenset[str] = frozenset()
+    """The gangs whose controller was refused by a ResourceQuota, and creates no pods until it tries again."""
+    timed_out: tuple[str, ...] = ()
+    """The gangs whose timeouts have passed, apart from the harmless ones."""
+    is_settling: bool = False
+    """Whether the scheduler becomes idle before any work ends."""
 
     @cached_property
     def members(self) -> Mapping[str, tuple[list[Gang], list[RunningPod]]]:
@@ -136,11 +149,17 @@ class State:
     @cached_property
     def key(self) -> Hashable:
         """A value that is equal for states with the same future, given equal settings."""
-        gangs = sorted(self.gangs.values(), key=lambda gang: (gang.definition.submitted, gang.name))
-        ending = tuple((pod.name, pod.node) for pods in self.ending for pod in pods)
-        outside = len(self.base.nodes), len(self.base.foreign)
-        known = frozenset(self.others), frozenset(self.absent), frozenset(self.failed), self.running
-        return tuple(gang.key for gang in gangs), ending, outside, known
+        return _key(self, _STATE_PARTS)
+
+    @cached_property
+    def key_without_evictions(self) -> Hashable:
+        """The same if no pod is ever evicted, so that the ages and names of pods do not matter."""
+        return _key(self, {**_STATE_PARTS, **_WITHOUT_EVICTIONS})
+
+    @cached_property
+    def visible_key(self) -> Hashable:
+        """A value that is equal for states in which the scheduler sees the same cluster, given equal settings."""
+        return _key(self, {**_STATE_PARTS, **_UNSEEN})
 
     @property
     def next_submitted(self) -> int:
@@ -206,3 +225,71 @@ class State:
             absent={name: gangs for name, gangs in self.absent.items() if name not in gone},
         )
         return state if keep_pods else state.without_pods({pod.name for name in gone for pod in self.pods_of(name)})
+
+
+# A key has the value of every field, unless a table below has a function that reduces it, or None to leave it out.
+_Parts = Mapping[str, Callable[[Any], Hashable] | None]
+
+
+def _key(record: Gang | State, parts: _Parts) -> Hashable:
+    names = (each.name for each in fields(record))
+    return tuple([getattr(record, n) if n not in parts else (part := parts[n]) and part(record) for n in names])
+
+
+def _counted(pods: Iterable[RunningPod]) -> Hashable:
+    return frozenset(
+        Counter((p.application, p.task_group, p.resources, p.node, p.is_placeholder) for p in pods).items()
+    )
+
+
+def _by_age(state: State) -> list[Gang]:
+    return sorted(state.gangs.values(), key=lambda gang: (gang.definition.submitted, gang.name))
+
+
+class _Outside:
+    """The nodes and the pods outside the queues. They are many and rarely change, so the last key is kept."""
+
+    def __init__(self) -> None:
+        self._last: tuple[object, object, Hashable] = (None, None, None)
+
+    def __call__(self, state: State) -> Hashable:
+        nodes, foreign, key = self._last
+        if state.base.nodes is not nodes or state.base.foreign is not foreign:
+            nodes, foreign = state.base.nodes, state.base.foreign
+            key = frozenset(node.name for node in nodes), frozenset((pod.name, pod.node) for pod in foreign)
+            self._last = nodes, foreign, key
+        return key
+
+
+_GANG_PARTS: Final[_Parts] = {
+    "definition": lambda gang: gang.name,  # its age is in the state's key, and its admission in the scheduler's
+    "status": lambda gang: (gang.status.holds_quota, gang.status.succeeded, gang.status.hold is None),
+    "left": lambda gang: gang.left is None,
+    "pods": lambda gang: frozenset((pod.name, pod.node, pod.is_placeholder) for pod in gang.pods),
+    "waiting": lambda gang: frozenset(gang.waiting.items()),
+    "uncreated": lambda gang: frozenset(gang.uncreated.items()),
+    "was_admitted": None,
+    "losses": lambda gang: min(gang.losses, (gang.status.controller or Controller()).tolerated_losses + 1),
+}
+_STATE_PARTS: Final[_Parts] = {
+    "base": _Outside(),
+    "gangs": lambda state: tuple([gang.key for gang in _by_age(state)]),
+    "pods": lambda state: tuple(dict.fromkeys([pod.application for pod in state.pods.values()])),  # victims go by age
+    "others": lambda state: frozenset(state.others),
+    "absent": lambda state: frozenset(state.absent),
+    "ending": lambda state: tuple((pod.name, pod.node) for pods in state.ending for pod in pods),
+    "failed": lambda state: frozenset(state.failed),
+    "broken": lambda state: frozenset(state.broken),
+    "timed_out": lambda state: frozenset(state.timed_out),
+    "steps": None,
+    "evictions": None,
+    "causes": None,
+}
+_WITHOUT_EVICTIONS: Final[_Parts] = {
+    "gangs": lambda state: tuple([gang.key_without_evictions for gang in _by_age(state)]),
+    "pods": None,
+    "ending": lambda state: frozenset(Counter(map(_counted, state.ending)).items()),
+}
+_UNSEEN: Final[_Parts] = dict.fromkeys(
+    ("absent", "failed", "is_idle", "broken", "looping", "backing_off", "timed_out", "is_settling")
+)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import itertools
 from collections.abc import Collection, Iterable, Sequence
 
+from gangproof._aliases.retired.allocations import Move
 from gangproof.analysis.verification.inventory import Inventory, arriving, binding, finishing, prefixed
 from gangproof.analysis.verification.results import Event, Step
-from gangproof.systems.yunikorn.placeholders.allocations import Move
 from reference.cluster import Reason, ReasonCode
 from reference.schedulers.yunikorn.current.gangs import StepKind
 from reference.schedulers.yunikorn.current.preemption import can_preempt

@@ -7,12 +7,13 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof._aliases.retired.jobs import staged_jobs
-from gangproof.analysis.verification import progress, safety
+from gangproof.analysis import questions, strategies
+from gangproof.analysis.questions import EVERY_ORDER
+from gangproof.analysis.regions import before_timeouts
 from gangproof.analysis.verification import runs as current
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import Inventory, listed
-from gangproof.analysis.verification.progress import EVERY_ORDER
 from gangproof.analysis.verification.results import Question, Result, Step, Verdict
 from gangproof.analysis.verification.rules import Rules
 from reference import dynamics
@@ -21,6 +22,7 @@ from reference.dynamics.events import arriving, finishing
 from reference.framework import Policy
 
 MAX_ORDERS: Final = 24
+MAX_FIRST_ARRIVALS: Final = 12
 
 
 def default_budget() -> Budget:
@@ -84,14 +86,18 @@ class Runs:
         """Yield the states of one run. The gangs arrive in waves, and then all running work finishes in rounds."""
         model = self.analysis.model
         own = current.Runs(model, self.budget)
-        states = own.play(own.drained(model.unsubmitted()) if drained else model.unsubmitted(), waves=waves)
+        phases = (*[strategies.drain()] * drained, strategies.waves(*map(list, waves)))
+        run = strategies.in_turn(*phases, strategies.finish(strategies.together, until_rest=True))
+        states = own.play(model.unsubmitted(), run)
         return (self._released(model, each) for each in states)
 
     def explore(self) -> Iterator[State]:
         """Yield every reachable state in which the scheduler is idle. Raises Exhausted if there are too many."""
-        model = self.analysis.model
-        states = current.Runs(model, self.budget).explore([model.unsubmitted(), model.initial], model.workloads)
-        return (self._released(model, each) for each in states)
+        for region in self.analysis.starts_in_any_order.regions:
+            if not region.is_small:
+                raise Exhausted(current.TOO_LARGE)
+            states = (found.state for found in region.explore(object(), before_timeouts, self.budget))
+            yield from (self._released(self.analysis.model, each) for each in states if each.is_idle)
 
     def alone(self, now: Inventory, name: str) -> State:
         """Schedule one gang beside nothing but the services that have started."""
@@ -113,11 +119,11 @@ class Progress:
 
     def never_starts(self) -> Result:
         """Decide whether a gang can be left waiting with nothing left to finish."""
-        return progress.Progress(self._runs.analysis, self._runs.budget).never_starts()
+        return questions.every_gang_can_start(self._runs.analysis, self._runs.budget)
 
     def deadlock(self) -> Result:
         """Decide whether partly placed gangs can block each other."""
-        return progress.Progress(self._runs.analysis, self._runs.budget).deadlock()
+        return questions.no_deadlock(self._runs.analysis, self._runs.budget)
 
     def never_admitted(self) -> Result:
         """Decide whether a gang without pods is refused even on the empty cluster."""
@@ -132,7 +138,7 @@ class Progress:
 
 def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[], bool]) -> Result:
     """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted."""
-    result = safety.below_minimum(runs.analysis, runs.budget)
+    result = questions.gangs_keep_minimum(runs.analysis, runs.budget)
     if result.summary == EVERY_ORDER and evicts_between_requests():
         raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
     return result
@@ -140,7 +146,7 @@ def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[]
 
 def quota(rules: Rules, runs: Runs) -> Result:
     """Decide whether a queue can exceed its maximum. Raises Exhausted."""
-    return safety.quota(runs.analysis, rules, runs.budget)
+    return questions.quotas_honoured(runs.analysis, rules, runs.budget)
 
 
 class Drivers:
@@ -156,5 +162,24 @@ class Drivers:
 
     def answer(self, question: Question, budget: Budget) -> Result:
         """Decide whether drivers can wait forever. Raises Exhausted."""
-        search = progress.Progress(self._analysis, budget)
-        return search.deadlock() if question is Question.DEADLOCK else search.never_starts()
+        decide = questions.no_deadlock if question is Question.DEADLOCK else questions.every_gang_can_start
+        return decide(self._analysis, budget)
+
+
+class Placeholders:
+    """The questions about a YuniKorn cluster."""
+
+    def __init__(self, rules: Rules, analysis: Analysis | None = None) -> None:
+        self._analysis = analysis or Analysis(rules.inventory.cluster, "yunikorn-current")
+
+    def answer(self, question: Question, budget: Budget) -> Result:
+        """Decide a question other than that about quotas. Raises Exhausted."""
+        others = questions.no_deadlock if question is Question.DEADLOCK else questions.every_gang_can_start
+        return (questions.gangs_keep_minimum if question is Question.BELOW_MINIMUM else others)(self._analysis, budget)
+
+    def may_preempt(self, budget: Budget) -> bool:
+        """Return False only if no pod evicts another in any order of requests."""
+        return bool(self._analysis.rules and self._analysis.rules.evicts())
+
+
+MAX_PERMUTED: Final = 4

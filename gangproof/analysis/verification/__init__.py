@@ -1,6 +1,13 @@
 """Verify a cluster at its real size. docs/operators/cluster-verification.md defines the questions and the runs."""
 
+from typing import TYPE_CHECKING
+
+from gangproof._aliases import on_first_use
 from gangproof.analysis.verification.results import Event, Question, Result, Step, Verdict, Verification, Violation
-from gangproof.analysis.verification.verifier import verify
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.verifier import verify
+else:  # the searches import the modules of this package
+    __getattr__ = on_first_use(__name__, {"verifier": ["verify"]})
 
 __all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation", "verify"]

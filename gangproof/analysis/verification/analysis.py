@@ -5,40 +5,48 @@ from __future__ import annotations
 
 import contextlib
 import functools
+import math
 import pkgutil
-from collections.abc import Collection, Iterator, Mapping
-from dataclasses import replace
+import sys
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
+from gangproof.analysis.fates import Starts
+from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.opening import Opening
+from gangproof.analysis.proofs.prover import Hint, Prover
+from gangproof.analysis.reductions import Reduced
+from gangproof.analysis.regions import Region, effort, regions_of
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.expected import expected_caveats
-from gangproof.analysis.verification.forecast import Forecast
-from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
+from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
 from gangproof.analysis.verification.parts import Part, split
-from gangproof.analysis.verification.rules import EVICTIONS, Races, Rules
+from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
-from gangproof.analysis.verification.stranded import mark_stranded
-from gangproof.analysis.verification.suspects import Proof, Suspects
-from gangproof.analysis.verification.victims import Victims
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Effect, Placement
-from reference.cluster.features import reduce_with_caveats
+from reference.cluster.cards import has_shares
+from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.status import Lifetime
-from reference.dynamics import Action, Event, Model, State
+from reference.dynamics import Action, Event, Model, State, Transitions, variants
 from reference.dynamics.pods import is_held
+from reference.dynamics.stranded import mark_stranded
 from reference.framework import PolicyRun
 
-_SPARE_WORK: Final = 20_000
-"""The pods and nodes, summed over all cycles, that a search may spend on gangs that counting clears."""
+COVERED_RACES: Final = frozenset(
+    {"outdated phases", "random victims", "reservations", "retries", "single requests", "tied nodes", "unseen gangs"}
+)
+"""The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
+_FEW_ROUNDS: Final = 16
+_SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
 _UNSETTLED: Final = Caveat(
     "preemption loop",
     "evicted pods were still returning and evicting others when the search stopped following them",
     effects=Effect.NONE,
 )
-_UNPROVED: Final = Caveat("orders", "no proof covers this policy, so a large cluster is tried in sample runs only")
 
 
 class Analysis:
@@ -51,14 +59,12 @@ class Analysis:
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
-        self.forecast = Forecast(self)
-        self._races: dict[Rules, Races] = {}
-        self._suspects: Suspects | None = None
-        self._crowded_out: list[str] | None = None
+        self.has_known_races = self.model.scheduler.races <= COVERED_RACES
         self._alone: dict[str, State] = {}
         self._present: State | None = None
         self._contradictions: tuple[Caveat, ...] | None = None
-        self._budget = Budget(0, 0)
+        self.budget = Budget(0, 0)
+        """That of the question which is being answered."""
         self.first_cycle = Placement((), ())
         """The decisions that led towards ``present``, once that has been asked for."""
 
@@ -71,7 +77,12 @@ class Analysis:
     def caveats(self) -> tuple[Caveat, ...]:
         """The caveats of the input, and of all runs so far."""
         own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats)
+        own += (_SHARED_CARDS,) * self._has_shares
         return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
+
+    @cached_property
+    def _has_shares(self) -> bool:
+        return has_shares(self.cluster)
 
     @cached_property
     def _installation_caveats(self) -> tuple[Caveat, ...]:
@@ -95,7 +106,7 @@ class Analysis:
         """Return the starts and evictions that the snapshot contradicts. From now on, ``support`` allows for them."""
 
         def starting() -> set[str]:
-            present = self.present(budget)
+            present = self.present()
             return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
 
         if self._contradictions is None:
@@ -109,7 +120,7 @@ class Analysis:
         ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
         if not ages or (self.rules and not self.rules.evicts()):
             return
-        self.present(budget)
+        self.present()
         old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
         overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
         for name in self._relying_on(overdue, old, budget) if overdue else ():
@@ -121,15 +132,14 @@ class Analysis:
 
     def _relying_on(self, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
         """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""
-        present, start = self.present(budget), self.start
+        present, start = self.present(), self.model.initial
         others = [n for n, g in start.gangs.items() if g.left and n not in preemptors and present.has_started(n)]
         with contextlib.suppress(Exhausted):
             if others:
-                waiting = (start.gangs[name] for name in old if name in start.gangs)
-                quiet = (gang.without_requests() for gang in waiting)
-                without = Runs(self.model, budget).settle(start.with_gangs(quiet).changed())
+                without = Runs(self.model, budget).settle(variants.without_requests(start, old))
                 others = [name for name in others if not without.has_started(name)]
-            if not (others or present.failed or self.suspects(budget).gangs):  # the rest starts when the victims end
+            is_late = (name in self.may_wait(budget) for name in self.waiting() if name not in preemptors)
+            if not (others or present.failed or any(is_late)):  # the rest starts when the victims end
                 return [name for name in preemptors if present.has_started(name) or self.alone(name, budget).evictions]
         return [*preemptors, *others]
 
@@ -146,155 +156,140 @@ class Analysis:
         """What proofs may assume if all work stays that is not sure to end. None for a policy without rules."""
         return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
 
-    def races(self, rules: Rules | None) -> Races | None:
-        """Return the system's own shortcuts under these rules. Later questions continue their work."""
-        if rules is None or self.profile is None or not self.profile.races:
-            return None
-        if rules not in self._races:
-            self._races[rules] = pkgutil.resolve_name(self.profile.races)(rules, self)
-        return self._races[rules]
+    @cached_property
+    def rules_at_best(self) -> Rules:
+        """The same if all work ends that may."""
+        assert self.rules is not None
+        is_sure = not self._unsure and all(each.is_certain for each in self.model.endings(self.model.snapshot))
+        return self.rules if is_sure else self.rules_for(at_best(self.model))
 
     @cached_property
-    def counting(self) -> Proof | None:
-        """The proof by counting."""
-        if self.rules is None:
-            return None
+    def _unsure(self) -> list[str]:
         model = self.model
-        unsure = [
-            n
-            for n in model.snapshot.members
-            if model.workloads[n].lifetime is not Lifetime.SERVICE and may_stay(model, n)
-        ]
+        batch = (name for name in model.snapshot.members if model.workloads[name].lifetime is not Lifetime.SERVICE)
+        return [name for name in batch if may_stay(model, name)]
 
+    # Proofs. They raise Exhausted when the time is up.
+
+    @cached_property
+    def _prover(self) -> Prover | None:
         @functools.cache
         def starts_alone(name: str) -> bool:
-            if unsure or model.workloads[model.initial.gangs[name].workload].has_stages:
-                return self._run_alone(name, self._budget, unsure, only_certain=True).has_started(name)
-            return self.alone(name, self._budget).has_started(name)
+            if self._unsure or self.model.workloads[self.model.initial.gangs[name].workload].has_stages:
+                return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
+            return self.alone(name, self.budget).has_started(name)
 
-        assert self.profile is not None
-        counting: Proof = pkgutil.resolve_name(self.profile.counting)(self.rules, model, starts_alone)
-        return counting
+        return (
+            Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules and self.profile else None
+        )
 
-    def suspects(self, budget: Budget, blocked: Collection[str] = ()) -> Suspects:
-        """Return the gangs that counting does not clear, given that the ``blocked`` ones may never start."""
-        self._budget = budget
-        if self.counting is None:
-            return Suspects((), (), ())
-        if blocked:
-            return self.counting.suspects(blocked)
-        if self._suspects is None:
-            found, state = self.counting.suspects(), self.model.snapshot
-            unknown = [g.name for g in state.gangs.values() if self.model.workloads[g.workload].awaits_admission]
-            refused = sorted(self.rules.not_admitted(unknown, found.blocked)) if unknown and self.rules else ()
-            self._suspects = replace(found, gangs=(*found.gangs, *refused))
-        return self._suspects
+    def prover(self, budget: Budget) -> Prover | None:
+        """Return the proofs, if there are any that cover this scheduler."""
+        self.budget = budget
+        return self._prover if self.has_known_races else None
 
-    def exposed(self, budget: Budget) -> tuple[str, ...]:
-        """Return the gangs that may have to wait for the timeout of placeholders that block each other."""
-        self._budget = budget
-        return self.counting.exposed if self.counting else ()
+    def may_wait(
+        self, budget: Budget, *, blocked: Collection[str] = (), solve: Collection[str] = ()
+    ) -> Mapping[str, str]:
+        """Return the gangs that are not proved to start, each with the reason. The ``blocked`` ones may never start."""
+        if prover := self.prover(budget):
+            return prover.may_wait(budget, blocked=blocked, solve=solve)
+        gangs = self.model.snapshot.gangs.values()
+        return {gang.name: "no proof covers this scheduler" for gang in gangs if not gang.has_started}
 
-    def gap(self, budget: Budget) -> Caveat | None:
-        """Return what can happen in this cluster that counting does not cover."""
-        races = self.races(self.rules)
-        return (races and races.gap(budget)) or self.eviction_gap
+    def may_hold(self, budget: Budget, *, solve: bool = False) -> Sequence[str]:
+        """Return the workloads that are not proved to have all their pods or none in a state at rest."""
+        prover = self.prover(budget)
+        return list(prover.may_hold(budget, solve=solve) if prover else self.model.snapshot.members)
 
-    @cached_property
-    def eviction_gap(self) -> Caveat | None:
-        """The part of ``gap`` that does not come from the system's own races."""
-        if self.rules is None:
-            return _UNPROVED
-        if (gap := self.rules.gap()) or not self.rules.inventory.waiting:
-            return gap
-        return EVICTIONS if self.victims.stuck or self.victims.may_fail else None
+    def may_deadlock(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
+        """Return the workloads that are not proved to stay out of deadlocks."""
+        prover = self.prover(budget)
+        return prover.may_deadlock(budget, solve=solve) if prover else self.model.snapshot.members.keys()
+
+    @property
+    def hints(self) -> Sequence[Hint]:
+        """The states that the solver could not rule out."""
+        return self._prover.hints if self._prover else ()
 
     @cached_property
-    def victims(self) -> Victims:
-        """What evictions may do to the workloads. It needs ``rules``."""
-        assert self.rules is not None
-        return Victims(self.model, self.rules)
+    def evictable(self) -> Collection[str]:
+        """The bound pods that may be evicted."""
+        if not self.model.may_evict:
+            return frozenset()
+        cluster, kueue = self.cluster, self.cluster.settings.kueue
+        if self._prover is None:
+            return {pod.name for pod in (*cluster.running, *cluster.foreign)}
+        managed = {each.name for each in kueue.workloads} if kueue and kueue.preempts else ()
+        return {*self._prover.victims.evictable, *(pod.name for pod in cluster.running if pod.application in managed)}
+
+    @cached_property
+    def impasse(self) -> Impasse:
+        """The proof that a gang starts in no run."""
+        return Impasse(self)
+
+    # Searches
 
     def parts(self, state: State, *, with_copies: bool = False) -> list[Part]:
         """Return the independent parts of a state."""
-        return split(self.model, state, self.victims.evictable if self.rules else (), with_copies=with_copies)
-
-    def crowded_out(self, budget: Budget) -> list[str]:
-        """Return the gangs that counting clears only while the services keep their nodes."""
-        if self._crowded_out is None and self.rules and self.eviction_gap:
-            self._crowded_out = self.victims.crowded_out({each.victim for each in self.present(budget).evictions})
-        return self._crowded_out or []
+        return split(self.model, state, self.evictable, with_copies=with_copies)
 
     @cached_property
-    def spare_cycles(self) -> int:
-        """How many cycles a search may use to close the ``gap``."""
-        cluster = self.cluster
-        pods = len(cluster.running) + len(cluster.foreign) // 4  # a cycle does little with pods outside the queues
-        return _SPARE_WORK // (50 + pods + len(cluster.nodes) + 2 * len(cluster.applications))
+    def starts(self) -> Starts:
+        """The runs of the snapshot as it is. If its evictions go on and on, only those in which work ends meanwhile."""
+        if (present := self.present()).is_idle:
+            return Starts(self, regions_of(Transitions(self.model), self._first_parts))
+        everything = Part(set(self.model.initial.gangs), set(self.model.initial.members))
+        region = Region(Reduced(Transitions(self.model, present)), everything, is_small=False)
+        region.has_all_runs = False
+        return self._searches([region])
 
     @cached_property
-    def start(self) -> State:
-        """The first state of the runs of the snapshot as it is.
+    def starts_in_any_order(self) -> Starts:
+        """The runs in which the workloads that hold nothing yet arrive at any time."""
+        return self._searches(regions_of(Transitions(self.model, any_arrival=True), self._first_parts))
 
-        If no late pod may have to wait, it makes no difference when it is created. The snapshot's first cycle is then
-        the run of the policy that the caller may have made already. On a large cluster with evictions, where only a
-        few rounds are followed, it is enough that each late pod finds room in the end.
-        """
-        model = self.model
-        staged = {g.workload for n, g in model.initial.gangs.items() if g is not model.snapshot.gangs[n]}
-        if any(model.workloads[name].has_stages for name in staged):
-            return model.initial
-        gangs = (gang for name in staged for gang in model.snapshot.members[name][0])
-        if any(gang.pods and not gang.has_minimum for gang in gangs):
-            return model.initial  # a late pod could take the room that its own gang needs first
-        names = (gang.name for name in staged for gang in model.snapshot.members[name][0])
-        is_rough = self.spare_cycles // 4 <= _MIN_ROUNDS and self.rules and self.rules.evicts()
-        if staged and self.rules and not is_rough and not self.rules.contended.isdisjoint(names):
-            return model.initial
-        if staged and self.counting and all(len(model.workloads[name].gangs) == 1 for name in staged):
-            with contextlib.suppress(Exhausted):
-                if staged.isdisjoint(self.suspects(self._budget).holders):
-                    return model.snapshot
-        return model.initial
+    def _searches(self, regions: list[Region]) -> Starts:
+        """No run of a large cluster gets to its end if evictions go on and on."""
+        for region in regions if self.effort < _FEW_ROUNDS and not self.present().is_idle else ():
+            region.effort, region.min_steps = (region.effort, region.min_steps) if region.is_small else (0, 0)
+        return Starts(self, regions)
 
     @cached_property
-    def has_races(self) -> bool:
-        """Whether the order in which pods are created or placed is open, even though they have been submitted."""
-        model = self.model
-        if model.scheduler.has_admission or model.controllers.competing(self.start):
-            return True
-        held = [g for g in self.start.gangs.values() if g.uncreated and not model.scheduler.may_create(self.start, g)]
-        if held[1:]:  # they may race for a ResourceQuota once they are enqueued
-            return True
-        if model.scheduler.racing(self.start, [name for name, gang in self.start.gangs.items() if gang.left]):
-            return True
-        return model.scheduler.interleaves and bool(model.interleaved(self.start))
+    def _first_parts(self) -> list[Part]:
+        return self.parts(self.model.initial)
 
-    def present(self, budget: Budget) -> State:
-        """Return the state after all that happens with no timeout and no work ending.
+    @cached_property
+    def opening(self) -> Opening:
+        """The runs up to the first ending of any work."""
+        return Opening(self)
 
-        The first cycle runs whatever the budget. If a later one does not, the state is not idle. On a busy cluster,
-        evicted pods can return and evict others without end, so the rounds are limited too.
+    @cached_property
+    def effort(self) -> int:
+        """How many cycles an attempt may take whose failure costs no more than a detail."""
+        return effort(self.cluster, self.model.snapshot)
+
+    def present(self, budget: Budget | None = None) -> State:
+        """Return the likeliest state after all that happens with no timeout and no work ending.
+
+        Every answer builds on it, so ``budget`` has no effect. On a busy cluster, evicted pods can return and evict
+        others for a long time. Those rounds are limited, and the state is then not idle.
         """
         if self._present is None:
-            self._budget, model = budget, self.model
-            state = self.start
+            model, unlimited = self.model, Budget(math.inf, sys.maxsize)
+            state, model.before_cycle = model.initial, unlimited.spend
             while names := model.controllers.competing(state):
                 state = model.next_state(state, Action(Event.CREATE, (names[0],)))
-            model.before_cycle = lambda: None
             self.first_cycle = model.cycle(model.controllers.create(state)).placement
-            rounds = budget.share(max(_MIN_ROUNDS, self.spare_cycles // 4))
+            rounds = unlimited.share(max(_MIN_ROUNDS, self.effort // 4))
             try:
-                for self._present in model.cycles(state):  # the last one counts
-                    model.before_cycle = rounds.spend if self._present.evictions else budget.spend
-                assert self._present is not None
-                self._present = Runs(model, budget).settle(self._present)
+                for state in model.cycles(state):  # noqa: B020  # the last one counts
+                    model.before_cycle = rounds.spend if state.evictions else unlimited.spend
+                state = Runs(model, unlimited).settle(state)
             except Exhausted:
-                if self._present and self._present.evictions:
-                    model.caveats[_UNSETTLED] = None
-            if self._present:
-                dict(self._present.causes)  # after the next cycle, reading them would run the last one again
-        assert self._present is not None
+                model.caveats[_UNSETTLED] = None
+            dict(state.causes)  # after the next cycle, reading them would run the last one again
+            self._present = state
         return self._present
 
     def alone(self, gang: str, budget: Budget) -> State:
@@ -318,13 +313,13 @@ class Analysis:
             model.caveats.update(dict.fromkeys(each for each in found if each.gang))
         return after
 
-    def waiting(self, budget: Budget) -> list[str]:
+    def waiting(self) -> list[str]:
         """Return the gangs that have yet to start and that the model can start, oldest first."""
         gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
         names = [gang.name for gang in gangs if gang.left or (gang.uncreated and not is_held(gang))]
         # A gang whose pods are unknown waits only for admission, and only if the scheduler has refused that.
         unknown = [gang for gang in gangs if self.model.workloads[gang.workload].awaits_admission]
-        present = self.present(budget) if unknown else self.model.snapshot
+        present = self.present() if unknown else self.model.snapshot
         names += [
             gang.name
             for gang in unknown

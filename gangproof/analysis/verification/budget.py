@@ -16,7 +16,7 @@ class Budget:
     def __init__(self, seconds: float, states: int) -> None:
         self._seconds, self._states = seconds, states
         self._deadline, self._spent = time.monotonic() + seconds, 0
-        self._origin = self
+        self._origin, self._is_share = self, False
         self.timed_out = False
         """Whether the time limit has stopped a search with this budget, or with one that was derived from it."""
 
@@ -24,6 +24,16 @@ class Budget:
     def seconds_left(self) -> float:
         """The time until the deadline."""
         return max(self._deadline - time.monotonic(), 0.0)
+
+    @property
+    def is_share_spent(self) -> bool:
+        """Whether the states of a ``share`` are used up, which is no limit that the user has set."""
+        return self._is_share and self._spent > self._states
+
+    @property
+    def spent(self) -> int:
+        """The states counted so far."""
+        return self._spent
 
     def spend(self) -> None:
         """Count one state. Raises Exhausted at either limit."""
@@ -48,4 +58,5 @@ class Budget:
         """Return a budget of at most ``states`` with the same deadline."""
         part = self.renewed()
         part._states, part._deadline = min(states, self._states), self._deadline
+        part._is_share = states < self._states
         return part

@@ -5,11 +5,10 @@ from __future__ import annotations
 import functools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from gangproof.analysis.verification.quotas import Quota, Quotas
 from reference.cluster import Constraints, InterPodConstraints, Resources, RunningPod
-from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State
 
 _Kind = tuple[Resources, Constraints, InterPodConstraints]
@@ -75,16 +74,6 @@ def _kind(pod: RunningPod) -> _Kind:
 
 def _kinds(gangs: Iterable[Gang]) -> list[_Kind]:
     return [(g.pod_resource, g.constraints, g.neighbours) for gang in gangs for g in gang.definition.task_groups]
-
-
-def isolated(model: Model, state: State, part: Part) -> State:
-    """Return the state without the work that cannot affect ``part``."""
-    gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
-    if model.scheduler.is_coupled([gang for gang in gangs if gang.name in part.gangs]):
-        return state
-    others = {*state.members, *state.absent} - part.workloads
-    gone = [n for n in others if model.workloads[n].lifetime is not Lifetime.SERVICE or not state.pods_of(n)]
-    return replace(state.without_workloads(gone), is_idle=False) if gone else state
 
 
 class _Footprints:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import contextlib
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
+from functools import partial
 
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
@@ -15,6 +17,7 @@ from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs
 from reference.cluster import Caveat, Reason, ReasonCode, RunningPod
 from reference.cluster.status import Lifetime
+from reference.dynamics import Transitions, variants
 from reference.dynamics.pods import is_transient
 from reference.dynamics.workloads import SPARK
 
@@ -30,10 +33,10 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     holds = {name: hold for name, hold in holds.items() if not (gangs[name].uncreated and is_transient(hold))}
     refused = {name: hold for name, hold in holds.items() if is_permanent(hold)}
     holds = {name: hold for name, hold in holds.items() if name not in refused}
-    if result.verdict is Verdict.HOLDS:
+    if Verdict.HOLDS in (result.verdict, result.likely):
         doubt = next(_against_holding(question, analysis, rules, holds, budget), "")
     else:
-        doubt = _against_violation(result, analysis.support, analysis.forecast.hopeless)
+        doubt = _against_violation(result, analysis.support, partial(_is_hopeless, analysis, budget))
     if doubt:
         result = Result(question, Verdict.UNKNOWN, doubt, caveats=result.caveats)
     if refused and question is Question.NEVER_STARTS:
@@ -64,7 +67,7 @@ def _against_holding(
             g for g in several if not rules.is_atomic or (question is Question.DEADLOCK and not g.definition.is_gang)
         ]
     for gang in (each for each in waiting if support.against_start(each.name)):
-        if doubt := support.against_start(gang.name, at_once=analysis.present(budget).has_started(gang.name)):
+        if doubt := support.against_start(gang.name, at_once=analysis.present().has_started(gang.name)):
             yield doubt
     if names := [gang.name for gang in waiting]:
         yield from (each.text for each in analysis.contradictions(budget) if each.gang in names)
@@ -92,26 +95,36 @@ def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
     batch = [name for name in model.initial.members if model.workloads[name].lifetime is Lifetime.BATCH]
     drivers = {name for name in batch if model.workloads[name].kind == SPARK and may_stay(model, name)}
     try:
-        for state in runs.play(model.initial.without_workloads(set(batch) - drivers)) if len(drivers) > 1 else ():
-            rest = runs.rest(state)
-            if (
-                len(
-                    names := [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
-                )
-                > 1
-            ):
+        for state in runs.play(variants.without(model.initial, set(batch) - drivers)) if len(drivers) > 1 else ():
+            rest = Transitions(model).rest(state)
+            names = [each.subjects[0] for each in rest.optional if each.subjects[0] in drivers] if rest else []
+            if names[1:]:
                 text = f"{listed(names)} are Spark drivers whose executors are not in the input"
                 yield f"{text}; executors as large as the drivers can find no room"
     except Exhausted as error:
         yield str(error)
 
 
-def _against_violation(result: Result, support: Support, hopeless: set[str]) -> str:
+def _is_hopeless(analysis: Analysis, budget: Budget, name: str) -> bool:
+    """More caveats can lift a refusal that depends on other work, so an unknown answer counts as False."""
+    with contextlib.suppress(Exhausted):
+        return name not in analysis.starts.good and not analysis.alone(name, budget).has_started(name)
+    return False
+
+
+def _against_violation(result: Result, support: Support, is_hopeless: Callable[[str], bool]) -> str:
     if result.question is not Question.NEVER_STARTS or not result.violations:
         return ""
     reasons = (pair for each in result.violations for pair in each.reasons.items())
-    doubts = [support.against_refusal(name, why, is_hopeless=name in hopeless) for name, why in reasons]
-    return doubts[0] if doubts and all(doubts) else ""
+    doubts = []
+    for name, why in reasons:
+        if not (
+            support.against_refusal(name, why)
+            and (doubt := support.against_refusal(name, why, is_hopeless=is_hopeless(name)))
+        ):
+            return ""
+        doubts.append(doubt)
+    return next(iter(doubts), "")
 
 
 def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: set[str]) -> Iterator[Caveat]:

@@ -41,7 +41,7 @@ _CLAIMS: Final = {
 
 
 class Verdict(enum.Enum):
-    """HOLDS has a proof. VIOLATED has a run of the reference scheduler, or evidence in the snapshot."""
+    """HOLDS has a proof or a complete search. VIOLATED has a run of the model, or evidence in the snapshot."""
 
     HOLDS = "holds"
     VIOLATED = "violated"
@@ -80,6 +80,8 @@ class Result:
     """The gangs whose timeout must pass before the gangs of the violations can go on."""
     doubtful: tuple[str, ...] = ()
     """If the verdict is UNKNOWN: the gangs that can be left behind work that may never end."""
+    likely: Verdict | None = None
+    """If the verdict is UNKNOWN only because not every order was tried: the verdict of those that were."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

@@ -129,9 +129,11 @@ _DIAGNOSIS = View(
     "Diagnosis",
     """The present cause of a pending gang, and whether waiting helps. message is the real scheduler's.
     depends_on_order is true if it starts in some orders of events only. after_timeouts are the gangs whose timeout
-    must pass first. holders have most of what it lacks. is_sampled is true if not every order was covered.""",
+    must pass first. holders have most of what it lacks. is_sampled is true if only some orders were tried:
+    the outlook is then unknown, and likely is that of the orders_tried.""",
     _reason,
     "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled owner",
+    "likely orders_tried",
 )
 _CONSTRAINT = View("Constraint", "A constraint that blocks a gang.", "kind where what text")
 _CORRECTION = View(

@@ -1,16 +1,16 @@
-"""kube-scheduler in the transition model: pods outside a PodGroup are placed in no fixed order."""
+"""kube-scheduler in the transition model: groups are retried on timers, and other pods are placed in no fixed order."""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
+from functools import cache, partial
 
-from gangproof.systems.kubernetes.ties import tied_nodes
-from reference.cluster import Settings
+from gangproof.systems.kubernetes.ties import tie_breaks, tied_nodes
+from reference.cluster import Application, Cluster, Constraints, Resources, Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
-from reference.dynamics import Cycle, Gang, Scheduler, State
-from reference.framework import Policy
+from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State
+from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
 from reference.schedulers.kubernetes.batch import resume
 
@@ -19,6 +19,25 @@ class KubernetesScheduler(Scheduler):
     """It has no queues whose order would connect gangs on different nodes."""
 
     interleaves = True
+    counts_succeeded_pods = False
+    races = frozenset({"retries", "tied nodes"})
+
+    def actions(self, model: Model, state: State) -> Iterator[Action]:
+        """A group that has failed is tried again when its back-off ends, so any waiting gang can get freed room."""
+        yield from super().actions(model, state)
+        waiting = [gang for gang in state.gangs.values() if gang.left]
+        has_failed = state.memory is not None or any(gang.status.message for gang in waiting)
+        if has_failed and waiting[1:] and any(gang.definition.is_gang for gang in waiting):
+            hopeful = (gang for gang in _hopeful(state, waiting) if not _is_behind_a_nomination(state, gang))
+            yield from (Action(Event.CYCLE, (gang.name,)) for gang in hopeful)
+        yield from tie_breaks(self, state)
+
+    def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
+        """Its memory is whether it has tried the waiting gangs."""
+        return replace(super().cycle(cluster, known, memory), memory=True)
+
+    def may_evict(self, cluster: Cluster) -> bool:
+        return has_unequal_priorities(cluster)
 
     def resumed_policy(self, kept: Kept) -> Policy:
         return replace(self.policy, schedule=partial(resume, kept))
@@ -44,3 +63,40 @@ class KubernetesScheduler(Scheduler):
             if names := tuple(pod.name for pod in after.gangs[each.gang].pods if pod.task_group in each.task_groups):
                 units.append(DisruptionUnit(names, each.is_composite))
         return replace(settings, kubernetes=replace(settings.kubernetes, disruption_units=tuple(units)))
+
+
+def has_unequal_priorities(cluster: Cluster) -> bool:
+    """Return whether a pod that waits outranks another pod."""
+
+    def of(apps: Iterable[Application]) -> list[int]:
+        return [p for app in apps for p in (app.priority, *(g.priority for g in app.task_groups)) if p is not None]
+
+    waiting = of([*cluster.applications, *(each.definition for each in cluster.statuses if each.hold)])
+    bound = (pod.priority for pod in (*cluster.running, *cluster.foreign))
+    return bool(waiting) and max(waiting) > min([*waiting, *bound])
+
+
+def _hopeful(state: State, gangs: Iterable[Gang]) -> Iterator[Gang]:
+    """Yield the gangs with a pod that has room on some node, if need be without the pods that it outranks."""
+    cluster = replace(state.base, running=tuple(state.pods.values()))
+    lowest = min((pod.priority for pod in (*cluster.running, *cluster.foreign)), default=0)
+    free = cluster.free_by_node()
+
+    @cache
+    def has_room(size: Resources, constraints: Constraints) -> bool:
+        return any(node.counted(size).fits_in(free[node.name]) and node.admits(constraints) for node in cluster.nodes)
+
+    for gang in gangs:
+        app = gang.left or gang.definition
+        if (app.can_preempt and app.priority > lowest) or any(
+            has_room(group.pod_resource, group.constraints) for group in app.task_groups
+        ):
+            yield gang
+
+
+def _is_behind_a_nomination(state: State, gang: Gang) -> bool:
+    """A nominated pod keeps its room from all pods that do not outrank it."""
+    settings = state.base.settings.kubernetes
+    nominated = (each.gang for each in settings.waiting if any(node for _, node in each.pods)) if settings else ()
+    others = (state.gangs[name] for name in nominated if name != gang.name and name in state.gangs)
+    return any(each.left and each.definition.priority >= gang.definition.priority for each in others)

@@ -6,7 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from gangproof.systems.kubernetes.ties import tied_nodes
+from gangproof.systems.kubernetes.dynamics import has_unequal_priorities
+from gangproof.systems.kubernetes.ties import tie_breaks, tied_nodes
 from reference.cluster import (
     NOTHING,
     Application,
@@ -24,7 +25,7 @@ from reference.cluster.features import reduce_with_caveats
 from reference.cluster.flavors import Flavors, with_flavors
 from reference.cluster.settings.kueue import KueueSettings, WaitForPodsReady, Workload
 from reference.cluster.status import Lifetime, required_pods, without_groups
-from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
+from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
 from reference.dynamics.pods import is_transient, refreshed
 from reference.dynamics.workloads import runs_in_stages
 from reference.framework import PolicyRun
@@ -56,6 +57,17 @@ class KueueScheduler(Scheduler):
     has_admission = True
     interleaves = True
     reclaims_by_pod = True
+    races = frozenset({"tied nodes"})
+
+    def actions(self, model: Model, state: State) -> Iterator[Action]:
+        yield from super().actions(model, state)
+        yield from tie_breaks(self, state)
+
+    def may_evict(self, cluster: Cluster) -> bool:
+        settings = _settings(cluster)
+        priorities = {own.pod_priority for each in settings.workloads for own in each.pod_sets}
+        is_outranked = any(pod.priority < max(priorities, default=0) for pod in (*cluster.running, *cluster.foreign))
+        return settings.preempts or is_outranked or len(priorities) > 1 or has_unequal_priorities(cluster)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         check_names("kueue", self.options)
@@ -174,7 +186,7 @@ class KueueScheduler(Scheduler):
             # Work that may stay may also end, so a second failure beside it proves nothing.
             is_open = any(pod.lifetime is Lifetime.UNCERTAIN for pod in (*state.pods.values(), *state.base.foreign))
             for gang, workload in holding or unready[:1]:
-                if is_open and _has_failed_alone(state, gang.name):
+                if is_open and gang.has_timed_out_alone:
                     continue
                 seconds, now = _timeout(config, workload), state.base.taken_at or 0
                 passed = 0 if workload.is_ready or not workload.reserved_at else max(now - workload.reserved_at, 0)
@@ -192,7 +204,7 @@ class KueueScheduler(Scheduler):
             state = state.changed(Step(Event.TIMEOUT, (name,), f"{name} returns to its queue after its backoff"))
             return _with_workloads(state, [replace(workload, backoff="")])
         # A Workload that has failed alone twice fails every time, and each of its backoffs lets the others through.
-        is_futile = timer.is_harmless and _has_failed_alone(state, name)
+        is_futile = timer.is_harmless and gang.has_timed_out_alone
         is_deactivated = config.backoff_limit is not None and workload.requeues >= config.backoff_limit
         is_deleted = gang.status.controller is not None and gang.status.controller.on_pod_loss is PodLoss.IGNORE
         text = f"{name} is evicted at the waitForPodsReady timeout ({timer.seconds} s)"
@@ -213,9 +225,10 @@ class KueueScheduler(Scheduler):
             workload, admission=(), is_ready=False, requeues=workload.requeues + 1, requeued_at=now, backoff=until
         )
         waiting = Counter(gang.waiting) + Counter(pod.task_group for pod in gang.pods if pod.task_group)
-        state = replace(
-            state.with_gangs([replace(gang, pods=(), waiting=waiting)]), running=state.running - {gang.workload}
+        gang = replace(
+            gang, pods=(), waiting=waiting, has_timed_out_alone=gang.has_timed_out_alone or timer.is_harmless
         )
+        state = replace(state.with_gangs([gang]), running=state.running - {gang.workload})
         return _with_workloads(state, [evicted])
 
 
@@ -241,11 +254,6 @@ def _is_managed(gang: Gang) -> bool:
 def _is_admitted(gang: Gang) -> bool:
     """The timeout does not run while an admission check is pending."""
     return gang.status.hold is None or "check" not in gang.status.hold.details
-
-
-def _has_failed_alone(state: State, name: str) -> bool:
-    """``expire`` sets the count of a timeout that no deadlock caused."""
-    return any(step.event is Event.TIMEOUT and step.gangs == (name,) and step.count for step in state.steps)
 
 
 def _timeout(config: WaitForPodsReady, workload: Workload) -> int:

@@ -9,12 +9,12 @@ from __future__ import annotations
 import enum
 import itertools
 import time
-from collections import defaultdict, deque
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
+from gangproof.analysis.search import Search
 from gangproof.systems.ray.capacity import may_fit
 from reference.schedulers.ray import schedule
 from reference.schedulers.ray.dynamics import Dynamics, Event, Kind, State, without
@@ -40,6 +40,29 @@ class Fate:
     starts: Starts
     good: tuple[Event, ...] = ()
     bad: tuple[Event, ...] = ()
+
+
+_Step = tuple[Event, State]
+
+
+@dataclass(frozen=True, slots=True)
+class _Runs:
+    """The model for the search. A run ends when no demand waits."""
+
+    dynamics: Dynamics
+    start: State
+
+    def initial_states(self) -> Iterator[State]:
+        yield self.start
+
+    def actions(self, state: State) -> list[_Step]:
+        return list(self.dynamics.successors(state)) if any(state.waiting) else []
+
+    def successors(self, state: State, action: _Step) -> Iterator[State]:
+        yield action[1]
+
+    def key(self, state: State) -> State:
+        return state
 
 
 class Forecast:
@@ -156,49 +179,31 @@ class Forecast:
         return self._rest[key]
 
     @cached_property
-    def _graph(self) -> tuple[dict[State, tuple[State, Event] | None], dict[State, list[State]]] | None:
-        """Each reachable state with the step that first reached it, and with all its predecessors."""
-        parents: dict[State, tuple[State, Event] | None] = {self._start: None}
-        before, queue = defaultdict[State, list[State]](list), deque([self._start])
-        while queue:
-            if len(parents) > _MAX_STATES or time.monotonic() > self._deadline:
+    def _graph(self) -> Search[State, _Step] | None:
+        """The complete graph, unless a limit is reached."""
+        search = Search(_Runs(self.dynamics, self._start))
+        for _ in search.explore(lambda state, step: True):
+            if len(search.nodes) > _MAX_STATES or time.monotonic() > self._deadline:
                 return None
-            state = queue.popleft()
-            for event, after in self.dynamics.successors(state) if any(state.waiting) else ():
-                before[after].append(state)
-                if after not in parents:
-                    parents[after] = state, event
-                    queue.append(after)
-        return parents, before
+        return search
 
     def _searched(self, index: int) -> Fate:
         if self._graph is None:
             return Fate(Starts.UNKNOWN)
-        parents, before = self._graph
-        started = [state for state in parents if not state.waiting[index]]
-        hopeful, stack = set(started), list(started)
-        while stack:
-            new = {each for each in before[stack.pop()] if each not in hopeful}
-            hopeful |= new
-            stack += new
-        hopeless = next((state for state in parents if state not in hopeful), None)
-        if not started or hopeless is None:
+        started = [node for node in self._graph.nodes if not node.state.waiting[index]]
+        hopeful = self._graph.reaching(started)
+        hopeless = [node for node in self._graph.nodes if node not in hopeful]
+        if not started or not hopeless:
             return Fate(Starts.ALWAYS if started else Starts.NEVER)
-
-        def path(state: State) -> Iterator[Event]:
-            while step := parents[state]:
-                state, event = step
-                yield event
-
-        return Fate(Starts.SOMETIMES, tuple(path(started[0]))[::-1], tuple(path(hopeless))[::-1])
+        good, bad = (min((node.path()[1] for node in nodes), key=len) for nodes in (started, hopeless))
+        return Fate(Starts.SOMETIMES, tuple(event for event, _ in good), tuple(event for event, _ in bad))
 
     def left_waiting(self) -> Iterator[set[str]]:
         """Yield sets of holders that some order leaves waiting together for ever."""
         fates = {name: self.fate(self._index[name]).starts for name in self.dynamics.holders(self._start)}
         yield {name for name, starts in fates.items() if starts is Starts.NEVER}
         if Starts.SOMETIMES in fates.values() and self._graph:
-            ends = self._graph[0].keys() - {each for states in self._graph[1].values() for each in states}
-            yield from (self.dynamics.holders(each) for each in self._graph[0] if each in ends)
+            yield from (self.dynamics.holders(node.state) for node in self._graph.nodes if not node.edges)
 
 
 def describe(event: Event) -> str:

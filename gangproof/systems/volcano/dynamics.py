@@ -4,18 +4,27 @@ from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterator
 from dataclasses import replace
+from fractions import Fraction
 from functools import partial
 
-from reference.cluster import Settings
+from reference.cluster import NOTHING, PODS, Cluster, Resources, Settings, total
 from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
 from reference.schedulers.volcano import Step, StepKind
 from reference.schedulers.volcano.batch import resume
+from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
 
 
 class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
+
+    chooses_victims = True
+    races = frozenset({"random victims", "outdated phases"})
+
+    def may_evict(self, cluster: Cluster) -> bool:
+        settings = cluster.settings.volcano
+        return settings is None or bool(self.options) or not {"preempt", "reclaim"}.isdisjoint(settings.actions)
 
     def resumed_policy(self, kept: Kept) -> Policy:
         return replace(self.policy, schedule=partial(resume, kept))
@@ -27,14 +36,21 @@ class VolcanoScheduler(Scheduler):
         steps = (step for step in run.log if isinstance(step, Step) and step.kind is StepKind.ENQUEUE)
         return tuple(dict.fromkeys(step.job for step in steps))
 
-    def racing(self, state: State, names: Collection[str]) -> list[str]:
+    def alternatives(self, state: State, names: Collection[str]) -> Iterator[State]:
         """A PodGroup stays Inqueue for a session after its pods are bound, and until then its quota counts twice."""
-        return [name for name in names if not state.gangs[name].status.holds_quota] if _outdated(state) else []
+        if (outdated := _outdated(state)) and not all(state.gangs[name].status.holds_quota for name in names):
+            yield replace(state, base=replace(state.base, settings=_without_status(state.base.settings, outdated)))
 
-    def head_starts(self, state: State, names: Collection[str]) -> Iterator[tuple[str, State]]:
-        if self.racing(state, names):
-            base = replace(state.base, settings=_without_status(state.base.settings, outdated := _outdated(state)))
-            yield outdated[0], replace(state, base=base)
+    def is_affected_by(self, state: State, gangs: Collection[Gang], queue: str) -> bool:
+        """Work elsewhere changes the order and the shares of queues, and the budget of the overcommit plugin."""
+        settings, own = state.base.settings.volcano, {gang.definition.queue for gang in gangs}
+        if settings is None or len(own) > 1 or state.base.namespace_weights:
+            return True
+        plugins = {each.name: dict(each.arguments) for tier in settings.tiers for each in tier}
+        if "proportion" in plugins and queue not in own:
+            return True
+        is_checked = "overcommit" in plugins and "enqueue" in settings.actions
+        return is_checked and _may_overcommit(state, plugins["overcommit"].get("overcommit-factor", DEFAULT_FACTOR))
 
     def key(self, state: State) -> Hashable:
         return tuple(_outdated(state))
@@ -69,6 +85,21 @@ class VolcanoScheduler(Scheduler):
         settings = after.base.settings
         names = {name for name in changed if name in before.gangs and before.gangs[name].pods != after.gangs[name].pods}
         return _without_status(settings, names)
+
+
+def _may_overcommit(state: State, factor: str) -> bool:
+    """Return whether the bound pods, and all that the gangs may yet reserve, exceed the nodes by that factor."""
+    gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
+    asked = [pod.resources for pod in state.pods.values()]
+    for app in (gang.definition for gang in gangs if gang.lacks_pods):
+        size, least = total(g.pod_resource * g.max_pods for g in app.task_groups), app.min_resources or NOTHING
+        asked.append(Resources({name: max(size.amount(name), least.amount(name)) for name in (*size, *least)}))
+    nodes = [node for node in state.base.nodes if node.schedulable]
+    free, capacity = total(node.available for node in nodes), total(node.capacity for node in nodes)
+    excess = max(Fraction(factor) - 1, Fraction(0))
+    return any(
+        n > free.amount(name) + capacity.amount(name) * excess for name, n in total(asked).items() if name != PODS
+    )
 
 
 def _without_status(settings: Settings, names: Collection[str]) -> Settings:

@@ -10,7 +10,6 @@ PROFILE = Profile(
     remedies="gangproof.systems.yunikorn.remedies:YuniKornRemedies",
     arrivals="gangproof.systems.yunikorn.arrivals:YuniKornArrivals",
     scheduler="gangproof.systems.yunikorn.dynamics:YuniKornScheduler",
-    races="gangproof.systems.yunikorn.placeholders.analysis:Placeholders",
     releases="gangproof.systems.yunikorn.releases:RELEASES",
     caveats="gangproof.systems.yunikorn.volumes:reservation_caveats",
 )

@@ -12,8 +12,8 @@ from typing import Final
 from gangproof.systems.yunikorn.reservations import Reservations, after_evictions, reserve_by_age, seen_gangs
 from reference.cluster import Application, Assignment, Caveat, Cluster, Effect, GangStyle, Placement, Reason, ReasonCode
 from reference.cluster.features import reduce_with_caveats
-from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES
-from reference.dynamics import Cycle, Event, Gang, Scheduler, State, Step, Timer
+from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, YuniKornSettings
+from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
 from reference.dynamics.pods import refreshed
 from reference.dynamics.workloads import is_spare
 from reference.errors import sample
@@ -39,6 +39,27 @@ class YuniKornScheduler(Scheduler):
     """
 
     requests_race, no_memory = True, Reservations(frozenset())
+    races = frozenset({"single requests", "reservations", "unseen gangs"})
+
+    def actions(self, model: Model, state: State) -> Iterator[Action]:
+        """The shim creates placeholders one by one, so the core may get those of several new gangs in any order.
+
+        Once an ask has waited, the core serves it first.
+        """
+        if state.ending or state.timed_out or state.memory != self.no_memory:
+            return
+        gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
+        if state.is_settling:  # in the snapshot as it is, the order of creation is known
+            gangs = [state.gangs[name] for name in self.racing(state, [gang.name for gang in gangs])]
+        requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
+        if gangs[1:] or state.absent or model.may_evict:
+            yield from (Action(Event.BIND, pods=each) for each in requests)
+            yield from (Action(Event.EVICT, pods=each) for each in requests if model.may_evict)
+
+    def may_evict(self, cluster: Cluster) -> bool:
+        settings = cluster.settings.yunikorn or YuniKornSettings()
+        preempts = settings.preemption and any(not queue.guaranteed.is_zero() for queue in cluster.queues)
+        return preempts or bool(settings.required_nodes or settings.undersized)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
@@ -122,6 +143,9 @@ class YuniKornScheduler(Scheduler):
     def alternatives(self, state: State, names: Collection[str]) -> Iterator[State]:
         """The core orders the gangs of one second at random, and the shim submits them in any order."""
         gangs = sorted((state.gangs[name] for name in names), key=lambda gang: gang.definition.submitted)
+        if state.memory == self.no_memory:  # the other gangs have yet to arrive, but these may have waited
+            yield from [replace(state, memory=Reservations(frozenset(names)))] * bool(names)
+            return
         for order in _equal_orders(gangs):
             yield state.with_gangs(
                 g.submitted_as(old.definition.submitted) for g, old in zip(order, gangs, strict=True)
@@ -132,10 +156,12 @@ class YuniKornScheduler(Scheduler):
         running = {gang.name for gang in gangs if gang.runs_pods} & seen  # their waiting pods may be replacements
         if running and seen.intersection(names) - running:
             yield replace(state, memory=Reservations(seen - running))
-        yield from super().alternatives(state, names)
         if len(gangs) > 1:
             hidden = after_evictions(state.base, (gang.left for gang in gangs if gang.left))
             yield from (replace(state, memory=each) for each in hidden)
+
+    def unseen(self, state: State, names: Collection[str]) -> Collection[str]:
+        return set(names) - seen_gangs(state.base)
 
     def racing(self, state: State, names: Collection[str]) -> list[str]:
         seen = seen_gangs(state.base)
@@ -160,6 +186,13 @@ class YuniKornScheduler(Scheduler):
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
         """The order of queues depends on all their pods."""
         return len({gang.definition.queue for gang in gangs}) > 1
+
+    def is_affected_by(self, state: State, gangs: Collection[Gang], queue: str) -> bool:
+        """Only the usage of a queue that holds some of the gangs, but not all, can change their order."""
+        paths = [{each.name for each in state.base.queues.path(name)} for name in {g.definition.queue for g in gangs}]
+        return any(
+            f"{queue}.".startswith(f"{name}.") for name in paths[0].union(*paths) - paths[0].intersection(*paths)
+        )
 
     def timers(self, state: State) -> Iterator[Timer]:
         """A timer runs from a gang's first placeholder."""

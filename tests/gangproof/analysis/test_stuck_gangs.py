@@ -11,10 +11,11 @@ import pytest
 from small_clusters import snapshot
 
 from gangproof.analysis.diagnosis import Outlook, diagnose
-from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.inquiry import Attempt
+from gangproof.analysis.regions import before_timeouts
+from gangproof.analysis.search import Search
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
-from gangproof.analysis.verification.runs import Runs
 from gangproof.systems import default_policy
 from reference.cluster import (
     Application,
@@ -30,6 +31,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.status import Lifetime
+from reference.dynamics import Transitions
 from reference.manifests import load
 
 CPU, POD = Resources(vcore=1000), Resources(vcore=1000, pods=1)
@@ -99,13 +101,12 @@ def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
     for seed in range(300):
         cluster = snapshot(system, Random(seed).choice, operators=seed % 2 == 1)
         analysis, budget = Analysis(cluster, default_policy(cluster)), Budget(1000, 10**6)
-        runs, present = Runs(analysis.model, budget), analysis.present(budget)
-        if analysis.gap(budget) and analysis.rules.evicts():
-            continue
-        *_, final = runs.play(present)
-        names = [n for n in present.gangs if not present.has_started(n) and Impasse(runs, present).blocks(n, final)]
-        for state in runs.explore([present], present.members, with_pod_orders=True) if names else ():
-            assert not any(map(state.has_started, names)), seed
+        analysis.starts.ask(analysis.waiting())
+        for attempt in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS):
+            analysis.starts.attempt(attempt, budget, lambda: False)
+        names = analysis.starts.blocked
+        for node in Search(Transitions(analysis.model)).explore(before_timeouts) if names else ():
+            assert not (node.state.is_idle and any(map(node.state.has_started, names))), seed
         blocked += len(names)
     assert blocked
 

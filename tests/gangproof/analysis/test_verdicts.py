@@ -12,6 +12,7 @@ from gangproof.analysis.diagnosis import prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from reference.cluster import (
     Application,
     Cluster,
@@ -167,8 +168,12 @@ def test_no_gang_is_cleared_that_an_evicted_service_may_crowd_out(is_outside, by
     found = with_pods(in_pools(found, "xyyz" + "y" * bystanders), nodes, "g0")
     found = outside_queues(found, "g0") if is_outside else found
     assert verdicts(found)[3] == verdict
-    outlooks = {each.gang: each.outlook.value for each in prospects(found, "kubernetes").pending}
-    assert outlooks == {"g5": "unknown", "g6": "wait"}
+    outlooks = {each.gang: each for each in prospects(found, "kubernetes").pending}
+    assert outlooks.keys() == {"g5", "g6"}
+    assert outlooks["g5"].outlook.value == "unknown"
+    assert (
+        outlooks["g6"].likely if bystanders and outlooks["g6"].is_sampled else outlooks["g6"].outlook
+    ).value == "wait"
 
 
 def test_placeholders_deadlock_with_the_gang_that_they_have_evicted_in_part() -> None:
@@ -210,7 +215,7 @@ def test_a_job_of_single_pods_is_no_lasting_victim_on_nodes_that_have_room_for_a
     analysis = Analysis(
         replace(found, applications=tuple(waiting), running=pods, statuses=tuple(statuses)), "kubernetes"
     )
-    assert (analysis.eviction_gap is None) == is_proved
+    assert (not analysis.may_hold(Budget(30, 1000)) and not analysis.may_wait(Budget(30, 1000))) == is_proved
 
 
 @pytest.mark.parametrize(
@@ -219,12 +224,12 @@ def test_a_job_of_single_pods_is_no_lasting_victim_on_nodes_that_have_room_for_a
         (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(8)), "VVHV"),
         (cluster("yunikorn", [99], gang(5), gang(5, queue="b"), maximum=cpu(9)), "HHHH"),
         (cluster("yunikorn", [99], gang(1, 6), gang(1, 6, "b"), maximum=cpu(8)), "HHHH"),
-        (cluster("yunikorn", [4, 16], gang(3, pool="n0"), gang(3, pool="n0")), "VVHH"),
+        (cluster("yunikorn", [4, 16], gang(3, pool="n0"), gang(3, pool="n0")), "VVHV"),
         (cluster("yunikorn", [4], *[gang(3, style=GangStyle.HARD)] * 2), "VHHV"),
         (cluster("yunikorn", [3, 3], gang(3, 2)), "HVHV"),
-        (cluster("yunikorn", [7] * 30, *[gang(8)] * 30), "VVHH"),
+        (cluster("yunikorn", [7] * 30, *[gang(8)] * 30), "VVHV"),
         (cluster("yunikorn", [7] * 30 + [1], *[gang(8)] * 30), "HHHH"),
-        (cluster("yunikorn", [7] * 3, *[gang(8)] * 30, max_applications=3), "VVHH"),
+        (cluster("yunikorn", [7] * 3, *[gang(8)] * 30, max_applications=3), "VVHV"),
         (cluster("yunikorn", [7] * 3, *[gang(8)] * 30, max_applications=2), "HHHH"),
         (cluster("yunikorn", [4], gang(1), guaranteed=cpu(5)), "HHVH"),
         (cluster("volcano", [8] * 3, *[gang(8, queue=name) for name in "abc" * 10]), "HHHH"),

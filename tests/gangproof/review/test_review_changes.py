@@ -113,7 +113,7 @@ def test_a_lowered_limit_of_a_group_is_a_regression(tmp_path: Path) -> None:
     wide = review(edited(EXAMPLES / "user-limits", tmp_path, "queues.yaml", "vcore: 4", "vcore: 8"))
     lowered = changes(wide, tight)
     (lost, *properties), (setting,) = lowered.regressions, lowered.settings
-    assert [each.name for each in properties] == ["no_deadlock", "gangs_keep_minimum"]
+    assert [each.name for each in properties] == ["no_deadlock", "gangs_keep_minimum", "every_gang_can_start"]
     assert lost.name == "eve-train"
     assert "exceeds the limit of group interns" in lost.why
     assert setting.after == "user * (maxapplications 1); group interns (vcore 4)"

@@ -281,7 +281,7 @@ CASES = {
     "a DaemonSet in a queue stays": ([*YUNIKORN, AGENT, yunikorn_pod("g", members=4)], "HVHV", ["never"]),
     "gangs deadlock beside it": (
         [node(5), *YUNIKORN[1:], AGENT, *(yunikorn_pod(n, members=3) for n in "gh")],
-        "VVHH",
+        "VVHV",
         ["wait"],
     ),
     "a Deployment in a queue stays": (
@@ -391,7 +391,7 @@ def actions(names: str) -> list:
 @pytest.mark.parametrize(
     ("before", "after", "regressions"),
     [
-        (two_queues(4, 5), two_queues(4, 4), ["no_deadlock", "gangs_keep_minimum"]),
+        (two_queues(4, 5), two_queues(4, 4), ["no_deadlock", "gangs_keep_minimum", "every_gang_can_start"]),
         (two_queues(3, 4), two_queues(4, 4), []),
         (two_queues(2, 5), two_queues(3, 5), []),  # the gangs can deadlock only because they are no longer rejected
         (guarantee(1), guarantee(2), ["default/g"]),
@@ -460,7 +460,8 @@ def test_a_namespace_quota_annotation_is_raised(tmp_path: Path) -> None:
     found = find_fixes(
         written(tmp_path / "cluster.json", [node(4), conf, space, yunikorn_pod("g", members=3)]), quick=True
     )
-    assert [each["value"] for each in found.problems[0].fixes[0].patches[0].operations] == ['{"cpu": "3"}']
+    (patch,) = [each for each in found.problems[0].fixes[0].patches if each.target[0].lower().startswith("namespace")]
+    assert [each["value"] for each in patch.operations] == ['{"cpu": "3"}']
 
 
 def test_a_new_node_runs_the_daemons_too(tmp_path: Path) -> None:
@@ -540,5 +541,5 @@ def test_counting_clears_ray_jobs_that_only_wait_to_be_enqueued(tmp_path):
     jobs[0]["spec"]["queue"] = "default"
     objects = [node(20), queue("default", capability={"cpu": "4"}), *jobs]
     analysis = Analysis(load(written(tmp_path / "cluster.json", objects)).cluster, "volcano")
-    assert analysis.suspects(Budget(30, 1000)).gangs == ()
+    assert not analysis.may_wait(Budget(30, 1000))
     assert analysis.model.workloads["default/r"].late

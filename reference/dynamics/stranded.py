@@ -2,46 +2,39 @@
 
 from __future__ import annotations
 
-import contextlib
-import math
+import itertools
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.runs import Runs
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
-from reference.dynamics import Gang, Model
+from reference.dynamics.model import Model
 from reference.dynamics.pods import refreshed
+from reference.dynamics.state import Gang, State
+from reference.dynamics.variants import after_bound_pods, services, without
 
 _MAX_CYCLES: Final = 64
 """Services that evict each other could take more. There is no time limit, so that load changes no answer."""
 
 
-def after_bound_pods(model: Model, gang: Gang) -> Gang:
-    """Return a gang whose bound pods have succeeded."""
-    status = replace(gang.status, succeeded=gang.status.succeeded + len(gang.pods))
-    return refreshed(replace(gang, status=status, pods=()), model.labels)
-
-
 def mark_stranded(model: Model) -> None:
-    """Make the lifetime of such work uncertain, unless a run beside the services places its next pods."""
+    """Make the lifetime of such work uncertain, unless the scheduler places its next pods beside the services."""
     first, left = model.snapshot, list(_next_pods(model))
-    if not left:
-        return
-    runs = Runs(model, Budget(math.inf, _MAX_CYCLES + 2 * len(left)))
-    batch = [name for name in first.members if model.workloads[name].lifetime is not Lifetime.SERVICE]
-    with contextlib.suppress(Exhausted):
-        services = runs.settle(first.without_workloads(batch).changed())
-        while left:  # pods that find room together also find it one by one
-            after = runs.settle(services.with_gangs(left).changed()).gangs
-            unplaced = [gang for gang in left if gang.name not in after or after[gang.name].waiting]
-            if len(unplaced) == len(left):
-                break
-            left = unplaced
+    idle = _settled(model, without(first, first.members.keys() - services(model, first))) if left else first
+    while left and idle.is_idle:  # pods that find room together also find it one by one
+        after = _settled(model, idle.with_gangs(left).changed()).gangs
+        unplaced = [gang for gang in left if gang.name not in after or after[gang.name].waiting]
+        if len(unplaced) == len(left):
+            break
+        left = unplaced
     for gang in left:
         model.workloads[gang.workload] = replace(model.workloads[gang.workload], lifetime=Lifetime.UNCERTAIN)
+
+
+def _settled(model: Model, state: State) -> State:
+    *_, last = itertools.islice(model.cycles(state), _MAX_CYCLES)
+    return last
 
 
 def _next_pods(model: Model) -> Iterator[Gang]:

@@ -1,4 +1,4 @@
-"""Orders of requests that often leave gangs stuck."""
+"""The released orders of requests that often leave gangs stuck."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from collections.abc import Iterator, Mapping, Sequence
 from fractions import Fraction
 from typing import Final
 
+from gangproof._aliases.retired.allocations import Allocations, Move
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.results import Event
-from gangproof.systems.yunikorn.placeholders.allocations import Allocations, Move
 
 SHUFFLES: Final = 8
 Requests = list[tuple[str, int]]

@@ -1,0 +1,181 @@
+"""Describes the bad states that the searches have found. It changes no verdict."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Final
+
+from gangproof.analysis.regions import Found
+from gangproof.analysis.timeouts import past_timeouts
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.inventory import listed, prefixed, violation
+from gangproof.analysis.verification.results import Violation
+from gangproof.analysis.verification.runs import Runs, cause_of
+from reference.cluster import GangState, Reason, ReasonCode
+from reference.dynamics import Event, Gang, Model, State, variants
+from reference.dynamics.model import DEADLINE
+from reference.dynamics.workloads import SPARK
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.analysis import Analysis
+
+_FOREVER: Final = "can wait forever, even after all other work has finished"
+
+
+def starvations(analysis: Analysis, bad: Mapping[str, Found], budget: Budget) -> Iterator[Violation]:
+    """Yield the fewest of these ends that together show each gang waiting."""
+    ends = dict.fromkeys(bad.values())
+    stuck = [(end.state, [name for name in bad if not end.state.has_started(name)]) for end in ends]
+    covered: set[str] = set()
+    for state, own in sorted(stuck, key=lambda each: -len(each[1])):
+        if not covered.issuperset(own):
+            covered.update(own)
+            yield _starvation(analysis, state, own, budget)
+
+
+def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> Violation:
+    reasons = {name: holding(state, name) for name in names}
+    workloads = list(dict.fromkeys(state.gangs[name].workload for name in names if name in state.gangs))
+    text, already = f"{listed(names)} {_FOREVER}", False
+    if state.looping:
+        text = f"{listed(sorted(state.looping))} can be evicted and placed again without end"
+    elif all(reasons[name].code is ReasonCode.REJECTED and name not in state.gangs for name in names):
+        text, already = f"the scheduler rejects {listed(names)}", True
+    elif not workloads:
+        text = f"{listed(names)} can fail before {'they start' if names[1:] else 'it starts'}"
+    elif staged := _staged(analysis.model, state, workloads):
+        text, already = staged, _is_in_snapshot(analysis, state, workloads, budget)
+    elif analysis.model.timers(state):
+        text = _with_timeouts(analysis, state, names, budget)
+        already = all(map(state.pods_of, workloads)) and _is_in_snapshot(analysis, state, workloads, budget)
+    return violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+
+
+def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> str:
+    """Say which of these gangs a timeout lets start, which it fails, and which wait all the same."""
+    timers = sorted(analysis.model.timers(state), key=lambda each: (each.remaining, each.gang))
+    runs, freed = Runs(analysis.model, budget.share(analysis.effort)), set[str]()
+    failing, candidates = {each.gang for each in timers if each.name == DEADLINE}, set(names)
+    try:
+        candidates = {name for name in names if analysis.alone(name, runs.budget).has_started(name)}
+        for first in timers:
+            for later in past_timeouts(runs, state, first.gang) if freed != candidates else ():
+                freed.update(filter(later.has_started, candidates))
+                failing.update(candidates & later.failed.keys())
+    except Exhausted:
+        freed = candidates
+    fates = (
+        (freed, f"may not start until a {timers[0].name} passes"),
+        (set(names) - freed - failing, _FOREVER),
+        (failing - freed, "can time out before starting"),
+    )
+    return "; ".join(f"{listed(own)} {fate}" for some, fate in fates if (own := [n for n in names if n in some]))
+
+
+def reserved_node(analysis: Analysis, state: State, pair: Sequence[str]) -> Violation:
+    """Describe a gang that holds a part while another reserves its node."""
+    text = f"{pair[0]} can hold a part while {pair[1]} reserves the node that it needs"
+    return violation(analysis.cluster, text, {name: holding(state, name) for name in pair}, state.steps)
+
+
+def broken(analysis: Analysis, state: State) -> Violation:
+    """Describe the gangs that the last cycle has left below their minimum."""
+    text = f"{listed(state.broken)} can be left running below the minimum"
+    return violation(analysis.cluster, text, state.broken, state.steps)
+
+
+def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
+    """Describe a Soft gang that runs after its timeout."""
+    before = found
+    while before.parent and gang.name in before.state.timed_out:
+        before = before.parent[0]
+    cause, outcome = holding(before.state, gang.name), f"runs {len(gang.pods)} of {gang.status.minimum} pods"
+    outcome = "starts pod by pod, without a reservation" if gang.has_minimum else outcome
+    details = {**cause.details, "cause": cause.code.value}
+    reason = Reason(
+        f"{outcome} after its Soft timeout. Until then it {cause}", ReasonCode.PLACEHOLDER_TIMEOUT, **details
+    )
+    text = f"{gang.name} can time out and run without its minimum (Soft)"
+    return violation(analysis.cluster, text, {gang.name: reason}, found.state.steps)
+
+
+def already_below(analysis: Analysis) -> Violation | None:
+    """Describe the gangs that are below their minimum in the snapshot.
+
+    A gang that the scheduler is about to complete was only caught in the middle of binding.
+    """
+    short = {
+        name: gang
+        for name, gang in analysis.model.snapshot.gangs.items()
+        if gang.definition.is_gang
+        and (gang.lacks_pods or gang.status.state is GangState.SHORT_OF_PODS)
+        and gang.runs_pods
+        and not gang.has_minimum
+        and not analysis.model.initial.gangs[name].awaits_stage
+    }
+    reasons = {}
+    for name, gang in short.items():
+        cause = analysis.cluster.on_hold().get(name) or Reason("its other pods do not exist", ReasonCode.SHORT_OF_PODS)
+        if gang.left or gang.uncreated:
+            present = analysis.present()
+            if name in present.gangs and (present.gangs[name].was_admitted or not present.gangs[name].lacks_pods):
+                continue
+            cause = cause_of(present, name)
+        reasons[name] = prefixed(f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs", cause)
+    text = f"{listed(reasons, 'is', 'are')} running below the minimum"
+    return violation(analysis.cluster, text, reasons, in_snapshot=True) if reasons else None
+
+
+def holding(state: State, name: str) -> Reason:
+    """Return why a gang lacks pods in an idle state, and how many it holds."""
+    gang, cause = state.gangs.get(name), cause_of(state, name)
+    if gang is None or not gang.pods or gang.has_minimum:
+        return cause
+    noun = "placeholders" if all(pod.is_placeholder for pod in gang.pods) else "pods"
+    return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} {noun}", cause)
+
+
+def deadlock(analysis: Analysis, state: State, workloads: Sequence[str], budget: Budget) -> Violation:
+    """Describe the deadlock of these workloads."""
+    gangs = (gang for name in workloads for gang in state.members[name][0] if gang.lacks_pods)
+    reasons = {gang.name: holding(state, gang.name) for gang in gangs}
+    already = _is_in_snapshot(analysis, state, workloads, budget)
+    text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
+    text = _staged(analysis.model, state, workloads) or text
+    return violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+
+
+def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str], budget: Budget) -> bool:
+    first = analysis.model.snapshot
+    gangs = {gang.name for name in workloads for gang in state.members[name][0]}
+    is_changed = any(
+        step.event in (Event.BIND, Event.CREATE, Event.ARRIVE) and gangs & {*step.gangs} for step in state.steps
+    )
+    if is_changed or any(first.pods_of(name) != state.pods_of(name) for name in workloads):
+        return False
+    if grown := {name for name in state.members if len(state.pods_of(name)) > len(first.pods_of(name))}:
+        try:
+            without = Runs(analysis.model, budget).settle(variants.without(state, grown))
+        except Exhausted:
+            return False  # the violation stands without this claim
+        if any(len(without.pods_of(name)) > len(state.pods_of(name)) for name in workloads):
+            return False  # they are stuck only because others got the room first
+    victims = {each.victim for each in analysis.present().evictions} if state.failed else set()
+    return not any(pod.name in victims for name in workloads for pod in first.pods_of(name))
+
+
+def _staged(model: Model, state: State, names: Sequence[str]) -> str:
+    """Describe workloads that each lack only their essential pod. Empty if any is in another situation."""
+    workloads = [model.workloads[name] for name in names if state.pods_of(name)]
+    if any(pod.is_placeholder for name in names for pod in state.pods_of(name)):
+        return ""
+    if not workloads or not all(
+        each.kind and not any(map(each.is_essential, state.pods_of(each.name))) for each in workloads
+    ):
+        return ""
+    if any(each.kind != SPARK and not all(g.has_minimum for g in state.members[each.name][0]) for each in workloads):
+        return ""
+    kinds = " and ".join(kind + "s" * (len(workloads) > 1) for kind in dict.fromkeys(each.kind for each in workloads))
+    late = " or ".join(dict.fromkeys(each.essential_pod for each in workloads))
+    subject = listed([each.name for each in workloads], "leaves", "leave")
+    return f"the {kinds} {subject} no room for any {late}, and cannot finish without one"

@@ -1,0 +1,57 @@
+"""Tells whether a state at rest is a deadlock."""
+
+from __future__ import annotations
+
+from gangproof.analysis.verification.inventory import needs_peers
+from gangproof.analysis.verification.runs import Runs, cause_of
+from reference.cluster import GangStyle, ReasonCode
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model, State, variants
+
+
+def holders(model: Model, state: State) -> list[str]:
+    """Return the workloads that have a part of the pods that they need. A pod that exists holds its ResourceQuota."""
+    found = []
+    for name, (gangs, _) in state.members.items():
+        workload = model.workloads[name]
+        if name in state.running or not workload.is_interdependent:
+            continue
+        if workload.lifetime is Lifetime.SERVICE and not any(needs_peers(gang.status) for gang in gangs):
+            continue
+        is_cut = any(g.waiting and g.uncreated and model.admission.quotas_of(g.name) for g in gangs)
+        if is_cut or state.pods_of(name):
+            found.append(name)
+    return found
+
+
+def deadlocked(runs: Runs, state: State) -> list[str]:
+    """Return the holders of a state at rest, if there are several and one would get further without the others."""
+
+    def pods(state: State, name: str) -> tuple[int, int]:
+        gangs = state.members.get(name, ((), ()))[0]
+        uncreated = sum(sum(gang.uncreated.values()) for gang in gangs)
+        if runs.model.workloads[name].has_stages:  # a later stage may have fewer pods
+            return -uncreated - sum(sum(gang.waiting.values()) for gang in gangs), -uncreated
+        return len(state.pods_of(name)), -uncreated
+
+    names = holders(runs.model, state)
+    reserving = {name for name in names if any(pod.is_placeholder for pod in state.pods_of(name))}  # also services
+    alone = ((name, runs.alone(variants.without(state, reserving - {name}), name)) for name in names)
+    return sorted(names) if names[1:] and any(pods(each, name) > pods(state, name) for name, each in alone) else []
+
+
+def behind_reservation(state: State) -> tuple[str, ...]:
+    """Return a gang that holds a part while another reserves the node that it needs, and that other gang."""
+    for name, gang in state.gangs.items():
+        if gang.pods and not gang.has_started and (cause := cause_of(state, name)).code is ReasonCode.NODE_RESERVED:
+            rivals = (n for n, g in state.gangs.items() if g.left and g.left.counts_as == cause.details.get("holder"))
+            if other := next((each for each in rivals if each != name), ""):
+                return name, other
+    return ()
+
+
+def soft_holders(state: State) -> list[str]:
+    """Return the Soft gangs that have some of their placeholders, the one with the shortest timeout first."""
+    gangs = [g for g in state.gangs.values() if g.left and any(pod.is_placeholder for pod in g.pods)]
+    gangs.sort(key=lambda gang: (gang.definition.placeholder_timeout_seconds, gang.name))
+    return [gang.name for gang in gangs if gang.definition.style is GangStyle.SOFT]

@@ -1,0 +1,138 @@
+"""Puts a question to the searches: likely runs first, then the solver, then every run."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Generator, Iterable, Sequence
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from gangproof.analysis import suggestions
+from gangproof.analysis.regions import TOO_LARGE, Found, Region
+from gangproof.analysis.strategies import Phase
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from reference.dynamics import Action, State
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.analysis import Analysis
+
+_BRIEF_STEPS: Final = 300
+"""A search that takes no more is quicker than loading the solver."""
+
+
+class Attempt(enum.Enum):
+    """The stages of an inquiry, in order."""
+
+    FIRST_RUN = enum.auto()
+    LIKELY_RUNS = enum.auto()
+    BRIEF_SEARCH = enum.auto()
+    SOLVER = enum.auto()
+    """A proof, or else runs towards the states that it could not rule out."""
+    RANDOM_RUNS = enum.auto()
+    SEARCH = enum.auto()
+
+
+class Inquiry(ABC):
+    """A question about the states of some regions. Its findings last across calls."""
+
+    def __init__(self, analysis: Analysis, regions: Sequence[Region]) -> None:
+        self.analysis, self.regions = analysis, regions
+        self._tried: dict[tuple[Region, Attempt], set[str]] = {}
+
+    @abstractmethod
+    def open_gangs(self, region: Region) -> list[str]:
+        """Return the gangs for which more states of the region can change the answer."""
+
+    @abstractmethod
+    def read(self, region: Region, found: Found, budget: Budget) -> None:
+        """Examine one state."""
+
+    @abstractmethod
+    def is_relevant(self, region: Region, state: State, action: Action) -> bool:
+        """Return whether a run can still matter to the open gangs after this action."""
+
+    @abstractmethod
+    def completed(self, region: Region) -> None:
+        """Note that every relevant state of the region has been read."""
+
+    def prove(self, budget: Budget, *, with_solver: bool) -> None:  # noqa: B027  # not every question has a proof
+        """Close what a proof can."""
+
+    def strategies(self, region: Region, attempt: Attempt) -> Iterable[Phase]:
+        """Return the runs to try."""
+        gangs = self.open_gangs(region)
+        if attempt is Attempt.FIRST_RUN:
+            return [suggestions.first_run(gangs)]
+        if attempt is Attempt.LIKELY_RUNS:
+            return suggestions.likely_runs(self.analysis, region, gangs)
+        if attempt is Attempt.SOLVER:
+            return suggestions.guided_runs(self.analysis, region)
+        return suggestions.random_runs(self.analysis, region, gangs)
+
+    def attempt(self, attempt: Attempt, budget: Budget, is_answered: Callable[[], bool]) -> None:
+        """Make one attempt in each open region. Raises Exhausted at the limits of ``budget``."""
+        if attempt in (Attempt.LIKELY_RUNS, Attempt.SOLVER) and any(map(self.open_gangs, self.regions)):
+            self.prove(budget, with_solver=attempt is Attempt.SOLVER)
+        for region in self.regions:
+            gangs, tried = self.open_gangs(region), self._tried.setdefault((region, attempt), set())
+            if not tried.issuperset(gangs):
+                share = _share(region, attempt, budget)
+                if self._read_all(region, attempt, share, budget, is_answered):
+                    tried.update(gangs)
+                region.spent[attempt] += share.spent
+
+    def _read_all(
+        self, region: Region, attempt: Attempt, share: Budget, budget: Budget, is_answered: Callable[[], bool]
+    ) -> bool:
+        """Return False if the attempt was given up because the caller has its answer."""
+        is_search = attempt in (Attempt.BRIEF_SEARCH, Attempt.SEARCH)
+        try:
+            with contextlib.closing(self._states(region, attempt, share)) as states:
+                for found in states:
+                    self.read(region, found, budget)
+                    if not self.open_gangs(region) or (is_search and is_answered()):
+                        return False
+        except Exhausted:
+            if not share.is_share_spent:
+                raise
+        else:
+            if is_search and region.has_all_runs:
+                self.completed(region)
+        return True
+
+    def _states(self, region: Region, attempt: Attempt, budget: Budget) -> Generator[Found, None, None]:
+        is_relevant = partial(self.is_relevant, region)
+        if attempt in (Attempt.BRIEF_SEARCH, Attempt.SEARCH):
+            yield from region.explore(self, is_relevant, budget)
+            return
+        for strategy in self.strategies(region, attempt):
+            yield from region.follow(self, strategy, is_relevant, budget)
+
+
+def _share(region: Region, attempt: Attempt, budget: Budget) -> Budget:
+    """All questions together get one effort for the attempts that are not aimed at any of them."""
+    is_exhaustible, effort = region.is_small and region.has_all_runs, region.effort
+    if is_exhaustible and attempt in (Attempt.FIRST_RUN, Attempt.SEARCH):
+        return budget
+    steps = {
+        Attempt.FIRST_RUN: max(8 * effort, region.min_steps),
+        Attempt.BRIEF_SEARCH: min(_BRIEF_STEPS, effort) * is_exhaustible,
+        Attempt.RANDOM_RUNS: (1 if region.transitions.any_arrival else 4) * effort - region.spent[attempt],
+        Attempt.SEARCH: effort * (region.is_small or not region.transitions.any_arrival) - region.spent[attempt],
+    }
+    return budget.share(steps.get(attempt, max(effort, region.min_steps // 2)))
+
+
+def investigate(inquiries: Collection[Inquiry], budget: Budget, is_answered: Callable[[], bool] = lambda: False) -> str:
+    """Make the attempts until the caller has its answer. Return why gangs that are still open have none."""
+    try:
+        for attempt in Attempt:
+            for inquiry in inquiries:
+                if is_answered() and attempt not in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS):
+                    return ""
+                inquiry.attempt(attempt, budget, is_answered)
+    except Exhausted as error:
+        return str(error)
+    return TOO_LARGE

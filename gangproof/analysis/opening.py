@@ -1,0 +1,59 @@
+"""What the scheduler and the controllers can do before any work ends."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING, Final
+
+from gangproof.analysis.reductions import Immediate, is_small
+from gangproof.analysis.regions import Region
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.parts import Part
+from reference.dynamics import Model, State, Transitions
+
+if TYPE_CHECKING:
+    from gangproof.analysis.verification.analysis import Analysis
+
+_MIN_STEPS: Final = 12
+
+
+class Opening:
+    """The states in which the scheduler can first become idle. There is one, unless the snapshot leaves a race open."""
+
+    def __init__(self, analysis: Analysis) -> None:
+        model, self._analysis = analysis.model, analysis
+        self._view, part = Immediate(Transitions(model)), Part(set(model.initial.gangs), set(model.initial.members))
+        self._region = Region(self._view, part, is_small=is_small(model, model.initial, part.workloads))
+        self.ends: list[State] = []
+        self._is_complete: bool | None = None
+
+    def is_complete(self, budget: Budget) -> bool:
+        """Search as far as the size allows, and return whether ``ends`` has all. Raises Exhausted."""
+        if self._is_complete is None and self._analysis.present().is_idle:
+            share = budget.share(max(2 * self._region.effort, _MIN_STEPS))
+            try:
+                for found in self._region.explore(self, lambda state, action: True, share):
+                    if found.state.is_idle and not self._view.actions(found.state):
+                        self.ends.append(found.state)
+                self._is_complete = True
+            except Exhausted:
+                if not share.is_share_spent:
+                    raise
+                self._is_complete = False
+        return bool(self._is_complete)
+
+    def overtaken(self, names: Collection[str]) -> dict[str, State]:
+        """Return those of the gangs that have not started in one of ``ends``, each with that state."""
+        return {
+            n: state for state in reversed(self.ends) for n in names if not starts_in(self._analysis.model, state, n)
+        }
+
+
+def starts_in(model: Model, state: State, name: str) -> bool:
+    """Return whether a gang of the snapshot has got the pods that it needs for now."""
+    gang = state.gangs.get(name)
+    if gang is None:  # it has failed, perhaps only after its start
+        return state.has_started(name) and not model.snapshot.gangs[name].has_started
+    workload = model.workloads[gang.workload]
+    is_running = gang.has_started or gang.awaits_stage or model.controllers.has(state, workload, workload.needs)
+    return is_running and name not in state.looping

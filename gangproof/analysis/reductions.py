@@ -1,0 +1,106 @@
+"""Smaller models with the same answers: without independent work, and with one action for equal workloads."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Hashable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Model, State, Transitions
+
+MAX_EXPLORED_GANGS: Final = 12
+"""Above this many workloads that differ, a complete search would only use up the time limit."""
+_MAX_EQUAL_WORKLOADS: Final = 48
+_OF_WORKLOADS: Final = (Event.ARRIVE, Event.OBSERVE, Event.FINISH, Event.POD_END)
+
+
+class Reduced:
+    """The runs without the work in ``dropped``, in which the work in ``background`` arrives and finishes together.
+
+    With a background, some runs are missing.
+    """
+
+    def __init__(self, full: Transitions, dropped: Collection[str] = (), background: Collection[str] = ()) -> None:
+        self.full, self._dropped, self.background = full, dropped, background
+
+    def initial_states(self) -> Iterator[State]:
+        """Yield the first states."""
+        states = self.full.initial_states()
+        return (state.without_workloads(self._dropped) for state in states) if self._dropped else states
+
+    def actions(self, state: State) -> list[Action]:
+        """Return one action for equal workloads, and one for all those in the background."""
+        found: dict[Hashable, Action] = {}
+        shape = _shapes(self.full.model, state)
+        for each in self.full.actions(state):
+            if each.event not in _OF_WORKLOADS or len(each.subjects) != 1 or each.event is Event.OBSERVE:
+                found[each] = each
+            elif each.subjects[0] not in self.background:
+                found.setdefault((each.event, each.is_certain, each.pod, shape(each.subjects[0])), each)
+            elif each.event is not Event.POD_END:
+                earlier = found.get(key := (each.event, each.is_certain))
+                found[key] = replace(each, subjects=(*earlier.subjects, *each.subjects)) if earlier else each
+        return list(dict.fromkeys(found.values()))
+
+    def successors(self, state: State, action: Action) -> Iterator[State]:
+        """Yield the states that an action can lead to."""
+        return self.full.successors(state, action)
+
+    def key(self, state: State) -> Hashable:
+        """Return a value that is equal for states with the same future."""
+        return self.full.key(state)
+
+
+class Immediate(Reduced):
+    """The runs in which no work ends and no timeout passes."""
+
+    def actions(self, state: State) -> list[Action]:
+        """Return the actions of the scheduler and the controllers."""
+        return self.full.actions(state if state.is_settling else replace(state, is_settling=True))
+
+
+def acting(model: Model, state: State, names: Collection[str]) -> list[str]:
+    """Return those of the workloads that can arrive, finish or get pods."""
+
+    def can_act(name: str) -> bool:
+        is_service = model.workloads[name].lifetime is Lifetime.SERVICE
+        return not is_service or any(gang.lacks_pods for gang in state.members[name][0])
+
+    return [name for name in names if name in state.absent or (name in state.members and can_act(name))]
+
+
+def is_small(model: Model, state: State, names: Collection[str]) -> bool:
+    """Return whether every order of these workloads' events can be tried."""
+    own = acting(model, state, names)
+    size = len(own) + 2 * max(sum(name in state.absent for name in own) - 4, 0)  # they arrive in every order
+    if size <= MAX_EXPLORED_GANGS or len(own) > _MAX_EQUAL_WORKLOADS:
+        return size <= MAX_EXPLORED_GANGS
+    return len(set(map(_shapes(model, state), own))) <= MAX_EXPLORED_GANGS // 2
+
+
+def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:
+    """Return a function whose value is equal for workloads that differ only in name and age."""
+    gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
+    has_rules = any(each.neighbours.has_required_rules for gang in gangs for each in gang.definition.task_groups)
+    if has_rules or state.base.resource_quotas or state.base.settings.kueue:
+        return lambda name: name if has_rules or state.members.get(name, [True])[0] else _shape(model, state, name)
+    return lambda name: _shape(model, state, name)
+
+
+def _shape(model: Model, state: State, name: str) -> Hashable:
+    gangs, pods, workload = state.absent.get(name) or state.members[name][0], state.pods_of(name), model.workloads[name]
+    is_waiting = name not in state.absent and any(gang.lacks_pods for gang in gangs)
+    if len(pods) > 1 or is_waiting or (pods and state.base.resource_quotas):
+        return name  # their age decides which of them loses pods, or gets more
+    apps = [(gang.definition, gang.status) for gang in gangs]
+    return (
+        (workload.lifetime, workload.needs, workload.may_need, workload.kind, workload.job),
+        tuple(
+            (p.node, p.queue, p.resources, p.priority, p.user, p.preemptable, p.controller, p.neighbours.host_ports)
+            for p in pods
+        ),
+        tuple((a.queue, a.user, a.priority, a.can_preempt, a.min_resources, a.style, a.topology) for a, _ in apps),
+        tuple((a.is_gang, a.namespace, a.composites, s.minimum, s.controller) for a, s in apps),
+        tuple((g.min_resource, g.constraints, g.min_member, g.max_pods) for a, _ in apps for g in a.task_groups),
+    )

@@ -1,0 +1,118 @@
+"""One search for each independent part of a cluster, with the effort that its size allows."""
+
+from __future__ import annotations
+
+import contextlib
+from collections import Counter
+from collections.abc import Callable, Collection, Generator, Hashable, Iterator, Sequence
+from typing import Final
+
+from gangproof.analysis.reductions import Reduced, acting, is_small
+from gangproof.analysis.search import Node, Search
+from gangproof.analysis.strategies import Phase
+from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.parts import Part
+from reference.cluster import Cluster
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, State, Transitions
+
+TOO_LARGE: Final = "there are too many gangs to try every order"
+_WORK: Final = 20_000
+"""The pods and nodes, summed over all cycles, that one attempt may cost if the search cannot be completed."""
+_MIN_STEPS: Final = 40
+Relevance = Callable[[State, Action], bool]
+Found = Node[State, Action]
+
+
+class Region:
+    """The search of one part. Each ``reader`` is shown every state once, whichever question has found it."""
+
+    def __init__(self, model: Reduced, part: Part, *, is_small: bool) -> None:
+        self.search, self.gangs, self.workloads = Search(model), part.gangs, part.workloads
+        self.transitions, self.is_small = model.full, is_small
+        self.has_all_runs = len(model.background) < 2
+        self.effort = effort(model.full.model.cluster, next(model.initial_states()))
+        self.min_steps = _MIN_STEPS
+        """What the first run gets, however large the cluster is."""
+        self.spent: Counter[Hashable] = Counter()
+        """The effort that each kind of attempt has used."""
+        self._runs: set[tuple[int, ...]] = set()
+        self._read: dict[Hashable, int] = {}
+
+    @property
+    def orders(self) -> int:
+        """How many different runs the strategies have followed."""
+        return len(self._runs)
+
+    def follow(self, reader: Hashable, strategy: Phase, is_relevant: Relevance, budget: Budget) -> Iterator[Found]:
+        """Yield the unread states, and then those of one run. Raises Exhausted."""
+        run: list[int] = []
+
+        def choose(state: State, actions: Sequence[Action]) -> Action | None:
+            run.append(id(state))
+            action = strategy(state, actions)
+            return action if action and is_relevant(state, action) else None
+
+        yield from self._reading(reader, self.search.follow(choose), budget)
+        self._runs.add(tuple(run))
+
+    def explore(self, reader: Hashable, is_relevant: Relevance, budget: Budget) -> Iterator[Found]:
+        """Yield the unread states, and then the rest of the graph. Raises Exhausted."""
+        return self._reading(reader, self.search.explore(is_relevant), budget)
+
+    def _reading(self, reader: Hashable, nodes: Generator[Found, None, None], budget: Budget) -> Iterator[Found]:
+        def before_step() -> None:
+            budget.spend()
+            self.transitions.model.before_cycle = budget.spend
+
+        with contextlib.closing(nodes):
+            yield from self._unread(reader)
+            self.search.before_step = before_step
+            for _ in nodes:
+                yield from self._unread(reader)
+
+    def _unread(self, reader: Hashable) -> Iterator[Found]:
+        """A state counts as read only when the next one is asked for, in case the reader is interrupted."""
+        while (position := self._read.get(reader, 0)) < len(self.search.nodes):
+            yield self.search.nodes[position]
+            self._read[reader] = position + 1
+
+
+def effort(cluster: Cluster, state: State) -> int:
+    """Return how many steps and cycles one attempt may take."""
+    pods = len(state.pods) + len(cluster.foreign) // 4  # a cycle does little with pods outside the queues
+    return _WORK // (50 + pods + len(cluster.nodes) + 2 * len(cluster.applications))
+
+
+def regions_of(transitions: Transitions, parts: Sequence[Part]) -> list[Region]:
+    """Return the regions, smallest first. The large parts that the scheduler couples share one."""
+    model, first = transitions.model, next(transitions.initial_states())
+    everyone, found, coupled = {*first.members, *first.absent}, list[Region](), Part()
+    is_all_small = is_small(model, first, everyone)
+    for part in sorted(parts, key=lambda part: len(part.workloads)):
+        outside, small = set(acting(model, first, everyone - part.workloads)), is_small(model, first, part.workloads)
+        if not _is_affected(transitions, first, part, outside):
+            kept = {n for n in outside if model.workloads[n].lifetime is Lifetime.SERVICE and first.pods_of(n)}
+            found.append(Region(Reduced(transitions, outside - kept), part, is_small=small))
+        elif small and not is_all_small:
+            found.append(Region(Reduced(transitions, (), outside), part, is_small=True))
+        else:
+            coupled.gangs |= part.gangs
+            coupled.workloads |= part.workloads
+    return [*found, Region(Reduced(transitions), coupled, is_small=is_all_small)] if coupled.gangs else found
+
+
+def _is_affected(transitions: Transitions, state: State, part: Part, outside: Collection[str]) -> bool:
+    """Return whether the scheduler lets work that shares no node and no quota with the part change what it gets."""
+    gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
+    own = [
+        gang for gang in gangs if gang.name in part.gangs or (transitions.may_evict and gang.workload in part.workloads)
+    ]
+    queues = {gang.definition.queue for gang in gangs if gang.workload in outside}
+    queues.update(pod.queue for name in outside for pod in state.pods_of(name))
+    return any(transitions.model.scheduler.is_affected_by(state, own, queue) for queue in queues)
+
+
+def before_timeouts(state: State, action: Action) -> bool:
+    """Return whether an action belongs to a run in which only harmless timeouts pass."""
+    return not state.timed_out and (action.is_certain or action.event is not Event.TIMEOUT)

@@ -1,0 +1,162 @@
+"""The complete transition relation of a cluster. A search needs nothing else, so a new race belongs here.
+
+Whatever a snapshot does not show is an initial state, an action or one of several successors. The controllers, the
+scheduler, the submitters, the running work and the timers each offer their own actions.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from reference.cluster import RunningPod
+from reference.dynamics.events import Action, Event
+from reference.dynamics.model import Model, in_steps, is_new
+from reference.dynamics.state import State
+
+
+@dataclass(frozen=True, slots=True)
+class Rest:
+    """What can still happen in a state in which the scheduler is idle and no work is sure to finish."""
+
+    optional: tuple[Action, ...]
+    """The endings that may or may not come."""
+    harmless: tuple[Action, ...]
+    """The timeouts that only free room."""
+    timeouts: tuple[Action, ...]
+
+
+class Transitions:
+    """The runs from ``start``, by default the snapshot. The work in ``staying`` never ends.
+
+    With ``any_arrival``, the workloads that hold nothing yet are submitted at any time and in any order.
+    An ARRIVE, FINISH or RETRY with several subjects, or a BIND of several pods, stands for a sequence of single ones.
+    """
+
+    def __init__(
+        self, model: Model, start: State | None = None, *, any_arrival: bool = False, staying: Collection[str] = ()
+    ) -> None:
+        self.model, self.any_arrival, self._start, self._staying = model, any_arrival, start, staying
+        self.may_evict = model.may_evict
+
+    def initial_states(self) -> Iterator[State]:
+        """Yield every first state that fits the snapshot, the likeliest first."""
+        model, scheduler = self.model, self.model.scheduler
+        if self._start is not None:
+            yield self._start
+            return
+        state = model.unsubmitted() if self.any_arrival else replace(model.initial, is_settling=True)
+        yield (state := replace(state, backing_off=model.controllers.refused(state)))
+        waiting = sorted(name for name, gang in state.gangs.items() if gang.left)
+        if not self.any_arrival:
+            new = [name for name in waiting if is_new(state, state.gangs[name].workload)]
+            if len(unseen := {state.gangs[name].workload for name in scheduler.unseen(state, new)}) > 1:
+                yield state.with_absent(unseen)
+        yield from scheduler.alternatives(state, waiting)
+        if self.any_arrival and state.absent and state.gangs:
+            yield model.initial  # a later arrival is the youngest, but a waiting gang may be older than a running one
+
+    def key(self, state: State) -> Hashable:
+        """Return a value that is equal for states with the same future."""
+        return state.key if self.may_evict else state.key_without_evictions, self.model.scheduler.key(state)
+
+    def actions(self, state: State) -> list[Action]:
+        """Return all that can happen next, the likeliest first."""
+        controllers = self.model.controllers
+        if competing := controllers.competing(state):
+            return [Action(Event.CREATE, (name,)) for name in competing]
+        found = _together(Event.RETRY, controllers.retrying(state))
+        if not state.is_idle:
+            found += self._scheduling(state)
+        if state.ending:
+            return [*found, *_pod_endings((), state.ending)]
+        found += self._submissions(state)
+        if state.is_settling:
+            return found
+        endings, rest = self._endings(state), self.rest(state)
+        found += _together(Event.FINISH, [each.subjects[0] for each in endings if each.is_certain])
+        found += rest.harmless if rest else ()
+        found += _together(Event.FINISH, [each.subjects[0] for each in endings if not each.is_certain], False)
+        for each in endings:
+            pods = state.pods_of(name := each.subjects[0])
+            if len(pods) > 1 and not controllers.stage(state, name):
+                found += _pod_endings(each.subjects, in_steps(pods), each.is_certain)
+        return [*found, *(rest.timeouts if rest else ())]
+
+    def successors(self, state: State, action: Action) -> Iterator[State]:
+        """Yield each state that an action can lead to. The first is ``Model.next_state``."""
+        model = self.model
+        if action.pods:
+            state = model.controllers.create(state)
+        yield self._noted(model.next_state(state, action))
+        if action == Action(Event.CYCLE):
+            yield from (self._noted(replace(each, is_settling=True)) for each in model.other_cycles(state))
+
+    def rest(self, state: State) -> Rest | None:
+        """Return None unless a run can stay in this state until a workload is submitted or a timeout passes."""
+        controllers = self.model.controllers
+        if not state.is_idle or state.is_settling or state.ending:
+            return None
+        endings = self._endings(state)
+        if any(each.is_certain for each in endings) or controllers.retrying(state) or controllers.competing(state):
+            return None
+        timers = sorted(self.model.timers(state), key=lambda timer: (timer.remaining, timer.gang))
+        return Rest(
+            tuple(endings),
+            tuple(Action(Event.TIMEOUT, (each.gang,)) for each in timers if each.is_harmless),
+            tuple(Action(Event.TIMEOUT, (each.gang,), is_certain=False) for each in timers if not each.is_harmless),
+        )
+
+    def _scheduling(self, state: State) -> Iterator[Action]:
+        model = self.model
+        yield Action(Event.CYCLE)
+        if not state.ending and model.controllers.is_between_stages(state):
+            yield Action(Event.CREATE)
+        yield from model.scheduler.actions(model, state)
+        if state.timed_out:  # the pods that a timeout deletes go one by one, so any gang may get their room
+            yield from (Action(Event.CYCLE, (name,)) for name, gang in state.gangs.items() if gang.left)
+
+    def _submissions(self, state: State) -> list[Action]:
+        if self.any_arrival or not state.absent:
+            return _together(Event.ARRIVE, list(state.absent))
+        oldest, *others = state.absent
+        gangs = {gang.name: gang for own in state.absent.values() for gang in own}
+        racing = {gangs[name].workload for name in self.model.scheduler.racing(state.with_gangs(gangs.values()), gangs)}
+        names = [oldest, *(name for name in others if {oldest, name} <= racing)]
+        return [Action(Event.OBSERVE, (name,)) for name in names]
+
+    def _endings(self, state: State) -> list[Action]:
+        return [each for each in self.model.endings(state) if each.subjects[0] not in self._staying]
+
+    def _noted(self, state: State) -> State:
+        """Once the scheduler is idle, work can end, and the controllers that were refused back off."""
+        controllers = self.model.controllers
+        if not state.is_idle or controllers.competing(state):
+            return state
+        is_settling = state.is_settling and bool(state.absent) and not self.any_arrival
+        refused = controllers.refused(state) if state.base.resource_quotas else state.backing_off
+        if (is_settling, refused) == (state.is_settling, state.backing_off):
+            return state
+        return replace(state, is_settling=is_settling, backing_off=refused)
+
+
+def _together(event: Event, names: Sequence[str], is_certain: bool = True) -> list[Action]:
+    """Return the event for all of them at once, which saves cycles in a large cluster, and then for each."""
+    groups = [tuple(names)] * (len(names) > 1) + [(name,) for name in names]
+    return [Action(event, each, is_certain=is_certain) for each in groups]
+
+
+def _pod_endings(
+    subjects: tuple[str, ...], steps: Sequence[Sequence[RunningPod]], is_certain: bool = True
+) -> list[Action]:
+    firsts = {tuple((pod.node, pod.resources) for pod in pods): pods[0].name for pods in reversed(steps)}
+    names = (pods[0].name for pods in steps if pods[0].name in firsts.values())
+    return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in names]
+
+
+def released_actions(model: Model, state: State) -> list[Action]:
+    """Return the actions in the form of ``Model.actions``: one subject each, and no choice of pod or node."""
+    offered = Transitions(model, any_arrival=True).actions(replace(state, is_settling=False))
+    plain = (replace(each, pod="") for each in offered if not (each.subjects[1:] or each.pods or each.node))
+    others = (Event.CYCLE, Event.TIMEOUT) if state.absent else (Event.CYCLE,)
+    return list(dict.fromkeys(each for each in plain if not (each.subjects and each.event in others)))

@@ -1,0 +1,134 @@
+"""The transition relation: its keys, its races, and that the runs of the answers are its own."""
+
+import dataclasses
+from dataclasses import replace
+from random import Random
+
+import pytest
+from small_clusters import bound_pod, evicting_snapshot, snapshot
+from test_verdicts import cluster, gang, with_pods
+
+from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
+from gangproof.analysis.verification import Question, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.systems import default_policy, scheduler_of
+from reference.cluster import GangState, GangStatus, Settings
+from reference.cluster.controller import Controller, PodLoss
+from reference.cluster.settings.volcano import STOCK_TIERS, VolcanoSettings
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Gang, Model, State, Transitions
+
+SYSTEMS = ["yunikorn", "volcano", "kubernetes"]
+
+
+@pytest.mark.parametrize("kind", [State, Gang])
+def test_a_new_field_is_part_of_the_key(kind):
+    state = Model(snapshot("volcano", Random(1).choice), scheduler_of("volcano")).initial
+    old = state if kind is State else next(iter(state.gangs.values()))
+    extended = dataclasses.make_dataclass("Extended", [("more", int, 0)], bases=(kind,), frozen=True)
+    new = extended(**{each.name: getattr(old, each.name) for each in dataclasses.fields(old)})
+    assert new.key == replace(new).key != replace(new, more=1).key
+
+
+def test_a_gang_that_fails_at_its_seventh_eviction_is_in_no_endless_loop():
+    found = snapshot("volcano", Random(429).choice)
+    limited = Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit", tolerated_losses=6)
+    statuses = tuple(replace(each, controller=limited) if each.name == "g0" else each for each in found.statuses)
+    before, after = (Analysis(each, "volcano").present() for each in (found, replace(found, statuses=statuses)))
+    assert before.looping == {"g0", "g1"}
+    assert (after.looping, set(after.failed), after.has_started("g1")) == (set(), {"g0"}, True)
+
+
+def singles(action):
+    """Return the offered actions that a combined one stands for."""
+    if action.event is Event.BIND and action.pods:
+        return [replace(action, pods=(each,)) for each in action.pods]
+    if action.event is Event.BIND:
+        return [replace(action, count=1)] * action.count
+    return [replace(action, subjects=(name,)) for name in action.subjects] if action.subjects[1:] else [action]
+
+
+def holdings(state):
+    return {name: sorted((pod.task_group, pod.node) for pod in each.pods) for name, each in state.gangs.items()}
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_every_run_of_the_searches_replays_with_offered_actions(system):
+    replayed = 0
+    for seed in range(12):
+        draw = evicting_snapshot if seed % 4 == 3 and system != "yunikorn" else snapshot
+        found = draw(system, Random(seed).choice, operators=seed % 3 == 2)
+        verify(found, analysis=(analysis := Analysis(found, default_policy(found))), max_states=150)
+        for region in (*analysis.starts.regions, *analysis.starts_in_any_order.regions):
+            runs = region.transitions
+            for node in [each for each in region.search.nodes if runs.rest(each.state)][:4]:
+                first, actions = node.path()
+                states = [first]
+                for action in (single for each in actions for single in singles(each)):
+                    offered = [state for state in states if action in runs.actions(state)]
+                    assert offered or action.event is Event.BIND, (seed, action)  # the gang may have all its pods
+                    after = (each for state in offered for each in runs.successors(state, action))
+                    states = list({runs.key(each): each for each in after}.values()) or states
+                assert holdings(node.state) in map(holdings, states), seed
+                replayed += 1
+    assert replayed > 10
+
+
+def test_the_released_actions_have_one_subject_and_lead_on():
+    model = Model(snapshot("kubernetes", Random(7).choice), scheduler_of("kubernetes"))
+    state, events = model.unsubmitted(), set()
+    while actions := model.actions(state):
+        assert all(len(each.subjects) <= 1 for each in actions)
+        events.add(actions[-1].event)
+        state = model.next_state(state, actions[-1])
+    assert {Event.ARRIVE, Event.CYCLE} <= events
+
+
+@pytest.mark.parametrize("priority", [0, 1000])
+def test_any_waiting_group_can_get_the_room_that_becomes_free(priority):
+    gangs = [gang(2, priority=priority), gang(2, priority=priority, can_preempt=False), gang(2)]
+    found = with_pods(cluster("kubernetes", [2], *gangs), {"g0": [0, 0]}, "g2")
+    outlooks = {each.gang: each for each in diagnose(found, "kubernetes")}
+    assert (outlooks["g1"].outlook, outlooks["g1"].depends_on_order) == (Outlook.UNKNOWN, True)
+    assert outlooks["g2"].outlook is Outlook.WAIT
+
+
+@pytest.mark.parametrize(("system", "outlook"), [("kubernetes", Outlook.UNKNOWN), ("volcano", Outlook.WAIT)])
+def test_the_last_pod_of_a_group_needs_others_that_still_run(system, outlook):
+    found = cluster(system, [3], gang(3))
+    (app,) = found.applications
+    labels = replace(app.task_groups[0].neighbours, labels=(("job-name", "g0"),))
+    whole = replace(app, task_groups=(group := replace(app.task_groups[0], size=4, neighbours=labels),))
+    left = replace(app, task_groups=(replace(group, min_member=1, size=None),))
+    status = GangStatus(whole, GangState.PARTLY_PLACED, 3, lifetime=Lifetime.BATCH)
+    pods = tuple(bound_pod(whole, group, i, "n0") for i in range(3))
+    found = replace(found, applications=(left,), running=pods, statuses=(status,))
+    assert [each.outlook for each in diagnose(found, system)] == [outlook]
+
+
+def test_volcano_may_evict_on_either_of_two_equal_nodes():
+    """One node has a single pod, and the other a pod of a gang."""
+    gangs = [gang(1, 2), gang(2, 2), gang(1, 2, priority=9)]
+    found = with_pods(cluster("volcano", [2, 2, 2], *gangs), {"g0": [0], "g1": [1, 2]})
+    volcano = VolcanoSettings(("enqueue", "allocate", "preempt"), (STOCK_TIERS[0], STOCK_TIERS[1][1:]))
+    found = replace(found, settings=Settings(volcano=volcano))
+    runs = Transitions(Model(found, scheduler_of("volcano")))
+    outcomes = runs.successors(next(runs.initial_states()), Action(Event.CYCLE))
+    victims = [each.evictions[0].victim[:2] for each in outcomes]
+    assert (victims[0], set(victims)) == ("g0", {"g0", "g1"})
+    assert verify(found, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize(("seed", "operators"), [(26, True), (50, True)])
+def test_a_gang_that_needs_a_timeout_in_some_order_of_arrival_cannot_always_start(seed, operators):
+    verified = verify(snapshot("yunikorn", Random(seed).choice, operators=operators))
+    assert verified[Question.DEADLOCK].verdict is verified[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("others", [0, 300])
+def test_a_deadlock_stays_stuck_beside_any_amount_of_other_work(others):
+    found = cluster("yunikorn", [4, others + 1], gang(3, pool="n0"), gang(3, pool="n0"), *[gang(1, queue="b")] * others)
+    found = with_pods(found, {"g0": [0, 0], "g1": [0, 0]} | {f"g{2 + i}": [1] for i in range(others)})
+    pods = (replace(pod, is_placeholder=pod.node == "n0") for pod in found.running)
+    pending = prospects(replace(found, running=tuple(pods)), "yunikorn-current").pending
+    assert [(each.outlook, each.is_sampled) for each in pending] == [(Outlook.STUCK, False)] * 2
