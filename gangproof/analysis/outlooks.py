@@ -98,8 +98,9 @@ class Outlooks:
             racing = self._racing(now)
             asked = [name for name in waiting if name not in now or name in racing]
             unproved = analysis.may_wait(budget) if asked else {}
-            if asked and (analysis.cluster.release or any(each.is_harmless for each in self._timers)):
-                self._describe([name for name in asked if name in unproved or self._timers])
+            if asked and any(each.is_harmless for each in self._timers):  # one run shows who waits for those
+                analysis.starts.ask(asked)
+                analysis.starts.attempt(Attempt.FIRST_RUN, budget, lambda: False)
             self._sure = {name for name in asked if name not in unproved}
             if todo := [name for name in asked if name in unproved]:
                 analysis.starts.ask(todo)
@@ -119,15 +120,6 @@ class Outlooks:
             staged.update(names)
         self._overtaken = analysis.opening.overtaken(names) if names else {}
         return staged | self._overtaken.keys()
-
-    def _describe(self, names: Sequence[str]) -> None:
-        """One run shows whether a gang waits for a harmless timeout, or needs evictions that its release may not do."""
-        starts = self._analysis.starts
-        starts.ask(names)
-        starts.attempt(Attempt.FIRST_RUN, self._budget, lambda: False)
-        for name in names if self._analysis.cluster.release else ():
-            if (good := starts.good.get(name)) and any(each.preemptor == name for each in good.evictions):
-                self._analysis.alone(name, self._budget)  # adds the caveats of the release
 
     def _placement(self, admitted: Collection[str]) -> Placement:
         cells: Counter[tuple[str, str, str]] = Counter()
