@@ -118,6 +118,14 @@ def _can_change(state: State) -> bool:
     return bool(state.absent) or any(gang.lacks_pods for gang in state.gangs.values())
 
 
+def _is_due(region: Region, state: State, action: Action) -> bool:
+    """A gang times out once, and only after all work has ended that may."""
+    if action.is_certain or action.event is not Event.TIMEOUT:
+        return True
+    rest = region.transitions.rest(state)
+    return action.subjects[0] not in state.timed_out and not (rest and rest.optional)
+
+
 def no_deadlock(analysis: Analysis, budget: Budget) -> Result:
     """Decide whether workloads that each have a part of their pods can block each other. Raises Exhausted."""
     if suspects := analysis.may_deadlock(budget):
@@ -146,12 +154,12 @@ class _Deadlock(_Invariant):
     def is_relevant(self, region: Region, state: State, action: Action) -> bool:
         left = (name for name in self.suspects if name in state.absent or name in state.members)
         unfinished = [name for name in left if region.transitions.may_evict or name not in state.running]
-        return len(unfinished) > 1 and super().is_relevant(region, state, action)
+        return len(unfinished) > 1 and _can_change(state) and _is_due(region, state, action)
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
         """A gang that has yet to arrive might end the deadlock, but it may come much later."""
         state, analysis = found.state, self.analysis
-        rest = None if state.timed_out else region.transitions.rest(state)
+        rest = region.transitions.rest(state)
         if rest is None or rest.harmless or (self.doubt and rest.optional):
             return None
         if any(gang.pods and name in self._covered and not gang.has_started for name, gang in state.gangs.items()):
@@ -226,10 +234,7 @@ class _Minimum(_Invariant):
         is_open = any(
             name in state.absent or (name in state.members and name not in state.running) for name in self._stuck
         )
-        if action.is_certain or action.event is not Event.TIMEOUT:
-            return is_open
-        rest = region.transitions.rest(state)
-        return is_open and action.subjects[0] not in state.timed_out and not (rest and rest.optional)
+        return is_open and _is_due(region, state, action)
 
     def strategies(self, region: Region, attempt: Attempt) -> Iterable[run.Phase]:
         usual = super().strategies(region, attempt)
@@ -253,7 +258,13 @@ class _Minimum(_Invariant):
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
         state = found.state
-        if state.broken and not state.timed_out:
+        controllers = self.analysis.model.controllers
+        # A gang whose other pods are about to be created is only in the middle of its start.
+        if (
+            state.broken
+            and not state.timed_out
+            and state.broken.keys() - {*controllers.retrying(state), *controllers.competing(state)}
+        ):
             return counterexamples.broken(self.analysis, state)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
             self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {condition(self.analysis.model, state)}"

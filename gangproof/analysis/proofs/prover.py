@@ -64,6 +64,10 @@ class Prover:
         names = (name for name in reasons if name in gangs and not gangs[name].has_started)
         return {name: reasons[name] for name in sorted(names, key=lambda n: (gangs[n].definition.submitted, n))}
 
+    def may_wait_without_evictions(self) -> Collection[str]:
+        """Return the gangs that counting does not clear even if no pod is evicted."""
+        return self._counting.at_rest(_NONE).gangs
+
     def may_hold(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
         """Return the workloads that may have only a part of their pods in a state at rest."""
         names = set(filter(self._needs_peers, {*self._count(_NONE).holders, *self.victims.stuck}))

@@ -138,8 +138,8 @@ class Analysis:
             if others:
                 without = Runs(self.model, budget).settle(variants.without_requests(start, old))
                 others = [name for name in others if not without.has_started(name)]
-            is_late = (name in self.may_wait(budget) for name in self.waiting() if name not in preemptors)
-            if not (others or present.failed or any(is_late)):  # the rest starts when the victims end
+            may_wait = (prover := self.prover(budget)) is None or prover.may_wait_without_evictions()
+            if not (others or present.failed or may_wait):  # the rest starts when the victims end
                 return [name for name in preemptors if present.has_started(name) or self.alone(name, budget).evictions]
         return [*preemptors, *others]
 

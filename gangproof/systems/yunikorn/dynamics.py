@@ -46,7 +46,7 @@ class YuniKornScheduler(Scheduler):
 
         Once an ask has waited, the core serves it first.
         """
-        if state.ending or state.timed_out or state.memory != self.no_memory:
+        if state.ending or state.memory != self.no_memory:
             return
         gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
         if state.is_settling:  # in the snapshot as it is, the order of creation is known

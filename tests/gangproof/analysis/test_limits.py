@@ -49,7 +49,7 @@ def stop_at_every_check(found, monkeypatch, stride=1):
     return count
 
 
-@pytest.mark.parametrize(("system", "seed"), [("yunikorn", 5), ("volcano", 4), ("kubernetes", 40)])
+@pytest.mark.parametrize(("system", "seed"), [("yunikorn", 4), ("volcano", 4), ("kubernetes", 14)])
 def test_stopping_at_any_check_changes_no_answer(system, seed, monkeypatch):
     assert stop_at_every_check(snapshot(system, Random(seed).choice), monkeypatch)
 

@@ -14,8 +14,8 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import GangState, GangStatus, Settings
 from reference.cluster.controller import Controller, PodLoss
-from reference.cluster.settings.volcano import STOCK_TIERS, VolcanoSettings
-from reference.cluster.status import Lifetime
+from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, VolcanoSettings
+from reference.cluster.status import Lifetime, remainder
 from reference.dynamics import Action, Event, Gang, Model, State, Transitions
 
 SYSTEMS = ["yunikorn", "volcano", "kubernetes"]
@@ -110,7 +110,7 @@ def test_volcano_may_evict_on_either_of_two_equal_nodes():
     """One node has a single pod, and the other a pod of a gang."""
     gangs = [gang(1, 2), gang(2, 2), gang(1, 2, priority=9)]
     found = with_pods(cluster("volcano", [2, 2, 2], *gangs), {"g0": [0], "g1": [1, 2]})
-    volcano = VolcanoSettings(("enqueue", "allocate", "preempt"), (STOCK_TIERS[0], STOCK_TIERS[1][1:]))
+    volcano = VolcanoSettings(("allocate", "preempt"), ((PluginSettings("priority"), STOCK_TIERS[0][1]),))
     found = replace(found, settings=Settings(volcano=volcano))
     runs = Transitions(Model(found, scheduler_of("volcano")))
     outcomes = runs.successors(next(runs.initial_states()), Action(Event.CYCLE))
@@ -128,7 +128,14 @@ def test_a_gang_that_needs_a_timeout_in_some_order_of_arrival_cannot_always_star
 @pytest.mark.parametrize("others", [0, 300])
 def test_a_deadlock_stays_stuck_beside_any_amount_of_other_work(others):
     found = cluster("yunikorn", [4, others + 1], gang(3, pool="n0"), gang(3, pool="n0"), *[gang(1, queue="b")] * others)
-    found = with_pods(found, {"g0": [0, 0], "g1": [0, 0]} | {f"g{2 + i}": [1] for i in range(others)})
-    pods = (replace(pod, is_placeholder=pod.node == "n0") for pod in found.running)
-    pending = prospects(replace(found, running=tuple(pods)), "yunikorn-current").pending
+    whole = found.applications[:2]
+    found = with_pods(found, {f"g{2 + i}": [1] for i in range(others)})
+    held = (replace(bound_pod(a, a.task_groups[0], i, "n0"), is_placeholder=True) for a in whole for i in range(2))
+    found = replace(
+        found,
+        applications=tuple(remainder(app, {"w": 2}, {}) for app in whole),
+        running=(*found.running, *held),
+        statuses=(*(GangStatus(app, GangState.PARTLY_PLACED, 3) for app in whole), *found.statuses[2:]),
+    )
+    pending = prospects(found, "yunikorn-current").pending
     assert [(each.outlook, each.is_sampled) for each in pending] == [(Outlook.STUCK, False)] * 2
