@@ -3,12 +3,12 @@
 ``CORRECT`` lists the schedulers that the bugs are planted in. Each bug is a subclass that overrides one step.
 """
 
+# ruff: noqa: D101 - the name of a class describes its bug
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any
 
 from reference.cluster import (
     Application,
@@ -23,6 +23,7 @@ from reference.cluster import (
     TaskGroup,
 )
 from reference.cluster.resources import NOTHING, total
+from reference.framework.context import Context
 
 Pods = Counter[tuple[str, str]]
 """The number of pods by task group and node."""
@@ -44,9 +45,7 @@ class Books:
 class FirstFit:
     """Starts whole gangs by priority, then by age, on the first nodes with room."""
 
-    features = "priority"
-
-    def __call__(self, cluster: Cluster, context: Any) -> Placement:
+    def __call__(self, cluster: Cluster, context: Context) -> Placement:
         self.cluster, self.context = cluster, context
         self.observe()
         self.books = self.open_books()
@@ -133,6 +132,8 @@ class Preempting(FirstFit):
     """Evicts whole gangs of lower priority, and spares those that turn out not to be in the way."""
 
     def attempt(self, gang: Application) -> Pods | None:
+        if any(pod.application == gang.name for pod in self.books.evicted):
+            return None
         return super().attempt(gang) or (self.preempt(gang) if self.may_preempt(gang) else None)
 
     def may_preempt(self, gang: Application) -> bool:

@@ -65,13 +65,15 @@ if TYPE_CHECKING:
     from reference.cluster.features import Feature
     from reference.external.errors import InvalidPlacement, PolicyError
     from reference.framework import Policy
+    from reference.framework.context import Context, History
 
 __version__ = "0.1.0"
 
 _aliases.install()
 
 __all__ = [
-    "Application", "Assignment", "Cluster", "CompositeGroup", "Eviction", "EvictionRule", "Feature", "InvalidPlacement",
+    "Application", "Assignment", "Cluster", "CompositeGroup", "Context", "Eviction", "EvictionRule", "Feature",
+    "History", "InvalidPlacement",
     "Node", "NodeType", "Outcome", "Placement", "Policy", "PolicyError", "Queue", "QueueTree", "Resources", "Spec",
     "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "diff", "example", "examples", "explain",
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
@@ -117,6 +119,7 @@ _MODULES: Final = {
     "reference.cluster.features": ("Feature",),
     "reference.external.errors": ("InvalidPlacement", "PolicyError"),
     "reference.framework": ("Policy",),
+    "reference.framework.context": ("Context", "History"),
 }  # fmt: skip
 
 if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name

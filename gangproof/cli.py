@@ -187,7 +187,12 @@ def main(arguments: list[str] | None = None) -> None:
         # When the reader closes the pipe (head, less), end by the signal. Its status, 141, is not that of a verdict.
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     gc.set_threshold(1_000_000)  # most objects live until the command ends, so frequent collections find little
-    status = run(arguments)
+    if arguments is None and re.search(r"\0--policy[=\0][^\0]*\.py\b", "\0".join(sys.argv)):
+        from reference.external.supervisor import supervised
+
+        status = supervised(run)
+    else:
+        status = run(arguments)
     gc.freeze()  # spares the collections at exit
     sys.exit(status)
 

@@ -1,4 +1,4 @@
-"""Tests a policy on generated clusters."""
+"""Tests a policy on generated clusters and histories."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import json
 import math
 import pkgutil
 import time
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof._notebook import Viewed
@@ -17,11 +17,15 @@ from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from reference.cluster import Cluster
 from reference.cluster.features import RULES, Feature
+from reference.external.properties import parse_properties
 from reference.framework import PolicyLike, get_policy
+from reference.framework.findings import Check
 from reference.manifests.native.write import to_native
+from reference.simulation import Workload
 from reference.strategies.boundaries import GENERATED_FEATURES
 from solver_placement.fuzzing.gap import Gap, measure
 from solver_placement.fuzzing.search import Search, smallest_failure
+from solver_placement.fuzzing.traces import to_native_trace
 from solver_placement.fuzzing.trial import Subject, Trial
 
 DEFAULT_CLUSTERS = 3000
@@ -50,6 +54,14 @@ class Fuzzed(Viewed):
     seconds: float
     file: str = ""
     """Where ``cluster`` is saved."""
+    trace_file: str = ""
+    """Where ``trace`` is saved."""
+    histories: int = 0
+    calls: int = 0
+    """The decisions that passed, in clusters and histories. Those of a ``simulator`` are not counted."""
+    evicting_calls: int = 0
+    counted: Mapping[Check, int] = field(default_factory=dict)
+    """The clusters and histories with a needless eviction, or with a violation that the policy accepts."""
 
     def __bool__(self) -> bool:
         """True only for a pass, so that ``assert fuzz(policy)`` is a test."""
@@ -70,6 +82,15 @@ class Fuzzed(Viewed):
         found = self.failure or (self.gap.witness if self.gap else None)
         return found.cluster if found else None
 
+    @property
+    def trace(self) -> Workload | None:
+        """The jobs and events of the smallest failing history, to simulate on ``cluster``."""
+        return self.failure.trace if self.failure else None
+
+    def trace_json(self) -> str:
+        """Return ``trace`` as trace/v1."""
+        return json.dumps(self.trace and to_native_trace(self.trace), indent=1) + "\n"
+
     def cluster_json(self) -> str:
         """Return ``cluster`` as cluster/v1, which every command accepts."""
         return json.dumps(self.cluster and to_native(self.cluster, omit_defaults=True), indent=1) + "\n"
@@ -86,11 +107,14 @@ def fuzz(
     time_limit: float | None = None,
     output: StrPath | None = None,
     progress: Callable[[int], None] | None = None,
+    properties: Sequence[str | Callable[..., object]] = (),
 ) -> Fuzzed:
-    """Run a policy on generated clusters, validate each placement, and compare a sample with the optimum.
+    """Run a policy on generated clusters and histories, check each decision, and compare a sample with the optimum.
 
-    The default is 3,000 random ``clusters``; ``exhaustive`` runs all small ones. ``output`` receives the smallest
-    failing cluster, or else the witness of the worst gap.
+    The default is 3,000 random ``clusters``, with histories in proportion; ``exhaustive`` runs all small clusters.
+    ``output`` receives the smallest failing cluster, or else the witness of the worst gap. The trace of a failing
+    history is saved beside it. ``properties`` are functions or ``FILE.py:NAME``, which take a ``History``, or a cluster
+    and a placement.
     """
     if exhaustive and clusters is not None:
         raise UsageError("`clusters` cannot be combined with `exhaustive`")
@@ -98,7 +122,7 @@ def fuzz(
         raise UsageError("`policy` ray launches nodes and places no pods, so it cannot be fuzzed")
     if output is not None:
         check_file(Path(output), [Path(policy.rpartition(":")[0] or policy)] if isinstance(policy, str) else [])
-    subject, started = Subject(get_policy(policy), options), time.monotonic()
+    subject, started = Subject(get_policy(policy), options, parse_properties(properties)), time.monotonic()
     deadline = started + (math.inf if time_limit is None else time_limit)
 
     def is_late() -> bool:
@@ -124,11 +148,23 @@ def fuzz(
         None if failure or search.is_cut_short else measure(subject, search.sample, is_late),
         tuple(each for each in Feature if each in (RULES & GENERATED_FEATURES) - features),
         time.monotonic() - started,
+        histories=search.histories,
+        calls=search.calls,
+        evicting_calls=search.evicting_calls,
+        counted={each: search.counted[each] for each in Check if search.counted[each]},
     )
     return result if output is None or result.cluster is None else saved(result, Path(output))
 
 
 def saved(result: Fuzzed, file: Path) -> Fuzzed:
-    """Write the result's cluster, and return the result with its ``file``."""
-    write_text(file, result.cluster_json())
-    return replace(result, file=str(file))
+    """Write the result's cluster and trace, and return the result with its ``file`` and ``trace_file``."""
+    files = contents(result, file)
+    for path, text in files.items():
+        write_text(path, text)
+    return replace(result, file=str(file), trace_file=str(list(files)[-1]) if result.trace else "")
+
+
+def contents(result: Fuzzed, file: Path) -> dict[Path, str]:
+    """Return what ``saved`` writes."""
+    trace = {file.with_name(f"{file.stem}-trace.json"): result.trace_json()} if result.trace else {}
+    return {file: result.cluster_json(), **trace}

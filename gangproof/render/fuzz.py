@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 
 from gangproof.api.fuzz import Fuzzed
 from gangproof.render.cluster import cluster_tables
@@ -11,13 +12,28 @@ from gangproof.render.placement import cut
 from gangproof.render.text import counted, paragraph, percent
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
+from reference.framework.findings import Check
+from reference.framework.registry import is_external
 from reference.strategies.small import DESCRIPTION
 from solver_placement.fuzzing.gap import Gap
+from solver_placement.fuzzing.trial import Trial
+
+_EVENTS = {
+    "arrive": "arrives",
+    "start": "starts",
+    "finish": "finishes",
+    "evict": "is evicted",
+    "restart": "has lost a pod, and waits again",
+    "close": "is given up",
+    "add_node": "joins",
+    "remove_node": "is lost",
+}
 
 
 def headline(result: Fuzzed) -> str:
     """Return the outcome in a sentence."""
-    clusters = counted(result.clusters, "cluster")
+    histories = f" and {result.histories:,} histor{'y' if result.histories == 1 else 'ies'}" * bool(result.histories)
+    clusters = counted(result.clusters, "cluster") + histories
     seed = "" if result.exhaustive else f", seed {result.seed}"
     if result.failure:
         return f"VIOLATED after {clusters}{seed}: {result.failure.messages[0]}"
@@ -27,7 +43,7 @@ def headline(result: Fuzzed) -> str:
         return f"PASSED, but only because {result.policy} placed no pod in any of {clusters}{seed}."
     if result.exhaustive:
         return f"PASSED: {result.policy} keeps the rules in all {clusters} with {DESCRIPTION}."
-    return f"PASSED: {result.policy} keeps the rules in {counted(result.clusters, 'random cluster')}{seed}."
+    return f"PASSED: {result.policy} keeps the rules in {counted(result.clusters, 'random cluster')}{histories}{seed}."
 
 
 def gap_sentence(gap: Gap) -> str:
@@ -48,27 +64,33 @@ def notes(result: Fuzzed) -> Iterator[str]:
     if result.declared_partial:
         clusters = counted(result.declared_partial, "cluster")
         yield f"In {clusters} the policy bound part of a gang and declared it as partial. That is not a violation."
+    if result.evicting_calls:
+        yield f"It evicted pods in {result.evicting_calls:,} of {counted(result.calls, 'decision')}."
+    for check, count in result.counted.items():
+        inputs = f"In {count:,} of the clusters and histories"
+        if check is Check.NEEDLESS_EVICTION:
+            yield f"{inputs} it evicted pods that were not in the way. That is not a violation."
+        else:
+            yield f"{inputs} it had a violation that it accepts: {check.value}."
     names = [each.name.lower() for each in result.untested if each is not Feature.FLAVORS]
     if names and not result.exhaustive:
         yield f"Not tested, because the policy does not declare these features: {', '.join(names)}."
 
 
-def fuzz_text(result: Fuzzed, options: Mapping[str, object]) -> str:
+def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str] = ()) -> str:
     """Return the outcome, and the failing cluster or the witness of the worst gap."""
     first, *log = headline(result).splitlines()
     parts = ["\n".join([paragraph(first, indent="  "), *log])]
     if failure := result.failure:
         parts += [paragraph(f"Also: {each}", indent="  ") for each in failure.messages[1:4]]
-        parts += [
-            "Smallest input:" if result.is_minimal else "Input (not minimised completely):",
-            _cluster(failure.cluster),
-        ]
+        what = "history" if failure.trace else "input"
+        title = f"Smallest {what}:" if result.is_minimal else f"{what.capitalize()} (not minimised completely):"
+        parts += [title, *(cut(head, rows) for head, rows in failure_tables(failure))]
         if failure.placement:
             parts.append(_placements({"the policy": failure.placement}))
         if result.file:
-            flags = [word for name, value in options.items() for word in ("--option", f"{name}={_value(value)}")]
-            command = shlex.join(["gangproof", "schedule", result.file, "--policy", result.policy, *flags])
-            parts.append(f"It is saved in {result.file}. To reproduce:\n  {command}")
+            files = " and ".join(filter(None, (result.file, result.trace_file)))
+            parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")
         return "\n\n".join(parts)
     if result.gap:
         parts.append(paragraph(gap_sentence(result.gap)))
@@ -77,6 +99,40 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object]) -> str:
             parts.append(_placements({"the policy": witness.placement, "the optimum": witness.solution.placement}))
             parts += [f"This cluster is saved in {result.file}."] if result.file else []
     return "\n\n".join([*parts, *map(paragraph, notes(result))])
+
+
+def failure_tables(failure: Trial) -> Iterator[tuple[Sequence[str], Sequence[Sequence[object]]]]:
+    """Yield the head and the rows of the failing cluster, and of what happened in a history."""
+    if failure.trace is None:
+        yield from cluster_tables(failure.cluster)
+        return
+    yield from cluster_tables(replace(failure.cluster, applications=tuple(j.application for j in failure.trace.jobs)))
+    if failure.session and (timeline := failure.session.timeline):
+        added = {(each.time, each.name): each.node for each in failure.trace.node_changes if each.node}
+        rows = []
+        for event in timeline.events:
+            text = f"{event.name} {_EVENTS[event.kind]}"
+            if node := added.get((event.time_ms, event.name)):
+                _, ((_, has),) = cluster_tables(Cluster((node,), failure.cluster.queues, ()))[0]
+                text += f": {has}" * (node not in failure.cluster.nodes)
+            if event.kind != "add_node" or node:
+                rows.append((_seconds(event.time_ms), text))
+        yield ("time", "event"), [*rows, (_seconds(timeline.now_ms), "last cycle")]
+
+
+def _seconds(ms: int) -> str:
+    return f"{ms / 1000:.10g} s"
+
+
+def _command(result: Fuzzed, options: Mapping[str, object], properties: Sequence[str]) -> str:
+    if properties and is_external(result.policy):
+        options = {
+            **options,
+            "properties": ",".join([*filter(None, [str(options.get("properties", ""))]), *properties]),
+        }
+    flags = [word for name, value in options.items() for word in ("--option", f"{name}={_value(value)}")]
+    start = ["simulate", result.file, "--trace", result.trace_file] if result.trace else ["schedule", result.file]
+    return shlex.join(["gangproof", *start, "--policy", result.policy, *flags])
 
 
 def _value(value: object) -> str:

@@ -96,7 +96,7 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
 
 def fuzz(result: Fuzzed) -> Iterator[Block]:
     """Yield the smallest failing cluster, or else the worst gap."""
-    from gangproof.render.fuzz import gap_sentence, headline, notes
+    from gangproof.render.fuzz import failure_tables, gap_sentence, headline, notes
 
     first, *log = headline(result).splitlines()
     yield Status(result.outcome, first.partition(" ")[2])
@@ -104,7 +104,7 @@ def fuzz(result: Fuzzed) -> Iterator[Block]:
     if failure := result.failure:
         yield Table(("also",), [(each,) for each in failure.messages[1:]])
         yield "The smallest input:" if result.is_minimal else "The input, not minimised completely:"
-        yield from (Table(head, rows, limit=None) for head, rows in cluster_tables(failure.cluster))
+        yield from (Table(head, rows, limit=None) for head, rows in failure_tables(failure))
         if failure.placement:
             yield from _on_nodes(failure.cluster, {result.policy: failure.placement})
         return

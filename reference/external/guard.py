@@ -1,32 +1,33 @@
-"""Runs a policy with a timeout, converts its answer, and validates it."""
+"""Runs a policy with a timeout, converts its answer, and checks it."""
 
 from __future__ import annotations
 
-import inspect
+import functools
 import json
 import math
-import signal
-import sys
 import tempfile
-import threading
-import time
-from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager, redirect_stdout, suppress
+from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Final, TypeVar
+from typing import Final
 
 from reference.cluster import Cluster
 from reference.errors import InputError
-from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout, describe, user_line
+from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
+from reference.external.evictions import eviction_findings
+from reference.external.instance import Instance, Target, check_options, parameters_of
 from reference.external.program import Program
-from reference.external.results import BadOutput, from_counts, to_result
-from reference.framework.options import check_names
+from reference.external.properties import Property, check_decision, parse_properties
+from reference.external.results import BadOutput, from_counts
+from reference.external.session import Session
+from reference.framework.context import Context, Decision
+from reference.framework.findings import Check, accepting, parse_accepted
 from reference.manifests.native.write import to_native
 from reference.schedulers.result import ScheduleResult
 from reference.validate import validate
 
-T = TypeVar("T")
-RESERVED_OPTIONS: Final = ("features", "timeout")
+_ALWAYS_RESERVED: Final = ("features", "timeout")
+RESERVED_OPTIONS: Final = (*_ALWAYS_RESERVED, "accepts", "properties", "keep_alive")
 """The options that gangproof reads itself, for a policy that is not registered."""
 
 _BASE_SECONDS: Final = 10
@@ -34,84 +35,122 @@ _OBJECTS_PER_SECOND: Final = 100
 
 
 @dataclass(frozen=True, slots=True)
+class Settings:
+    """The reserved options, and the policy's own ``options``."""
+
+    options: Mapping[str, object]
+    timeout: float | None
+    properties: tuple[Property, ...]
+    accepts: frozenset[Check] = frozenset()
+    keep_alive: bool = False
+
+
+@dataclass(frozen=True)
 class Guard:
-    """A ``Scheduler`` that raises PolicyError for every failure of ``target``."""
+    """A ``Scheduler`` that raises PolicyError for every failure of ``target``.
+
+    A call belongs to the active ``Session``, or else it is a run of its own.
+    """
 
     name: str
-    target: Callable[..., object] | Program
+    target: Target
     is_registered: bool = False
     """A registered policy gets all options and all clusters, and has no default timeout."""
     timeout: float | None = None
     validates: bool = True
     saves_input: bool = True
+    reload: Callable[[], Target] | None = None
+    """Returns ``target`` from a new run of its file."""
+    properties: tuple[Property, ...] = ()
+    """Checked besides those of the option."""
 
     def __call__(self, cluster: Cluster, **options: object) -> ScheduleResult:
+        settings = self.settings(options)
+        if not self.is_registered and not (cluster.applications and (cluster.nodes or cluster.node_types)):
+            return ScheduleResult(self.name, from_counts(cluster, {}))
         try:
-            result = self._run(cluster, options)
-            if self.validates and (violations := validate(cluster, result.placement)):
-                raise InvalidPlacement.of(self.name, violations)
+            if session := Session.of(self.target):
+                return self._checked(cluster, settings, session)
+            with Session(self.target, Instance(self.name, self.target)).active() as session:
+                return self._checked(cluster, settings, session)
         except PolicyError as error:
             if self.saves_input and not error.input_file:
                 error.input_file = save_input(cluster)
             raise
-        return result
 
-    def _run(self, cluster: Cluster, options: Mapping[str, object]) -> ScheduleResult:
-        seconds = self.timeout or math.inf
-        if not self.is_registered:
-            seconds = _seconds(options["timeout"]) if "timeout" in options else self.timeout or default_timeout(cluster)
-            options = {name: value for name, value in options.items() if name not in RESERVED_OPTIONS}
-            self._check_signature(cluster, options)
-            if not cluster.applications or not (cluster.nodes or cluster.node_types):
-                return ScheduleResult(self.name, from_counts(cluster, {}))
-        target, hint = self.target, "" if self.is_registered else "; the option timeout=SECONDS allows more"
+    @functools.cached_property
+    def _parsed(self) -> list[tuple[Mapping[str, object], Settings]]:
+        """The last options and their settings, so that the files of properties run only once."""
+        return []
+
+    def settings(self, options: Mapping[str, object]) -> Settings:
+        """Check the options, and separate the reserved ones. Raises InputError."""
+        if self.is_registered:
+            return Settings(options, self.timeout or math.inf, self.properties)
+        for known, settings in self._parsed:
+            if known.keys() == options.keys() and all(known[name] is options[name] for name in known):
+                return settings
+        parameters = parameters_of(self.target)
+        names = tuple(name for name in RESERVED_OPTIONS if name in _ALWAYS_RESERVED or name not in parameters)
+        reserved = {name: value for name, value in options.items() if name in names}
+        own = {name: value for name, value in options.items() if name not in names}
+        check_options(self.name, self.target, own, names)
+        if not isinstance(keep_alive := reserved.get("keep_alive", False), bool):
+            raise InputError(repr(keep_alive), "true or false", where="option keep_alive")
+        if keep_alive and not isinstance(self.target, Program):
+            raise InputError("the option keep_alive is only for exec:COMMAND", "")
+        settings = Settings(
+            own,
+            _seconds(reserved["timeout"]) if "timeout" in reserved else self.timeout,
+            (*self.properties, *parse_properties(reserved.get("properties", ()))),
+            parse_accepted(reserved.get("accepts", ())),
+            keep_alive,
+        )
+        self._parsed[:] = [(dict(options), settings)]
+        return settings
+
+    def _checked(self, cluster: Cluster, settings: Settings, session: Session) -> ScheduleResult:
+        contexts: list[Context] = []
+
+        def context() -> Context:
+            contexts.append(session.context(cluster))
+            return contexts[-1]
+
+        if session.inputs is not None:
+            session.inputs.append(cluster)
+        result = self._decide(cluster, settings, session, context)
+        placement, wishes = result.placement, [time for c in contexts for time in c.wake_ms if time > c.now_ms]
+        session.wake_ms = min(wishes, default=None)
+        session.calls += 1
+        session.evicting_calls += bool(placement.evictions)
+        is_checked = placement.evictions or settings.properties
+        if (self.validates or is_checked) and (violations := validate(cluster, placement)):
+            if self.validates:
+                raise InvalidPlacement.of(self.name, violations)
+            return result
+        findings = accepting(eviction_findings(cluster, placement), settings.accepts)
+        if settings.properties:
+            decision = Decision(cluster, placement, context())
+            findings += tuple(check_decision(settings.properties, decision))
+            if session.decisions is not None:
+                session.decisions.append(decision)
+        session.add(findings)
+        return replace(result, findings=findings) if findings else result
+
+    def _decide(
+        self, cluster: Cluster, settings: Settings, session: Session, context: Callable[[], Context]
+    ) -> ScheduleResult:
+        seconds = settings.timeout or default_timeout(cluster)
+        hint = "" if self.is_registered else "; the option timeout=SECONDS allows more"
         try:
-            if isinstance(target, Program):
-                return ScheduleResult(self.name, target.run(cluster, options, seconds))
-            answer = call_user_code(self.name, lambda: target(_with_own_labels(cluster), **options), seconds, hint)
-            return to_result(self.name, cluster, answer)
+            return session.instance.decide(
+                cluster, context, settings.options, seconds=seconds, hint=hint, keep_alive=settings.keep_alive
+            )
         except BadOutput as error:
             raise PolicyError(f"the policy {self.name} {error}") from None
         except TimeoutError:
+            hint += "; flush standard output after each line" * settings.keep_alive
             raise PolicyTimeout(f"the policy {self.name} did not answer in {seconds:g} s{hint}") from None
-
-    def _check_signature(self, cluster: Cluster, options: Mapping[str, object]) -> None:
-        if isinstance(self.target, Program):
-            return
-        try:
-            signature = inspect.signature(self.target)
-        except ValueError:  # compiled code may have none
-            return
-        parameters = list(signature.parameters.values())
-        if not any(each.kind is each.VAR_KEYWORD for each in parameters):
-            check_names(self.name, options, [*(each.name for each in parameters[1:]), *RESERVED_OPTIONS])
-        try:
-            signature.bind(cluster, **options)
-        except TypeError as error:
-            raise InputError(f"the policy {self.name} cannot be called with a cluster: {error}", "") from None
-
-
-def call_user_code(policy: str, function: Callable[[], T], seconds: float, hint: str = "") -> T:
-    """Call a part of a policy. Raises PolicyError if it crashes or hangs, with ``hint`` in the second case."""
-    try:
-        with redirect_stdout(sys.stderr), _alarm(seconds):  # standard output is for the answer
-            return function()
-    except (InputError, PolicyError):
-        raise
-    except _Alarm as error:
-        text = f"the policy {policy} did not answer in {seconds:g} s, and was stopped at {user_line(error)}{hint}"
-        raise PolicyTimeout(text) from None
-    except (Exception, SystemExit) as error:
-        raise PolicyError(f"the policy {policy} crashed at {user_line(error)}: {describe(error)}") from error
-
-
-def _with_own_labels(cluster: Cluster) -> Cluster:
-    """Copy the labels of nodes, which are mutable, so that a policy cannot change what it is validated against."""
-    return replace(
-        cluster,
-        nodes=tuple(replace(each, labels=dict(each.labels)) for each in cluster.nodes),
-        node_types=tuple(replace(each, labels=dict(each.labels)) for each in cluster.node_types),
-    )
 
 
 def default_timeout(cluster: Cluster) -> int:
@@ -125,31 +164,6 @@ def _seconds(value: object) -> float:
         if 0 < (seconds := float(str(value))) < math.inf:
             return seconds
     raise InputError(repr(value), "a positive number of seconds", where="option timeout")
-
-
-class _Alarm(BaseException):
-    """Not an Exception, so that a policy's ``except Exception`` does not catch it."""
-
-
-@contextmanager
-def _alarm(seconds: float) -> Iterator[None]:
-    """Raise _Alarm in the block after ``seconds``. Only the main thread receives signals, so others have no limit."""
-    if seconds > 1e8 or threading.current_thread() is not threading.main_thread():
-        yield
-        return
-
-    def ring(*_: object) -> None:
-        raise _Alarm
-
-    handler, started = signal.signal(signal.SIGALRM, ring), time.monotonic()
-    outer, interval = signal.setitimer(signal.ITIMER_REAL, seconds, 0.1)  # repeats, in case the policy catches it
-    try:
-        yield
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, handler)
-        if outer:
-            signal.setitimer(signal.ITIMER_REAL, max(outer - (time.monotonic() - started), 0.001), interval)
 
 
 def save_input(cluster: Cluster) -> str:

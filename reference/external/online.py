@@ -12,9 +12,12 @@ from reference.cluster import Application, Assignment, Cluster, Node, Placement,
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
 from reference.errors import InputError
+from reference.external.calls import call_user_code
 from reference.external.errors import InvalidPlacement, PolicyError, describe
-from reference.external.guard import call_user_code, default_timeout, save_input
+from reference.external.guard import RESERVED_OPTIONS, Guard, default_timeout, save_input
+from reference.external.instance import parameters_of
 from reference.framework.online import Bound, Change, Closed, Released, SchedulerEvent, SupportsElasticGroups
+from reference.framework.policy import PolicyName
 from reference.validate import Rule, Violation, validate
 
 _NOT_PER_POD: Final = frozenset({Rule.PENDING, Rule.FLAVOR})
@@ -34,14 +37,24 @@ class GuardedScheduler:
 
     def __init__(self, name: str, location: str, cluster: Cluster, arguments: Mapping[str, object]) -> None:
         self.name, self._cluster, self._seconds = name, cluster, default_timeout(cluster)
+        guard = name.policy.schedule if isinstance(name, PolicyName) else None
+        self._saves_input = not isinstance(guard, Guard) or guard.saves_input
+        adapter = adapter_of(name, location)
+        reserved = set(RESERVED_OPTIONS) - parameters_of(adapter).keys()
+        arguments = {key: value for key, value in arguments.items() if key not in reserved}
+        self._location, self._arguments = location, arguments
         self._nodes: dict[str, Node] = {}
         self._gangs: dict[str, Application] = {}
         self._pods: dict[str, dict[int, Bound]] = {}
         self._incomplete: set[str] = set()
         self._may_be_partial: set[str] = set()
         """The gangs that have started, or have had placeholders, after which a Soft gang is placed pod by pod."""
-        self._inner = self._call(adapter_of(name, location), cluster, **arguments)
+        self._inner = self._call(adapter, cluster, **arguments)
         self.knows: frozenset[Feature] = getattr(self._inner, "knows", frozenset())
+
+    def fresh(self) -> GuardedScheduler:
+        """Return a scheduler with a new adapter."""
+        return GuardedScheduler(self.name, self._location, self._cluster, self._arguments)
 
     def _call(self, function: Callable[..., Any], /, *arguments: object, **options: object) -> Any:
         return call_user_code(self.name, lambda: function(*arguments, **options), self._seconds)
@@ -56,6 +69,10 @@ class GuardedScheduler:
     def remove_node(self, node: str, now: int) -> None:
         del self._nodes[node]
         self._tell("remove_node", node, now)
+
+    def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
+        if hasattr(self._inner, "expect"):
+            self._tell("expect", application, arrival, durations)
 
     def submit(self, application: Application, now: int) -> None:
         self._forget(application.name)
@@ -150,7 +167,7 @@ class GuardedScheduler:
 
     def _invalid(self, cluster: Cluster, violations: Sequence[Violation], now: int) -> InvalidPlacement:
         error = InvalidPlacement.of(f"{self.name} at {now} ms", violations)
-        error.input_file = save_input(cluster)
+        error.input_file = save_input(cluster) if self._saves_input else ""
         return error
 
 

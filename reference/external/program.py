@@ -15,18 +15,21 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass
-from typing import Final
+from typing import IO, Final
 
 import msgspec
 
 from reference.cluster import Cluster, Placement
 from reference.errors import InputError, one_line, shorten
 from reference.external.results import BadOutput, from_json
+from reference.framework.context import Context
 from reference.manifests.native.write import to_native
 
 MAX_OUTPUT: Final = 64 << 20
 _SHOWN_LINES: Final = 8
 _POLL_SECONDS: Final = 0.1
+_EXIT_SECONDS: Final = 1
+_TIMES: Final = ("now_ms", "arrival_ms", "duration_ms", "start_ms")
 _NOT_STARTED: Final = (126, 127)
 """The exit statuses with which a shell, env or the dynamic linker says that it cannot run a program."""
 _NOT_FOUND: Final = re.compile(r"(?i)no such file|no module named|cannot find|could not find|unable to access")
@@ -34,7 +37,7 @@ _NOT_FOUND: Final = re.compile(r"(?i)no such file|no module named|cannot find|co
 
 @dataclass(frozen=True, slots=True)
 class Program:
-    """A command that is started once for each cluster, without a shell."""
+    """A command that is started without a shell."""
 
     arguments: tuple[str, ...]
 
@@ -56,36 +59,40 @@ class Program:
         return cls((name, *arguments[1:]))
 
     def run(self, cluster: Cluster, options: Mapping[str, object], seconds: float) -> Placement:
-        """Return the program's placement. Raises TimeoutError, BadOutput, and InputError if it cannot be started."""
-        flags = [f"--{name}={str(v).lower() if isinstance(v, bool) else v}" for name, v in options.items()]
+        """Start the program for one cluster. Raises TimeoutError, BadOutput, and InputError if it cannot be started."""
         # A file, not a pipe: writing to a program that has exited would raise SIGPIPE.
         with tempfile.TemporaryFile() as stdin:
             stdin.write(msgspec.json.encode(to_native(cluster)) + b"\n")
             stdin.seek(0)
-            try:
-                process = subprocess.Popen(
-                    [*self.arguments, *flags],
-                    stdin=stdin,
-                    stdout=subprocess.PIPE,
-                    stderr=subprocess.PIPE,
-                    start_new_session=True,
-                )
-            except OSError as error:
-                raise InputError(f"cannot run {self.arguments[0]}: {error.strerror}", "") from None
+            process = self.start(options, stdin)
         with process:
             try:
                 output, log = _read(process, time.monotonic() + seconds)
             finally:
-                with suppress(ProcessLookupError, PermissionError):
-                    os.killpg(process.pid, signal.SIGKILL)  # also the children that it left behind
-        if status := process.returncode:
+                _kill(process)
+        self.check_status(process.returncode, log)
+        sys.stderr.write(log.decode(errors="replace"))
+        return from_json(cluster, output)
+
+    def start(self, options: Mapping[str, object], stdin: IO[bytes] | int) -> subprocess.Popen[bytes]:
+        """Start the program in a session of its own. Raises InputError."""
+        flags = [f"--{name}={str(v).lower() if isinstance(v, bool) else v}" for name, v in options.items()]
+        pipe = subprocess.PIPE
+        try:
+            return subprocess.Popen(
+                [*self.arguments, *flags], stdin=stdin, stdout=pipe, stderr=pipe, start_new_session=True
+            )
+        except OSError as error:
+            raise InputError(f"cannot run {self.arguments[0]}: {error.strerror}", "") from None
+
+    def check_status(self, status: int, log: bytes) -> None:
+        """Raise BadOutput for a failure, or InputError if the program has not started at all."""
+        if status:
             if status in _NOT_STARTED or self._lacks_file(log):
                 cause = " ".join(_last_lines(log).split()) or f"it exited with status {status}"
                 raise InputError(f"cannot run {shlex.join(self.arguments)}: {cause}", "")
             ending = f"exited with status {status}" if status > 0 else f"was killed by signal {-status}"
             raise BadOutput(ending + _last_lines(log))
-        sys.stderr.write(log.decode(errors="replace"))
-        return from_json(cluster, output)
 
     def _lacks_file(self, log: bytes) -> bool:
         """Return whether an interpreter says that the script in its arguments does not exist."""
@@ -95,13 +102,75 @@ class Program:
         return any(re.search(rf"(?<![\w.-]){name}(?![\w./-])", line) for name in names for line in lines)
 
 
-def _read(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, bytes]:
-    """Return standard output and the end of standard error, when the process has exited."""
+class _Wake(msgspec.Struct):
+    wake_at_ms: int | None = None
+
+
+class Process:
+    """A program that stays alive, and answers each line of its input with one line."""
+
+    def __init__(self, program: Program, options: Mapping[str, object]) -> None:
+        # The reading end stays open here too, so that writing to a program that has exited raises no SIGPIPE.
+        self._program, (self._unused, self._input) = program, os.pipe()
+        os.set_blocking(self._input, False)
+        try:
+            self._process = program.start(options, self._unused)
+        except InputError:
+            os.close(self._unused)
+            os.close(self._input)
+            raise
+
+    def exchange(self, cluster: Cluster, context: Context, seconds: float) -> Placement:
+        """Run one cycle. Raises as ``Program.run`` does."""
+        message = {**to_native(cluster), "context": {name: getattr(context, name) for name in _TIMES}}
+        request = _Request(self._input, memoryview(msgspec.json.encode(message) + b"\n"))
+        output, log = _read(self._process, time.monotonic() + seconds, request)
+        if not output.strip():
+            self._program.check_status(self._process.returncode, log)
+            raise BadOutput("exited without an answer; with keep_alive it must answer every line" + _last_lines(log))
+        sys.stderr.write(log.decode(errors="replace"))
+        placement = from_json(cluster, output)
+        try:
+            wake = msgspec.json.decode(output.removeprefix(b"\xef\xbb\xbf"), type=_Wake).wake_at_ms
+        except msgspec.ValidationError as error:
+            raise BadOutput(f"printed a bad time: {error}") from None
+        if wake is not None:
+            context.wake_at(wake)
+        return placement
+
+    def close(self) -> None:
+        """Close its input, and kill it unless it then exits."""
+        os.close(self._input)
+        os.close(self._unused)
+        with self._process, suppress(TimeoutError, BadOutput):
+            try:
+                sys.stderr.write(_read(self._process, time.monotonic() + _EXIT_SECONDS)[1].decode(errors="replace"))
+            finally:
+                _kill(self._process)
+
+
+@dataclass(slots=True)
+class _Request:
+    """The rest of a line, to be written to the file descriptor ``pipe``."""
+
+    pipe: int
+    rest: memoryview
+
+
+def _kill(process: subprocess.Popen[bytes]) -> None:
+    with suppress(ProcessLookupError, PermissionError):
+        os.killpg(process.pid, signal.SIGKILL)  # also the children that it left behind
+
+
+def _read(process: subprocess.Popen[bytes], deadline: float, request: _Request | None = None) -> tuple[bytes, bytes]:
+    """Return standard output and the end of standard error, when the process has exited or has answered ``request``."""
     output, log = bytearray(), bytearray()
     with selectors.DefaultSelector() as selector:
         for stream, buffer in ((process.stdout, output), (process.stderr, log)):
             assert stream is not None
             selector.register(stream, selectors.EVENT_READ, buffer)
+        if request:
+            selector.register(request.pipe, selectors.EVENT_WRITE, request)
         while selector.get_map():
             if time.monotonic() > deadline:
                 raise TimeoutError
@@ -110,18 +179,27 @@ def _read(process: subprocess.Popen[bytes], deadline: float) -> tuple[bytes, byt
             if has_exited and not ready:
                 break
             for key, _ in ready:
-                if chunk := os.read(key.fd, 1 << 16):
-                    key.data.extend(chunk)
-                else:
+                if not _transfer(key):
                     selector.unregister(key.fileobj)
             del log[: -(1 << 20)]
             if len(output) > MAX_OUTPUT:
                 raise BadOutput(f"printed more than {MAX_OUTPUT >> 20} MiB")
+            if request and b"\n" in output.lstrip():
+                return bytes(output), bytes(log)
     try:
         process.wait(min(max(deadline - time.monotonic(), _POLL_SECONDS), 1e6))
     except subprocess.TimeoutExpired:
         raise TimeoutError from None
     return bytes(output), bytes(log)
+
+
+def _transfer(key: selectors.SelectorKey) -> bool:
+    """Read or write what is ready, and return whether more may follow."""
+    if isinstance(request := key.data, _Request):
+        request.rest = request.rest[os.write(key.fd, request.rest) :]
+        return bool(request.rest)
+    key.data.extend(chunk := os.read(key.fd, 1 << 16))
+    return bool(chunk)
 
 
 def _last_lines(log: bytes) -> str:

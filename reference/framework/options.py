@@ -29,6 +29,16 @@ def check_names(policy: str, given: Collection[str], known: Collection[str] = ()
             raise unknown_name("option", name, sorted(known), policy)
 
 
+def parse_names(kind: str, given: object, known: Collection[str]) -> set[str]:
+    """Convert members of an enumeration, their names, or a comma-separated list of names. Raises InputError."""
+    items = given if isinstance(given, list | tuple | set | frozenset) else str(given).split(",")
+    names = {(each.name if isinstance(each, enum.Enum) else str(each)).strip().lower() for each in items} - {""}
+    names = {name.replace("-", "_") for name in names}
+    for name in sorted(names - set(known)):
+        raise unknown_name(kind, name, known)
+    return names
+
+
 def parse_fields(options: type, given: Mapping[str, object]) -> dict[str, Any]:
     """Convert the values for a dataclass whose fields are booleans, counts or enumerations, perhaps optional."""
     parsed: dict[str, Any] = {}

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Protocol, TypeAlias
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.framework.causes import causes_of, with_causes
+from reference.framework.findings import Check, Finding, accepting, as_caveats, parse_accepted
 
 if TYPE_CHECKING:
     from reference.framework.result import LogEntry, ScheduleResult
@@ -33,6 +34,8 @@ class PolicyRun:
     log: tuple[LogEntry, ...] = ()
     state: object = field(default=None, compare=False, repr=False)
     """``ScheduleResult.state``."""
+    findings: tuple[Finding, ...] = ()
+    """The failed checks of a user's policy. ``caveats`` summarises them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +57,13 @@ class Policy:
     simulator_arguments: Mapping[str, object] = field(default_factory=dict)
     keeps_composites: Callable[[Cluster, Application], bool] | None = None
     """Whether ``schedule`` supports this gang as it is, although it does not support every composite group."""
+    accepts: Collection[Check | str] = field(default=(), kw_only=True)
+    """The violations that are part of its design, such as ``"below_minimum"``. They are counted, but fail nothing."""
+
+    @property
+    def accepted(self) -> frozenset[Check]:
+        """``accepts`` as checks. Raises InputError for an unknown name."""
+        return parse_accepted(self.accepts)
 
     def supported(self, options: Mapping[str, object] | None = None) -> frozenset[Feature]:
         """Return the features that the policy supports with these options."""
@@ -68,9 +78,11 @@ class Policy:
                 reduced = replace(reduced, applications=tuple(kept.get(app.name, app) for app in reduced.applications))
                 dropped = tuple(each for each in dropped if each.gang not in kept)
         result = self.schedule(reduced, **(options or {}))
-        caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats)))
+        findings = result.findings and accepting(result.findings, self.accepted)
+        notes = as_caveats(findings) if findings else ()
+        caveats = tuple(dict.fromkeys((*cluster.caveats, *dropped, *result.caveats, *notes)))
         placement = with_gangs_on_hold(cluster, result.placement)
-        return PolicyRun(self.name, reduced, placement, caveats, result.log, result.state)
+        return PolicyRun(self.name, reduced, placement, caveats, result.log, result.state, findings)
 
 
 class PolicyName(str):
@@ -83,7 +95,7 @@ class PolicyName(str):
 
 
 PolicyLike: TypeAlias = "str | Policy | Callable[..., object]"
-"""A registered name, ``FILE.py:NAME``, ``exec:COMMAND``, a function of a cluster, or a ``Policy``."""
+"""A registered name, ``FILE.py:NAME``, ``exec:COMMAND``, a function of a cluster, a class, or a ``Policy``."""
 
 
 def with_gangs_on_hold(cluster: Cluster, placement: Placement) -> Placement:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Protocol
 
 from reference.cluster import Caveat, Placement
+from reference.framework.findings import Finding
 
 
 class LogEntry(Protocol):
@@ -25,3 +26,5 @@ class ScheduleResult:
     """Assumptions and unmodelled settings that could change this answer."""
     state: object = field(default=None, compare=False, repr=False)
     """What the placement does not show, and the system's transition model needs to continue from it."""
+    findings: tuple[Finding, ...] = field(default=(), kw_only=True, repr=False)
+    """The failed checks of a user's policy."""

@@ -7,7 +7,18 @@ from collections.abc import Callable, Iterator, Mapping
 from dataclasses import MISSING, fields, is_dataclass, replace
 from typing import Any, Final
 
-from reference.cluster import PODS, Cluster, GangStatus, Queue, QueueTree, Resources, TaskGroup, total
+from reference.cluster import (
+    PODS,
+    Application,
+    Cluster,
+    GangState,
+    GangStatus,
+    Queue,
+    QueueTree,
+    Resources,
+    TaskGroup,
+    total,
+)
 from reference.cluster.status import remainder
 from reference.strategies.boundaries.shape import UNITS
 from solver_placement.comparison.shrink import Judge, on_nodes, passes
@@ -25,6 +36,7 @@ def minimise(cluster: Cluster, judge: Judge, should_stop: Callable[[], bool] = l
 
     def keeps(candidate: Cluster) -> bool:
         nonlocal attempts
+        candidate = _with_running_gangs(candidate)
         if is_over() or not _is_consistent(candidate) or _empty_requests(candidate) > _empty_requests(cluster):
             return False
         attempts += 1
@@ -44,7 +56,7 @@ def minimise(cluster: Cluster, judge: Judge, should_stop: Callable[[], bool] = l
             position, cluster = found
         if cluster == before:
             break
-    return cluster, not is_over()
+    return _with_running_gangs(cluster), not is_over()
 
 
 def _candidates(cluster: Cluster) -> Iterator[Cluster]:
@@ -73,7 +85,7 @@ def _candidates(cluster: Cluster) -> Iterator[Cluster]:
                 gangs[index] = replace(app, task_groups=groups, min_members=None)
                 for node in cluster.nodes[:_MAX_NODES_TRIED]:
                     yield _lowered(replace(cluster, applications=tuple(gangs)), node.name, app.queue, freed)
-    yield from _simpler(cluster)
+    yield from simpler(cluster)
 
 
 def _smaller_groups(group: TaskGroup) -> Iterator[tuple[TaskGroup, Resources]]:
@@ -132,7 +144,7 @@ def _mapped(value: Any, change: Callable[[Any], Any]) -> Any:
     return tuple(_mapped(each, change) for each in value) if isinstance(value, tuple) else change(value)
 
 
-def _simpler(value: Any) -> Iterator[Any]:
+def simpler(value: Any) -> Iterator[Any]:
     """Yield the values that differ in one place: a default, one item fewer, or a smaller number."""
     if isinstance(value, Resources):
         for name, amount in value.items():
@@ -145,7 +157,7 @@ def _simpler(value: Any) -> Iterator[Any]:
         yield from ({key: each for key, each in value.items() if key != gone} for gone in value)
     elif isinstance(value, tuple) and not (value and isinstance(value[0], str | int)):
         yield from (value[:i] + value[i + 1 :] for i in range(len(value)))
-        yield from ((*value[:i], other, *value[i + 1 :]) for i, each in enumerate(value) for other in _simpler(each))
+        yield from ((*value[:i], other, *value[i + 1 :]) for i, each in enumerate(value) for other in simpler(each))
     elif type(value) is int:
         yield from sorted(each for each in {1, value // 2, value - 1} if 0 < each < value)
     elif is_dataclass(value) and not isinstance(value, type | GangStatus):
@@ -153,11 +165,30 @@ def _simpler(value: Any) -> Iterator[Any]:
             current = getattr(value, field.name)
             if field.default == current:
                 continue
-            for other in (*([] if field.default is MISSING else [field.default]), *_simpler(current)):
+            for other in (*([] if field.default is MISSING else [field.default]), *simpler(current)):
                 try:
                     yield replace(value, **{field.name: other})
                 except ValueError:  # such as a size below the minimum
                     continue
+
+
+def _with_running_gangs(cluster: Cluster) -> Cluster:
+    """Define each running gang by the pods that it has left."""
+    bound, statuses = cluster.pods_by_gang(), []
+    for status in cluster.statuses:
+        if status.state is not GangState.RUNNING:
+            statuses.append(status)
+        elif pods := [pod for pod in bound.get(status.name, ()) if pod.task_group]:
+            groups = []
+            for old in status.definition.task_groups:
+                if own := [pod for pod in pods if pod.task_group == old.name]:
+                    size = len(own) if len(own) > old.min_member else None
+                    groups.append(
+                        TaskGroup(old.name, min(old.min_member, len(own)), own[0].resources.without_pods(), size=size)
+                    )
+            gang = Application(status.name, pods[0].queue, tuple(groups), priority=max(pod.priority for pod in pods))
+            statuses.append(GangStatus(gang, GangState.RUNNING, gang.members))
+    return replace(cluster, statuses=tuple(statuses))
 
 
 def _empty_requests(cluster: Cluster) -> int:
@@ -183,6 +214,6 @@ def _is_consistent(cluster: Cluster) -> bool:
         pods = cluster.pods_by_gang().get(status.name, [])
         labels = {pod.task_group: nodes[pod.node].labels for pod in pods}
         rest = remainder(status.definition, Counter(pod.task_group for pod in pods), labels)
-        if not pods or rest not in cluster.applications:
+        if not pods or not (status.state is GangState.RUNNING or rest in cluster.applications):
             return False
     return True

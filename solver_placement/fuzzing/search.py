@@ -1,8 +1,9 @@
-"""Runs a policy on generated clusters until one fails, and minimises that cluster."""
+"""Runs a policy on generated clusters and histories until one fails, and minimises that input."""
 
 from __future__ import annotations
 
 import random
+from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -12,10 +13,15 @@ import hypothesis
 
 from reference.cluster import Cluster
 from reference.cluster.features import Feature
-from reference.strategies.boundaries import boundary_clusters
+from reference.framework.findings import Check
+from reference.simulation import Workload
+from reference.strategies.boundaries import build, shapes
+from reference.strategies.boundaries.shape import Shape
+from reference.strategies.histories import build_history
 from reference.strategies.small import small_clusters
 from solver_placement.fuzzing.gap import is_comparable
 from solver_placement.fuzzing.minimise import minimise
+from solver_placement.fuzzing.minimise_history import minimise_history
 from solver_placement.fuzzing.trial import CRASH, TIMEOUT, Subject, Trial
 
 SAMPLE_SIZE: Final = 300
@@ -40,12 +46,18 @@ class Search:
     failure: Trial | None = None
     is_cut_short: bool = False
     sample: list[Trial] = field(default_factory=list)
+    histories: int = 0
+    calls: int = 0
+    evicting_calls: int = 0
+    counted: Counter[Check] = field(default_factory=Counter)
+    """The clusters and histories with each kind of finding that is no violation."""
 
     def __post_init__(self) -> None:
         self._comparable, self._random = 0, random.Random(self.seed)
 
     def random_clusters(self, count: int, features: frozenset[Feature]) -> None:
-        """Try ``count`` clusters from Hypothesis."""
+        """Try ``count`` clusters from Hypothesis, and a history after every few."""
+        not_simulated = features - self.subject.simulated_features
 
         @hypothesis.seed(self.seed)
         @hypothesis.settings(
@@ -57,28 +69,33 @@ class Search:
             suppress_health_check=list(hypothesis.HealthCheck),
             verbosity=hypothesis.Verbosity.quiet,
         )
-        @hypothesis.given(boundary_clusters(features))
-        def policy_keeps_the_rules(cluster: Cluster) -> None:
-            self._try(cluster)
+        @hypothesis.given(shapes(features))
+        def policy_keeps_the_rules(shape: Shape) -> None:
+            try:
+                self._try_cluster(build(shape))
+                if self.tried % self.subject.clusters_per_history == 0 or self.tried == count:
+                    self._try_history(*build_history(shape, not_simulated))
+            except Exception as error:  # such as bad input, which is no failure to run again
+                raise _Stop(error) from None
 
-        with suppress(_Stop):
+        try:
             policy_keeps_the_rules()
+        except _Stop as stop:
+            for error in stop.args:
+                raise error from error.__cause__
 
     def all_small_clusters(self) -> None:
         """Try every cluster of ``small_clusters``."""
         with suppress(_Stop):
             for cluster in small_clusters():
-                self._try(cluster)
+                self._try_cluster(cluster)
 
-    def _try(self, cluster: Cluster) -> None:
+    def _try_cluster(self, cluster: Cluster) -> None:
         if self.should_stop():
             self.is_cut_short = True
             raise _Stop
-        trial = self.subject.run(cluster)
         self.tried += 1
-        if trial.kind:
-            self.failure = trial
-            raise _Stop
+        trial = self._judged(self.subject.run(cluster))
         self.declared_partial += bool(trial.placement and trial.placement.partial)
         self.has_placed |= bool(trial.placement and trial.placement.assignments)
         if self.progress:
@@ -90,23 +107,55 @@ class Search:
             elif (index := self._random.randrange(self._comparable)) < SAMPLE_SIZE:
                 self.sample[index] = trial
 
+    def _try_history(self, cluster: Cluster, trace: Workload) -> None:
+        self.histories += 1
+        session = self._judged(self.subject.replay(cluster, trace)).session
+        self.has_placed |= bool(session and session.timeline and session.timeline.start_ms)
+
+    def _judged(self, trial: Trial) -> Trial:
+        """Count a trial, or stop at its failure. One that a fresh copy lacks came from the state of other trials."""
+        if trial.kind and trial.kind != TIMEOUT and self.subject.shares_target:
+            trial = self.subject.repeat(trial)
+            self.subject.shares_target = False
+        if trial.kind:
+            self.failure = trial
+            raise _Stop
+        self.counted.update({each.rule for each in trial.findings})
+        if trial.session:
+            self.calls += trial.session.calls
+            self.evicting_calls += trial.session.evicting_calls
+        return trial
+
 
 def smallest_failure(subject: Subject, failure: Trial, should_stop: Callable[[], bool]) -> tuple[Trial, bool]:
-    """Return a failure of the same kind on a smaller cluster, and whether it is minimal."""
+    """Return a failure of the same kind on a smaller input, and whether it is minimal.
+
+    A history becomes a single cluster if one of its cycles fails alone.
+    """
     if failure.kind == TIMEOUT:  # each step would take as long again
         return failure, False
     has_hung = False
 
-    def fails_alike(cluster: Cluster) -> bool:
+    def is_over() -> bool:
+        return has_hung or should_stop()
+
+    def fails_alike(trial: Trial) -> bool:
         nonlocal failure, has_hung
-        trial = subject.run(cluster)
         has_hung |= trial.kind == TIMEOUT
         if trial.kind != failure.kind or (trial.kind == CRASH and _site(trial) != _site(failure)):
             return False
         failure = trial
         return True
 
-    _, is_minimal = minimise(failure.cluster, fails_alike, lambda: has_hung or should_stop())
+    for cluster in reversed(failure.session.inputs or []) if failure.session else ():
+        if is_over() or fails_alike(subject.run(cluster)):
+            break
+    if failure.trace:
+        is_minimal = minimise_history(
+            failure.cluster, failure.trace, lambda cluster, trace: fails_alike(subject.replay(cluster, trace)), is_over
+        )
+    else:
+        _, is_minimal = minimise(failure.cluster, lambda cluster: fails_alike(subject.run(cluster)), is_over)
     return failure, is_minimal
 
 

@@ -1,62 +1,159 @@
-"""Runs a policy on one cluster, and says what is wrong with its answer."""
+"""Runs a policy on one cluster or through one history, and says what is wrong with its answers."""
 
 # float: seconds only
 from __future__ import annotations
 
 import io
 import random
-from collections.abc import Mapping
-from contextlib import redirect_stderr
-from dataclasses import dataclass, replace
+import time
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, redirect_stderr
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
-from reference.external.errors import PolicyError, PolicyTimeout
+from reference.external.cycles import PolicyScheduler
+from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
 from reference.external.guard import Guard
+from reference.external.instance import Instance, Target
+from reference.external.loading import parse_features
+from reference.external.program import Program
+from reference.external.properties import Property
+from reference.external.runs import fresh_targets, monitored
+from reference.external.session import Session
 from reference.framework import Policy
-from reference.validate import validate
+from reference.framework.findings import Check, Finding
+from reference.framework.online import OnlineScheduler, SchedulerError
+from reference.framework.policy import PolicyName
+from reference.simulation import Workload, make, simulate
+from reference.simulation.schedulers import simulated_features
+from reference.validate import Violation, validate
 
 CRASH: Final = "crash or bad output"
 TIMEOUT: Final = "timeout"
 _REGISTERED_SECONDS: Final = 60
+_QUICK_COPY_SECONDS: Final = 0.005
 
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """``kind`` is empty for a valid placement. Otherwise it is the first violated rule, ``CRASH`` or ``TIMEOUT``."""
+    """``kind`` is empty if nothing is violated. Otherwise it is the first rule or check, ``CRASH`` or ``TIMEOUT``."""
 
     cluster: Cluster
     placement: Placement | None
     kind: str = ""
     messages: tuple[str, ...] = ()
+    trace: Workload | None = None
+    """The jobs and events of a history, whose ``cluster`` is idle."""
+    findings: tuple[Finding, ...] = ()
+    session: Session | None = field(default=None, compare=False, repr=False)
 
 
 class Subject:
     """The policy under test."""
 
-    def __init__(self, policy: Policy, options: Mapping[str, object] | None) -> None:
+    def __init__(
+        self, policy: Policy, options: Mapping[str, object] | None, properties: Sequence[Property] = ()
+    ) -> None:
         guard = policy.schedule
+        is_bundled = not isinstance(guard, Guard)
         if not isinstance(guard, Guard):
-            guard = Guard(policy.name, guard, is_registered=True)
+            guard = Guard(policy.name, guard, is_registered=True, reload=lambda: policy.schedule)
         timeout = _REGISTERED_SECONDS if guard.is_registered else None
-        self._policy = replace(policy, schedule=replace(guard, timeout=timeout, validates=False, saves_input=False))
-        self._options = options
+        self._guard = guard = replace(guard, timeout=timeout, saves_input=False, properties=tuple(properties))
+        self._options = options = options or {}
+        settings = guard.settings(options)
+        self._strict = PolicyName(policy.name)  # under such a name, even a bundled adapter is validated
+        self._strict.policy = replace(policy, name=self._strict, schedule=guard)
+        self._lenient = replace(policy, schedule=replace(guard, validates=False))
         self.name = policy.name
         self.features: frozenset[Feature] = policy.supported(options)
+        if not guard.is_registered and Feature.PRIORITY not in {
+            *policy.features,
+            *parse_features(options.get("features", ())),
+        }:
+            self.features -= {Feature.PRIORITY}  # it receives priorities, but does not say that it follows them
+        self.simulated_features = self.features & simulated_features(policy, options)
+        # A program that starts for each cycle has no state, and it is slow, as are the models of real schedulers.
+        restarts = isinstance(guard.target, Program) and not settings.keep_alive
+        self.clusters_per_history = 50 if restarts else 20 if is_bundled else 5
+        self._copy = fresh_targets(guard)
+        self.shares_target = not (guard.reload and self._copies_quickly())
+        """Whether trials use the given object, so that its owner sees the calls, or a slow file runs less often."""
 
-    def run(self, cluster: Cluster) -> Trial:
-        """Run the policy, without its debugging output. One that uses ``random`` gets the same numbers each time."""
-        state = random.getstate()
-        random.seed(len(cluster.nodes) + sum(app.members for app in cluster.applications))
+    def _copies_quickly(self) -> bool:
+        def seconds() -> float:
+            started = time.process_time()
+            with _quiet():
+                self._copy()
+            return time.process_time() - started
+
+        return any(seconds() < _QUICK_COPY_SECONDS for _ in range(2))
+
+    def _target(self, is_fresh: bool) -> Target:
+        return self._copy() if is_fresh or not self.shares_target else self._guard.target
+
+    def run(self, cluster: Cluster, *, is_fresh: bool = False) -> Trial:
+        """Run the policy on one cluster. ``is_fresh`` asks for a copy of it that no other trial has used."""
         try:
-            with redirect_stderr(io.StringIO()):
-                run = self._policy.run(cluster, self._options)
+            with _quiet():
+                session = Session(self._guard.target, Instance(self._guard.name, self._target(is_fresh)))
+                with session.active():
+                    run = self._lenient.run(cluster, self._options)
         except PolicyError as error:
-            return Trial(cluster, None, TIMEOUT if isinstance(error, PolicyTimeout) else CRASH, (str(error),))
-        finally:
-            random.setstate(state)
-        violations = validate(run.cluster, run.placement)
-        return Trial(
-            run.cluster, run.placement, violations[0].rule.value if violations else "", tuple(map(str, violations))
-        )
+            return _failed(cluster, error)
+        broken = [*validate(run.cluster, run.placement), *(each for each in run.findings if each.is_violation)]
+        return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session)
+
+    def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:
+        """Simulate a history, as ``simulate`` does."""
+        session = None
+        try:
+            with _quiet():
+                target = self._target(is_fresh or bool(self._guard.reload))
+                adapter = self._adapter(cluster)
+                with monitored(adapter, self._options, cluster, target=target, fresh=self._copy) as run:
+                    assert run.session
+                    session, run.session.inputs = run.session, []
+                    simulate(cluster, trace, run.scheduler)
+        except (PolicyError, SchedulerError) as error:
+            return replace(_failed(cluster, error), trace=trace, session=session)
+        broken = [each for each in run.findings if each.is_violation]
+        return Trial(cluster, None, *_described(broken), trace, run.findings, session)
+
+    def _adapter(self, cluster: Cluster) -> OnlineScheduler:
+        if self._strict.policy.simulator:
+            return make(self._strict, cluster, options=self._options)
+        return PolicyScheduler(self._strict.policy, cluster, self._options)
+
+    def repeat(self, trial: Trial) -> Trial:
+        """Run a fresh copy of the policy on the same input."""
+        if trial.trace:
+            return self.replay(trial.cluster, trial.trace, is_fresh=True)
+        return self.run(trial.cluster, is_fresh=True)
+
+
+@contextmanager
+def _quiet() -> Iterator[None]:
+    """Discard debugging output, and give a policy that uses ``random`` the same numbers each time."""
+    state = random.getstate()
+    random.seed(0)
+    try:
+        with redirect_stderr(io.StringIO()):
+            yield
+    finally:
+        random.setstate(state)
+
+
+def _described(broken: Sequence[Violation | Finding]) -> tuple[str, tuple[str, ...]]:
+    if not broken:
+        return "", ()
+    first = broken[0]
+    return f"property {first.where}" if first.rule is Check.PROPERTY else first.rule.value, tuple(map(str, broken))
+
+
+def _failed(cluster: Cluster, error: Exception) -> Trial:
+    if isinstance(error, InvalidPlacement) and error.violations:
+        return Trial(cluster, None, *_described(error.violations))
+    return Trial(cluster, None, TIMEOUT if isinstance(error, PolicyTimeout) else CRASH, (str(error),))

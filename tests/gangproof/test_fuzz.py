@@ -92,8 +92,8 @@ def test_a_failure_is_minimised(bug, kind, pods):
 def test_a_seed_decides_the_clusters_and_the_policys_random_numbers():
     def seen(seed):
         calls = []
-        gangproof.fuzz(lambda c: calls.append((c, random.random())) or ({} if len(calls) < 10 else None), seed=seed)
-        return calls[:10]
+        gangproof.fuzz(lambda c: calls.append((c, random.random())) or {}, seed=seed, clusters=5)
+        return calls
 
     assert seen(1) == seen(1) != seen(2)
 

@@ -8,7 +8,9 @@ from typing import TYPE_CHECKING, Any
 from gangproof.render.answers.placement import PLACEMENT
 from gangproof.render.answers.views import At, View
 from reference.cluster import Cluster
+from reference.framework.findings import ACCEPTABLE, Check
 from reference.manifests.native.write import to_native
+from solver_placement.fuzzing.traces import to_native_trace
 
 if TYPE_CHECKING:
     from gangproof.api.fuzz import Fuzzed
@@ -22,11 +24,21 @@ def _untested(result: Fuzzed) -> list[str]:
     return [each.name.lower() for each in result.untested]
 
 
+def _accepted(result: Fuzzed) -> dict[str, int]:
+    return {each.name.lower(): count for each, count in result.counted.items() if each in ACCEPTABLE}
+
+
+def _needless_evictions(result: Fuzzed) -> int:
+    return result.counted.get(Check.NEEDLESS_EVICTION, 0)
+
+
 _FAILURE = View(
     "Failure",
-    "kind is the first violated rule, a crash or a timeout. cluster is in the native format, so it can be an INPUT.",
+    """kind is the first violated rule or check, a crash or a timeout. cluster is in the native format, so it can be an
+    INPUT. A failure in a history has a trace for simulate, and no placement.""",
     "kind messages",
     cluster=At("cluster", _native),
+    trace=At("trace", to_native_trace),
     placement=At("placement", PLACEMENT),
 )
 _WITNESS = View(
@@ -46,8 +58,11 @@ _GAP = View(
 )
 FUZZ = View(
     "FuzzAnswer",
-    "A policy on generated clusters. outcome is passed, violated or unknown. untested are the rules of no cluster.",
-    "policy outcome seed exhaustive clusters declared_partial file seconds",
+    """A policy on generated clusters and histories. outcome is passed, violated or unknown. untested are the rules of
+    no cluster. accepted and needless_evictions count clusters and histories.""",
+    "policy outcome seed exhaustive clusters declared_partial file seconds histories calls evicting_calls trace_file",
+    accepted=_accepted,
+    needless_evictions=_needless_evictions,
     minimal="is_minimal",
     untested=_untested,
     failure=At("failure", _FAILURE),

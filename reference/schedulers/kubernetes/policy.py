@@ -10,4 +10,5 @@ POLICY = Policy(
     schedule,
     SUPPORTED_FEATURES,
     simulator="reference.simulation.schedulers.kubernetes:KubernetesScheduler",
+    accepts=("below_minimum", "pending_preemptor", "never_retried"),
 )

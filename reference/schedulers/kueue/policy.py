@@ -226,4 +226,4 @@ def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
             yield Caveat("podSetGroupName", _GROUPED, app.name)
 
 
-POLICY = Policy("kueue", schedule, SUPPORTED_FEATURES)
+POLICY = Policy("kueue", schedule, SUPPORTED_FEATURES, accepts=("below_minimum", "pending_preemptor"))

@@ -13,4 +13,5 @@ POLICY = Policy(
     knows,
     simulator="reference.simulation.schedulers.volcano:VolcanoScheduler",
     keeps_composites=has_optional_slices,
+    accepts=("below_minimum", "pending_preemptor", "never_retried"),
 )

@@ -11,4 +11,5 @@ DESIGN = Policy(
     batch.SUPPORTED_FEATURES,
     simulator="reference.simulation.schedulers.yunikorn:YuniKornScheduler",
     simulator_flags=frozenset({"strict", "release_ms"}),
+    accepts=("never_retried",),
 )

@@ -125,6 +125,10 @@ class DynamicsScheduler:
             state = state.with_gangs([after_success(gang, names, pods, self._model.labels)])
         self._change(state.changed())
 
+    def wake(self) -> None:
+        """Run the policy in the next cycle, although nothing has changed."""
+        self._change(self._state.changed())
+
     def next_timer(self) -> int | None:
         timers = (self._deadlines, self._ends, self._limits, self._stage_ends)
         return min((time for each in timers for time in each.values()), default=None)

@@ -20,6 +20,7 @@ from reference.strategies.boundaries.gangs import bound_pods, draw_gangs, partly
 from reference.strategies.boundaries.nodes import draw_nodes, with_capacities
 from reference.strategies.boundaries.queues import draw_tree, with_flavors, with_limits
 from reference.strategies.boundaries.shape import LEVELS, Aspect, Shape
+from reference.strategies.boundaries.victims import with_victims
 
 GENERATED_FEATURES = frozenset(Feature) - {Feature.NODE_TYPES, Feature.NAMESPACE_WEIGHTS}
 """The features that these clusters can have."""
@@ -31,20 +32,31 @@ _SEED_BITS = 12
 _FREQUENT = frozenset({Aspect.FULL_NODES, Aspect.RUNNING})
 
 
-@st.composite
-def boundary_clusters(draw: st.DrawFn, features: frozenset[Feature] = frozenset()) -> Cluster:
+def boundary_clusters(features: frozenset[Feature] = frozenset()) -> st.SearchStrategy[Cluster]:
     """Draw a valid cluster whose rules are the basic ones and some of ``features``.
 
     Hypothesis chooses the kinds of rules, and a seed for the sizes and amounts. It shrinks to fewer kinds of rules.
     """
+    return shapes(features).map(build)
+
+
+@st.composite
+def shapes(draw: st.DrawFn, features: frozenset[Feature] = frozenset()) -> Shape:
+    """Draw the argument of ``build``."""
     seed = sum(draw(_BIT) << bit for bit in range(_SEED_BITS))
     kinds = (*Aspect, *(each for each in Feature if each in features & GENERATED_FEATURES))
-    chosen = frozenset(kind for kind in kinds if draw(_BIT) and (kind in _FREQUENT or draw(_BIT)))
-    return build(Shape(seed, chosen))
+    return Shape(seed, frozenset(kind for kind in kinds if draw(_BIT) and (kind in _FREQUENT or draw(_BIT))))
 
 
 def build(shape: Shape) -> Cluster:
-    """Return the cluster of this shape."""
+    """Return the cluster of this shape. Most of those with priorities are full of gangs that may be evicted."""
+    cluster = build_limits(shape)
+    is_plain = not shape.has(Feature.FLAVORS, Feature.DEVICES)
+    return with_victims(shape, cluster) if is_plain and shape.sometimes(Aspect.PRIORITIES, 0.7) else cluster
+
+
+def build_limits(shape: Shape) -> Cluster:
+    """Return the cluster of this shape, with room for some of its gangs."""
     tree, nodes = draw_tree(shape), draw_nodes(shape)
     leaves = [queue.name for queue in tree.walk() if queue.is_leaf]
     running, foreign = bound_pods(shape, nodes, leaves)

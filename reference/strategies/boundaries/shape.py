@@ -54,7 +54,7 @@ class Shape:
     """The kinds of rules, the sizes and the resources of one cluster, and the source of its other choices."""
 
     def __init__(self, seed: int, kinds: frozenset[Aspect | Feature]) -> None:
-        self._kinds = kinds
+        self.seed, self.kinds = seed, kinds
         self.random = random.Random(f"{seed} {sorted(each.name for each in kinds)}")
         large = [self.pick(["members", "members", "nodes", *_SIZES]) for _ in range(self.pick([0, 0, 0, 1, 1, 2]))]
         large += ["nodes"] * ("members" in large and self.chance(0.25))  # for gangs that span many nodes
@@ -68,11 +68,11 @@ class Shape:
 
     def has(self, *kinds: Aspect | Feature) -> bool:
         """Return whether the cluster has any of ``kinds``."""
-        return not self._kinds.isdisjoint(kinds)
+        return not self.kinds.isdisjoint(kinds)
 
     def sometimes(self, kind: Aspect | Feature, probability: float = 0.5) -> bool:
         """Return True with ``probability`` if the cluster has ``kind``."""
-        return kind in self._kinds and self.chance(probability)
+        return kind in self.kinds and self.chance(probability)
 
     def chance(self, probability: float) -> bool:
         """Return True with ``probability``."""

@@ -11,4 +11,5 @@ CURRENT = Policy(
     batch.SUPPORTED_FEATURES,
     simulator="reference.simulation.schedulers.yunikorn_current:CurrentYuniKornScheduler",
     simulator_flags=frozenset({"release_ms"}),
+    accepts=("below_minimum", "pending_preemptor", "never_retried"),
 )

@@ -1,0 +1,107 @@
+"""Calls a user's Python code with a timeout, and keeps it from writing to standard output."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stdout, suppress
+from types import FrameType
+from typing import Any, TypeVar
+
+from reference.errors import InputError
+from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
+from reference.external.supervisor import reported
+
+T = TypeVar("T")
+
+
+def call_user_code(policy: str, function: Callable[[], T], seconds: float, hint: str = "") -> T:
+    """Call a part of a policy. Raises PolicyError if it crashes or hangs, with ``hint`` in the second case."""
+    try:
+        with reported(policy, seconds), output_to_stderr():
+            return _with_alarm(function, seconds)
+    except (InputError, PolicyError, KeyboardInterrupt):
+        raise
+    except _Alarm as error:
+        place = f", and was stopped at {user_line(error)}" if error.was_running else ""
+        raise PolicyTimeout(f"the policy {policy} did not answer in {seconds:g} s{place}{hint}") from None
+    except BaseException as error:
+        raise PolicyError(f"the policy {policy} crashed at {user_line(error)}: {describe(error)}") from error
+
+
+def _is_main_thread() -> bool:
+    return threading.current_thread() is threading.main_thread()
+
+
+@contextmanager
+def output_to_stderr() -> Iterator[None]:
+    """Keep standard output for the answer. Child processes and C code write to the file descriptor."""
+    saved = None
+    if _is_main_thread():  # threads would restore the descriptor in any order
+        with suppress(OSError):
+            _flush()
+            saved = os.dup(1)
+            os.dup2(2, 1)
+    try:
+        with redirect_stdout(sys.stderr):
+            yield
+    finally:
+        if saved is not None:
+            _flush()
+            os.dup2(saved, 1)
+            os.close(saved)
+
+
+def _flush() -> None:
+    if sys.__stdout__:
+        with suppress(OSError, ValueError):
+            sys.__stdout__.flush()
+
+
+class _Alarm(BaseException):
+    """Not an Exception, so that a policy's ``except Exception`` does not catch it."""
+
+    def __init__(self, was_running: bool = True) -> None:
+        self.was_running = was_running
+
+
+def _with_alarm(function: Callable[[], T], seconds: float) -> T:
+    """Raise _Alarm after ``seconds``. Only the main thread receives signals, so others have no limit."""
+    if seconds > 1e8 or not _is_main_thread():
+        return function()
+    here, tracer, rings = sys._getframe(), sys.gettrace(), 0
+
+    def stop(frame: FrameType, event: str, _: object) -> Any:
+        if event == "line":
+            raise _Alarm
+        return stop
+
+    def ring(_: int, frame: FrameType | None) -> None:
+        nonlocal rings
+        if frame is here:
+            return
+        rings += 1
+        if rings > 1:  # the policy has caught it, so raise it again inside the policy's handler
+            while frame and frame is not here:
+                frame.f_trace, frame = stop, frame.f_back
+            sys.settrace(lambda *_: None)
+        raise _Alarm
+
+    handler, started = signal.signal(signal.SIGALRM, ring), time.monotonic()
+    outer, interval = signal.setitimer(signal.ITIMER_REAL, seconds, 0.1)
+    try:
+        result = function()
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+        signal.signal(signal.SIGALRM, handler)
+        if rings > 1:
+            sys.settrace(tracer)
+        if outer:
+            signal.setitimer(signal.ITIMER_REAL, max(outer - (time.monotonic() - started), 0.001), interval)
+    if time.monotonic() - started > seconds:
+        raise _Alarm(was_running=False)
+    return result

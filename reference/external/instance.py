@@ -1,0 +1,122 @@
+"""One copy of a user's policy, which keeps its state from the first cycle of a run to the last."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+from typing import Any, Final, TypeAlias
+
+from reference.cluster import Cluster
+from reference.errors import InputError
+from reference.external.calls import call_user_code
+from reference.external.program import Process, Program
+from reference.external.results import to_result
+from reference.framework.context import Context
+from reference.framework.options import check_names
+from reference.framework.result import ScheduleResult
+
+Target: TypeAlias = Callable[..., object] | Program
+_METHODS: Final = ("__call__", "schedule")
+
+
+def method_of(target: object) -> str:
+    """Return the name of the method that decides if ``target`` is a policy class, or else ""."""
+    classes = target.__mro__ if isinstance(target, type) else ()
+    return next((name for name in _METHODS if any(name in vars(each) for each in classes)), "")
+
+
+def parameters_of(target: Target) -> Mapping[str, inspect.Parameter]:
+    """Return the parameters of a function or of a class's constructor. Compiled code and programs have none."""
+    try:
+        return {} if isinstance(target, Program) else inspect.signature(target).parameters
+    except ValueError:
+        return {}
+
+
+def check_options(name: str, target: Target, options: Mapping[str, object], reserved: tuple[str, ...]) -> None:
+    """Raise InputError unless ``target`` can be called with these options."""
+    if isinstance(target, Program):
+        return
+    try:
+        signature = inspect.signature(target)
+    except ValueError:
+        return
+    arguments = () if method_of(target) else ("cluster",)
+    supplied = dict.fromkeys(["context"] * bool(arguments and _takes_context(signature.parameters, options)))
+    parameters = list(signature.parameters.values())
+    if not any(each.kind is each.VAR_KEYWORD for each in parameters):
+        own = (each.name for each in parameters[len(arguments) :] if each.name not in supplied)
+        check_names(name, options, [*own, *reserved])
+    try:
+        signature.bind(*arguments, **supplied, **options)
+    except TypeError as error:
+        how = "called with a cluster" if arguments else "created"
+        raise InputError(f"the policy {name} cannot be {how}: {error}", "") from None
+
+
+def _takes_context(parameters: Mapping[str, inspect.Parameter], options: Mapping[str, object]) -> bool:
+    """A parameter ``context`` with a default is an option, unless it is annotated as a Context."""
+    found = parameters.get("context")
+    if found is None or "context" in options or next(iter(parameters)) == "context":
+        return False
+    return found.default is found.empty or "Context" in str(found.annotation)
+
+
+class Instance:
+    """Creates the object or starts the process in the first cycle."""
+
+    def __init__(self, name: str, target: Target) -> None:
+        self._name, self._target = name, target
+        self._decide: Callable[[Cluster, Callable[[], Context]], object] | None = None
+        self._process: Process | None = None
+        self.state: dict[str, Any] = {}
+
+    def decide(
+        self,
+        cluster: Cluster,
+        context: Callable[[], Context],
+        options: Mapping[str, object],
+        *,
+        seconds: float,
+        hint: str,
+        keep_alive: bool,
+    ) -> ScheduleResult:
+        """Run one cycle. Raises PolicyError, and BadOutput and TimeoutError as ``Program`` does."""
+        target = self._target
+        if isinstance(target, Program):
+            if not keep_alive:
+                return ScheduleResult(self._name, target.run(cluster, options, seconds))
+            self._process = self._process or Process(target, options)
+            return ScheduleResult(self._name, self._process.exchange(cluster, context(), seconds))
+
+        def call() -> object:
+            self._decide = self._decide or _bound(target, options)
+            return self._decide(_with_own_labels(cluster), context)
+
+        return to_result(self._name, cluster, call_user_code(self._name, call, seconds, hint))
+
+    def close(self) -> None:
+        """End the process, if there is one."""
+        if self._process:
+            self._process.close()
+            self._process = None
+
+
+def _bound(
+    target: Callable[..., object], options: Mapping[str, object]
+) -> Callable[[Cluster, Callable[[], Context]], object]:
+    if method := method_of(target):
+        target, options = getattr(target(**options), method), {}
+    if _takes_context(parameters_of(target), options):
+        return lambda cluster, context: target(cluster, context=context(), **options)
+    return lambda cluster, _: target(cluster, **options)
+
+
+def _with_own_labels(cluster: Cluster) -> Cluster:
+    """Copy the labels of nodes, which are mutable, so that a policy cannot change what it is validated against."""
+    return replace(
+        cluster,
+        nodes=tuple(replace(each, labels=dict(each.labels)) for each in cluster.nodes),
+        node_types=tuple(replace(each, labels=dict(each.labels)) for each in cluster.node_types),
+    )

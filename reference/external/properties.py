@@ -1,0 +1,87 @@
+"""A user's own checks: functions of one decision, or of a history."""
+
+from __future__ import annotations
+
+import inspect
+import linecache
+import reprlib
+import traceback
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass
+
+from reference.errors import InputError, one_line
+from reference.external.calls import call_user_code
+from reference.external.errors import PolicyError, user_line
+from reference.external.files import UserFile
+from reference.framework.context import Decision, History
+from reference.framework.findings import Check, Finding
+
+_SECONDS = 60
+
+
+@dataclass(frozen=True, slots=True)
+class Property:
+    """``function`` takes a history, or a cluster and a placement, or those and a context."""
+
+    name: str
+    function: Callable[..., object]
+    arity: int
+
+    def check(self, *arguments: object) -> Iterator[Finding]:
+        """Yield a finding if it returns False or a message, or an assertion fails. Raises InputError if it crashes."""
+
+        def verdict() -> object:
+            try:
+                return self.function(*arguments[: self.arity])
+            except AssertionError as error:
+                frame = traceback.extract_tb(error.__traceback__)[-1]
+                return str(error) or f"{user_line(error)}: {linecache.getline(frame.filename, frame.lineno or 0)}"
+
+        try:
+            result = call_user_code(self.name, verdict, _SECONDS)
+        except PolicyError as error:
+            raise InputError(f"the property{str(error).removeprefix('the policy')}", "") from error
+        if type(result).__name__ in ("bool", "bool_"):  # also NumPy's
+            result = None if result else "it returned False"
+        if not isinstance(result, str | None):
+            text = f"the property {self.name} returned {reprlib.repr(result)}, expected True, False, None or a message"
+            raise InputError(text, "")
+        if result:
+            yield Finding(Check.PROPERTY, self.name, " ".join(one_line(result).split()))
+
+
+def parse_properties(given: object) -> tuple[Property, ...]:
+    """Convert functions, ``FILE.py:NAME``, or a comma-separated list of those. Raises InputError."""
+    items = given if isinstance(given, list | tuple) else given.split(",") if isinstance(given, str) else [given]
+    return tuple(each if isinstance(each, Property) else _property(each) for each in items if each)
+
+
+def _property(given: object) -> Property:
+    function, name = given, getattr(given, "__name__", type(given).__name__)
+    if isinstance(given, str) and ".py:" in given:
+        file, _, name = given.strip().rpartition(":")
+        function = getattr(UserFile(file, "property").run(), name, None)
+        if not callable(function):
+            raise InputError(f"no function is named {name!r}", "", file)
+    if not callable(function):
+        raise InputError(repr(given), "a function, or FILE.py:NAME", where="property")
+    parameters = inspect.signature(function).parameters.values()
+    arity = sum(each.default is each.empty and each.kind <= each.POSITIONAL_OR_KEYWORD for each in parameters)
+    if not 1 <= arity <= 3:
+        forms = "(history), (cluster, placement) or (cluster, placement, context)"
+        raise InputError(f"the property {name} must take {forms}", "")
+    return Property(name, function, arity)
+
+
+def check_decision(properties: Iterable[Property], decision: Decision) -> Iterator[Finding]:
+    """Yield the failures of the properties of one decision."""
+    for each in properties:
+        if each.arity > 1:
+            yield from each.check(decision.cluster, decision.placement, decision.context)
+
+
+def check_history(properties: Iterable[Property], history: History) -> Iterator[Finding]:
+    """Yield the failures of the properties of a history."""
+    for each in properties:
+        if each.arity == 1:
+            yield from each.check(history)

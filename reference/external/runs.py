@@ -1,0 +1,72 @@
+"""Gives a user's policy a new instance, a clock and the checks of a history, for the length of one simulation."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import AbstractContextManager, contextmanager
+from dataclasses import dataclass, replace
+
+from reference.cluster import Cluster
+from reference.external.copies import copy_with_state
+from reference.external.guard import Guard
+from reference.external.instance import Instance, Target
+from reference.external.monitor import Monitor
+from reference.external.properties import check_history
+from reference.external.session import Session, Timeline
+from reference.framework.context import History
+from reference.framework.findings import Finding, accepting
+from reference.framework.online import OnlineScheduler
+from reference.framework.policy import PolicyName
+
+
+def fresh_targets(guard: Guard) -> Callable[[], Target]:
+    """Return a source of copies of the policy that have not run, or that are as it is now if it has no file."""
+    if guard.reload:
+        return guard.reload
+    return functools.partial(copy_with_state, copy_with_state(guard.target))
+
+
+@dataclass
+class Monitored:
+    """The ``scheduler`` to simulate. ``findings`` are complete when the run has ended."""
+
+    scheduler: OnlineScheduler
+    session: Session | None = None
+    findings: tuple[Finding, ...] = ()
+
+
+@contextmanager
+def monitored(
+    scheduler: OnlineScheduler,
+    options: Mapping[str, object] | None,
+    cluster: Cluster,
+    *,
+    target: Target | None = None,
+    fresh: Callable[[], Target] | None = None,
+) -> Iterator[Monitored]:
+    """Simulate within the block. The scheduler of a bundled policy is left as it is.
+
+    ``target`` is the copy of the policy to run, and ``fresh`` returns others.
+    """
+    policy = scheduler.name.policy if isinstance(scheduler.name, PolicyName) else None
+    if policy is None or not isinstance(guard := policy.schedule, Guard):
+        yield Monitored(scheduler)
+        return
+    settings, new = guard.settings(options or {}), fresh or fresh_targets(guard)
+    timeline = Timeline()
+    instance = Instance(guard.name, target or (guard.reload() if guard.reload else guard.target))
+    keeps_decisions = any(each.arity == 1 for each in settings.properties)
+    session = Session(guard.target, instance, timeline, [] if keeps_decisions else None)
+
+    def fresh_session() -> AbstractContextManager[object]:
+        return Session(guard.target, Instance(guard.name, new()), timeline).active()
+
+    run = Monitored(Monitor(scheduler, session, fresh_session), session)
+    with session.active():
+        yield run
+    if session.decisions is not None:
+        whole = replace(cluster, applications=tuple(timeline.gangs.values()))
+        history = History(whole, tuple(timeline.events), tuple(session.decisions))
+        session.findings += check_history(settings.properties, history)
+    run.findings = accepting(session.findings, settings.accepts | policy.accepted)
