@@ -26,6 +26,7 @@ class Sample:
     metrics: Metrics
     completion_bound: Fraction | None
     gap: Fraction | None = None
+    violations: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +68,12 @@ class ComparedOverTime(AboutCluster):
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
     skipped_rows: int
+
+    @property
+    def violations(self) -> tuple[str, ...]:
+        """The checks that users' policies have failed, under any seed."""
+        samples = ((row.policy, sample) for row in self.rows for sample in row.samples)
+        return tuple(f"{name}, seed {sample.seed}: {each}" for name, sample in samples for each in sample.violations)
 
 
 Result = tuple[Sample, Simulated | None]

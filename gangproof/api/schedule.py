@@ -45,6 +45,11 @@ class Scheduled(ScheduleResult, AboutCluster):
     """The admitted gangs that start only after a timeout, each with the gangs that time out first."""
 
     @property
+    def violations(self) -> tuple[str, ...]:
+        """The checks that a user's policy has failed, although its placement is valid."""
+        return tuple(str(each) for each in self.findings if each.is_violation)
+
+    @property
     def usage(self) -> list[Usage]:
         """The resources of each namespace in each queue."""
         return usage(self.snapshot, self.placement)
@@ -114,6 +119,7 @@ def schedule(
         cluster=run.cluster,
         snapshot=snapshot,
         refusals=refusals,
+        findings=run.findings,
         seconds=seconds,
         after_timeouts=later,
         warnings=loaded.warnings_with(run.caveats),

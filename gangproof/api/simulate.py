@@ -27,7 +27,9 @@ from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.cluster.flavors import Flavors
 from reference.cluster.status import Lifetime
 from reference.errors import InputError, sample
+from reference.external.runs import monitored
 from reference.framework import Policy, PolicyLike, get_policy, policy_names
+from reference.framework.findings import as_caveats
 from reference.framework.policy import PolicyName
 from reference.framework.registry import is_external
 from reference.manifests import LoadResult
@@ -65,6 +67,8 @@ class Simulated(AboutCluster):
     """The rows of the trace that cannot be jobs."""
     completion_bound: Fraction | None = None
     """Under ``optimal``, a proved lower bound on the mean completion time in milliseconds."""
+    violations: tuple[str, ...] = ()
+    """The checks that a user's policy has failed."""
 
     @property
     def snapshot(self) -> Cluster:  # type: ignore[override]
@@ -161,10 +165,12 @@ def run_policy(read: SimulationInput, choice: Choice, seed: int, is_live: bool |
         start = _start_with_durations(read, choice, policy, settings)
     warnings = (*read.warnings, *start.dropped, *trace_warnings(start.reduced, start.workload, settings))
     autoscaler = RayAutoscaler(settings.autoscaler) if settings.autoscaler else None
-    run = simulate(start.cluster, start.workload, start.scheduler, settings, autoscaler)
-    seconds, caveats = time.monotonic() - started, tuple(start.caveats)
+    with monitored(start.scheduler, choice.options, start.cluster) as checked:
+        run = simulate(start.cluster, start.workload, checked.scheduler, settings, autoscaler)
+    seconds, violations = time.monotonic() - started, tuple(str(f) for f in checked.findings if f.is_violation)
+    caveats = (*start.caveats, *as_caveats([each for each in checked.findings if not each.is_violation]))
     flags = policy, choice.order, choice.strict, seed
-    return Simulated(run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound)
+    return Simulated(run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound, violations)
 
 
 def knows_durations(policy: str | None) -> bool:

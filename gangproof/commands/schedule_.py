@@ -8,7 +8,7 @@ import click
 
 import gangproof
 from gangproof.commands.options import cluster_input, gang_seed_option, policy_options, system_option
-from gangproof.commands.terminal import print_answer, warn
+from gangproof.commands.terminal import print_answer, warn, warn_of_violations
 from reference.framework import policy_names
 
 
@@ -31,7 +31,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
 
     If INPUT has Ray's node types and demand, the answer is one decision of its autoscaler.
 
-    Exit status: 0 answered, 1 placement validation failed, 2 bad input.
+    Exit status: 0 answered, 1 the placement failed validation or a check, 2 bad input.
     """
     from gangproof.api.schedule import Scheduled
     from gangproof.render.placement import refusals_text
@@ -51,4 +51,4 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     if isinstance(result, Scheduled) and result.refusals:
         warn([refusals_text(result.refusals)])
         return 1
-    return 0
+    return warn_of_violations(result.violations) if isinstance(result, Scheduled) else 0

@@ -10,7 +10,7 @@ from click.core import ParameterSource
 
 import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options, system_option
-from gangproof.commands.terminal import Bar, print_answer, warn
+from gangproof.commands.terminal import Bar, print_answer, warn, warn_of_violations
 from gangproof.errors import UsageError
 from specs.registry import SHIPPED
 
@@ -116,7 +116,7 @@ def command(
         print_answer(result)
     else:
         click.echo(cluster_simulation_text(result))
-    return _UNKNOWN if result.status == "feasible" else 0
+    return warn_of_violations(result.violations) or (_UNKNOWN if result.status == "feasible" else 0)
 
 
 def _compare(paths: tuple[str, ...], policies: tuple[str, ...], as_json: bool, log: str | None, **options: Any) -> int:
@@ -133,7 +133,7 @@ def _compare(paths: tuple[str, ...], policies: tuple[str, ...], as_json: bool, l
         print_answer(result)
     else:
         click.echo(over_time_text(result))
-    return _UNKNOWN if result.status == "feasible" else 0
+    return warn_of_violations(result.violations) or (_UNKNOWN if result.status == "feasible" else 0)
 
 
 def _walk(spec: str, parameters: tuple[str, ...], as_json: bool, shown: str | None, **options: Any) -> int:

@@ -114,3 +114,12 @@ def warn(warnings: Sequence[object], caveats: Iterable[Caveat] = ()) -> None:
     for each in warnings:
         if str(each) not in shown:
             print_message(f"warning: {each}")
+
+
+def warn_of_violations(violations: Sequence[str]) -> int:
+    """Print the first checks that a user's policy has failed, and return the exit status."""
+    for each in violations[:5]:
+        print_message(f"violated: {each}")
+    if more := violations[5:]:
+        print_message(f"violated: {len(more):,} more")
+    return int(bool(violations))

@@ -19,7 +19,9 @@ from gangproof.api.simulate import (
 )
 from gangproof.api.simulation_input import SimulationInput, read_input
 from gangproof.errors import UsageError
+from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
+from reference.framework.registry import is_external
 from reference.simulation import Workload
 
 MAX_SEEDS = 10_000
@@ -85,13 +87,20 @@ def _choices(names: Sequence[str | None], flags: Choice) -> list[Choice]:
             return flag == "strict" and name != OPTIMAL
         return name is None or flag in get_policy(name).simulator_flags
 
+    def options_of(name: str | None) -> Mapping[str, object] | None:
+        if name == OPTIMAL and len(names) > 1:
+            return None
+        if not flags.options or is_external(name or "") or not any(is_external(each or "") for each in names):
+            return flags.options
+        return {key: value for key, value in flags.options.items() if key not in RESERVED_OPTIONS}
+
     if flags.time_limit is not None and OPTIMAL not in names:
         raise UsageError("`time_limit` applies only to the policy optimal")
     unknown = {flag for flag in ("order", "strict") if not any(has(name, flag) for name in names)}
     return [
         Choice(
             name,
-            None if name == OPTIMAL and len(names) > 1 else flags.options,
+            options_of(name),
             flags.order if has(name, "order") or "order" in unknown else "fifo",
             flags.strict and (has(name, "strict") or "strict" in unknown),
             flags.time_limit,
@@ -149,4 +158,5 @@ def _run_elsewhere(read: SimulationInput, task: _Task, directory: str) -> Result
 
 def _run(read: SimulationInput, task: _Task) -> Result:
     result = run_policy(read, task.choice, task.seed, task.is_live)
-    return Sample(task.seed, result.run.metrics, result.completion_bound), result if task.is_first else None
+    sample = Sample(task.seed, result.run.metrics, result.completion_bound, violations=result.violations)
+    return sample, result if task.is_first else None

@@ -13,7 +13,15 @@ from reference.cluster.status import is_whole
 from reference.external.errors import PolicyError
 from reference.external.session import Session
 from reference.framework.findings import Check, Finding
-from reference.framework.online import Bound, Change, Closed, OnlineScheduler, Released, SupportsElasticGroups
+from reference.framework.online import (
+    Bound,
+    Change,
+    Closed,
+    OnlineScheduler,
+    Released,
+    SupportsElasticGroups,
+    UsesDurations,
+)
 
 _RETRIES: Final = 12
 """A policy may be backing off, so it gets more cycles after 1, 2, 4, ... seconds: for 68 minutes in all."""
@@ -68,7 +76,7 @@ class Monitor:
 
     def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
         self._timeline.duration_ms[application], self._expected[application] = max(durations), (arrival, durations)
-        if hasattr(self._inner, "expect"):
+        if isinstance(self._inner, UsesDurations):
             self._inner.expect(application, arrival, durations)
 
     def submit(self, application: Application, now: int) -> None:
@@ -166,7 +174,7 @@ class Monitor:
         for node in self._nodes.values():
             scheduler.add_node(node, now)
         for gang in self._waiting.values():
-            if hasattr(scheduler, "expect") and gang.name in self._expected:
+            if isinstance(scheduler, UsesDurations):
                 scheduler.expect(gang.name, *self._expected[gang.name])
             scheduler.submit(gang, now)
         counts = {name: Counter[str]() for name in self._waiting}

@@ -16,7 +16,15 @@ from reference.external.calls import call_user_code
 from reference.external.errors import InvalidPlacement, PolicyError, describe
 from reference.external.guard import RESERVED_OPTIONS, Guard, default_timeout, save_input
 from reference.external.instance import parameters_of
-from reference.framework.online import Bound, Change, Closed, Released, SchedulerEvent, SupportsElasticGroups
+from reference.framework.online import (
+    Bound,
+    Change,
+    Closed,
+    Released,
+    SchedulerEvent,
+    SupportsElasticGroups,
+    UsesDurations,
+)
 from reference.framework.policy import PolicyName
 from reference.validate import Rule, Violation, validate
 
@@ -71,7 +79,7 @@ class GuardedScheduler:
         self._tell("remove_node", node, now)
 
     def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
-        if hasattr(self._inner, "expect"):
+        if isinstance(self._inner, UsesDurations):
             self._tell("expect", application, arrival, durations)
 
     def submit(self, application: Application, now: int) -> None:

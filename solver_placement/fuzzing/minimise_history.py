@@ -89,7 +89,7 @@ def _adapted(cluster: Cluster, trace: Workload, smaller: Cluster) -> tuple[Clust
 
 def _simpler_events(trace: Workload) -> Iterator[Workload]:
     jobs, changes = trace.jobs, trace.node_changes
-    times = sorted({*(job.arrival for job in jobs), *(each.time for each in (*changes, *trace.pod_failures))})
+    times = sorted({*(j.arrival for j in jobs), *(c.time for c in changes), *(f.time for f in trace.pod_failures)})
     for earlier, later in zip([-_SECOND, *times], times, strict=False):
         for gap in (_SECOND, 10 * _SECOND, 100 * _SECOND):
             if later - earlier > gap:

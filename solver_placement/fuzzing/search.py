@@ -75,7 +75,7 @@ class Search:
                 self._try_cluster(build(shape))
                 if self.tried % self.subject.clusters_per_history == 0 or self.tried == count:
                     self._try_history(*build_history(shape, not_simulated))
-            except Exception as error:  # such as bad input, which is no failure to run again
+            except Exception as error:  # noqa: BLE001 - raised below, so that Hypothesis does not run it again
                 raise _Stop(error) from None
 
         try:

@@ -13,7 +13,6 @@ from typing import Final
 
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
-from reference.external.cycles import PolicyScheduler
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
 from reference.external.guard import Guard
 from reference.external.instance import Instance, Target
@@ -24,7 +23,7 @@ from reference.external.runs import fresh_targets, monitored
 from reference.external.session import Session
 from reference.framework import Policy
 from reference.framework.findings import Check, Finding
-from reference.framework.online import OnlineScheduler, SchedulerError
+from reference.framework.online import SchedulerError
 from reference.framework.policy import PolicyName
 from reference.simulation import Workload, make, simulate
 from reference.simulation.schedulers import simulated_features
@@ -103,7 +102,7 @@ class Subject:
                     run = self._lenient.run(cluster, self._options)
         except PolicyError as error:
             return _failed(cluster, error)
-        broken = [*validate(run.cluster, run.placement), *(each for each in run.findings if each.is_violation)]
+        broken = validate(run.cluster, run.placement) or [each for each in run.findings if each.is_violation]
         return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session)
 
     def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:
@@ -112,7 +111,7 @@ class Subject:
         try:
             with _quiet():
                 target = self._target(is_fresh or bool(self._guard.reload))
-                adapter = self._adapter(cluster)
+                adapter = make(self._strict, cluster, options=self._options)
                 with monitored(adapter, self._options, cluster, target=target, fresh=self._copy) as run:
                     assert run.session
                     session, run.session.inputs = run.session, []
@@ -121,11 +120,6 @@ class Subject:
             return replace(_failed(cluster, error), trace=trace, session=session)
         broken = [each for each in run.findings if each.is_violation]
         return Trial(cluster, None, *_described(broken), trace, run.findings, session)
-
-    def _adapter(self, cluster: Cluster) -> OnlineScheduler:
-        if self._strict.policy.simulator:
-            return make(self._strict, cluster, options=self._options)
-        return PolicyScheduler(self._strict.policy, cluster, self._options)
 
     def repeat(self, trial: Trial) -> Trial:
         """Run a fresh copy of the policy on the same input."""

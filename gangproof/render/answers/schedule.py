@@ -23,11 +23,12 @@ def _snapshot(result: Scheduled) -> SnapshotSummary:
 
 SCHEDULE = View(
     "ScheduleAnswer",
-    """The placement of a reference scheduler. refusals are the validator's objections to it.
+    """The placement of a reference scheduler. refusals are the validator's objections to it, and violations
+    are the other checks that a user's policy has failed.
     after_timeouts has the admitted gangs that start only after a timeout, each with the gangs that time out first.""",
     "policy",
     At("placement", PLACEMENT),
     At(_snapshot, SNAPSHOT),
-    "usage refusals seconds warnings after_timeouts release owners",
+    "usage refusals seconds warnings after_timeouts release owners violations",
     pending=owned_pending,
 )

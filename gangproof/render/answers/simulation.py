@@ -44,7 +44,7 @@ SIMULATION = View(
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
     "policy order strict seed",
     At("run.metrics", _METRICS),
-    "seconds caveats warnings release owners skipped_rows status gap",
+    "seconds caveats warnings release owners skipped_rows status gap violations",
     completion_bound_ms="completion_bound",
     jobs=each("run.jobs", _JOB),
     log_entries=At("run", _log_entries),
@@ -70,7 +70,7 @@ _POLICY = View(
 OVER_TIME = View(
     "ComparisonOverTime",
     "Several policies or seeds on the same jobs. Times are in milliseconds, and an undefined metric is null.",
-    "seeds status caveats warnings release owners skipped_rows",
+    "seeds status caveats warnings release owners skipped_rows violations",
     completion_bound_ms="completion_bound",
     policies=each("rows", _POLICY),
 )

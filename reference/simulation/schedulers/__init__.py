@@ -6,9 +6,10 @@ import pkgutil
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from reference.cluster import Cluster
+from reference.cluster import Cluster, Settings
 from reference.cluster.features import Feature
 from reference.errors import InputError
+from reference.external.cycles import PolicyScheduler
 from reference.external.online import GuardedScheduler, adapter_of
 from reference.framework import Policy, get_policy
 from reference.framework.options import unknown_name
@@ -45,6 +46,9 @@ def make(
     if options:
         chosen.schedule(Cluster((), cluster.queues, ()), **options)  # validates them
     if not chosen.simulator:
+        is_plain = not cluster.running and not cluster.foreign and cluster.settings == Settings()
+        if is_plain and isinstance(chosen.name, PolicyName):
+            return PolicyScheduler(chosen, cluster, options)
         return DynamicsScheduler(without_work(cluster, chosen, options))
     flags = {"order": Order(order), "strict": strict, "release_ms": release_ms}
     arguments = {**{name: flags[name] for name in chosen.simulator_flags}, **chosen.simulator_arguments, **options}
