@@ -23,6 +23,7 @@ from reference.cluster import (
     Requirement,
     RunningPod,
     SpreadConstraint,
+    TopologyConstraint,
 )
 from reference.cluster.features import RULES, Feature, features
 from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, QueueSpec, ResourceFlavor, ResourceGroup
@@ -158,6 +159,21 @@ def test_the_pod_of_a_partial_gang_does_not_rely_on_a_placeholder_that_timed_out
     )
     result = gangproof.schedule(Cluster((Node("n", CPU * 3, {"host": "n"}),), QUEUES, gangs), "yunikorn-current")
     assert (result.placement.partial, result.refusals) == ((), ())
+
+
+@pytest.mark.parametrize(("room", "nodes"), [(0, []), (1, ["a"])])
+def test_a_bound_pod_of_an_optional_group_keeps_a_gang_in_its_rack_under_kubernetes(room, nodes):
+    groups = (TaskGroup("needed", 1, CPU), TaskGroup("optional", 0, CPU, size=2))
+    whole = Application("g", "root.q", groups, topology=(TopologyConstraint(("rack",)),))
+    cluster = Cluster(
+        (Node("a", CPU * (1 + room), {"rack": "1"}), Node("b", CPU, {"rack": "2"})),
+        QUEUES,
+        (remainder(whole, {"optional": 1}, {"optional": {"rack": "1"}}),),
+        (RunningPod("p", "a", "root.q", POD, "g", "optional"),),
+        statuses=(GangStatus(whole, GangState.PARTLY_PLACED, 1),),
+    )
+    result = gangproof.schedule(cluster, "kubernetes")
+    assert ([each.node for each in result.placement.assignments], result.refusals) == (nodes, ())
 
 
 def test_kueue_charges_a_terminating_pod_to_the_queue_of_another_system():

@@ -188,8 +188,10 @@ class _Run:
         if bound and is_remainder and not self.statuses[app.name].succeeded and not _has_two_minima(whole):
             plan = self._plan_of(replace(whole, priority=app.priority, can_preempt=app.can_preempt))
             leaves = {g.name: pod.pod_group for root in (plan, *plan.later) for pod, g in (*root.least, *root.extra)}
-            self.pod_groups.update((pod.name, leaves[pod.task_group]) for pod in bound if pod.task_group in leaves)
-            return plan
+            # A bound pod outside the plan would not keep the others in its domain, as the remainder's selectors do.
+            if not whole.topology or all(pod.task_group in leaves for pod in bound):
+                self.pod_groups.update((pod.name, leaves[pod.task_group]) for pod in bound if pod.task_group in leaves)
+                return plan
         if _has_two_minima(app):
             alone = Cluster((), self.cluster.queues, (app,))
             (app,) = reduce_to(alone, SUPPORTED_FEATURES - {Feature.MIN_MEMBERS}, "kubernetes")[0].applications
