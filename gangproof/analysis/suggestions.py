@@ -37,8 +37,8 @@ def likely_runs(analysis: Analysis, region: Region, gangs: Sequence[str]) -> Ite
         return
     workloads = analysis.model.workloads
     services = [n for n in sorted(region.gangs) if workloads[known[n].workload].lifetime is Lifetime.SERVICE]
-    if services:
-        yield run.in_turn(run.drain(), run.waves(services, gangs), rounds)
+    for first in filter(None, (services, sorted(region.gangs & analysis.starts.bad.keys()))):
+        yield run.in_turn(run.drain(), run.waves(first, gangs), rounds)
     for names in _rivals(analysis, gangs):
         for takes_turns, largest_first in itertools.product((True, False), (False, True)):
             counts = _all_but_one([known[name] for name in names], largest_first)
