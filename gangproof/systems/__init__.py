@@ -15,6 +15,7 @@ from gangproof.systems.releases import Prediction, Release, Releases
 from reference.cluster import Caveat, Cluster, Effect, Placement
 from reference.cluster.controller import Controller, PodLoss
 from reference.framework import PolicyRun, get_policy, registry
+from reference.framework.findings import as_caveats
 
 if TYPE_CHECKING:
     from reference.dynamics import Scheduler
@@ -99,6 +100,10 @@ def run_scheduler(
     run = get_policy(policy or default_policy(cluster)).run(cluster, options)
     own = (*_whole_losses(cluster, run), *installation_caveats(cluster, run.policy, lambda: run.placement))
     caveats = (*stand_in_caveats(cluster, run.policy), *run.caveats, *own)
+    if run.placement.evictions and not registry.is_external(run.policy):  # a user's policy has a guard that does this
+        from reference.external.evictions import needless_evictions
+
+        caveats += tuple(as_caveats(list(needless_evictions(run.cluster, run.placement))))
 
     def starting() -> set[str]:
         return set(run.placement.admitted) - scheduler_of(run.policy, options).timeouts_before(cluster, run).keys()

@@ -42,7 +42,9 @@ def test_every_answer_follows_the_model(tmp_path, monkeypatch, has_race):
         ("unknown", True) if has_race else ("wait", False)
     )
     assert gangproof.what_if(path, gangs=["train"], may_wait=True).is_acceptable() is (None if has_race else True)
-    assert verify(load(path).cluster)[Question.NEVER_STARTS].verdict is (Verdict.VIOLATED if has_race else Verdict.HOLDS)
+    assert verify(load(path).cluster)[Question.NEVER_STARTS].verdict is (
+        Verdict.VIOLATED if has_race else Verdict.HOLDS
+    )
     problems = [each for each in find_fixes(path, quick=True).problems if each.question]
     assert [each.question for each in problems] == [Question.NEVER_STARTS] * has_race
     assert all("default/train" in (*fix.gains, *fix.unblocks) for each in problems for fix in each.fixes)
