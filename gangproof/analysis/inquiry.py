@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
 _BRIEF_STEPS: Final = 300
 """A search that takes no more is quicker than loading the solver."""
+_CHEAP_EFFORT: Final = 60
 
 
 class Attempt(enum.Enum):
@@ -32,6 +33,10 @@ class Attempt(enum.Enum):
     """A proof, or else runs towards the states that it could not rule out."""
     RANDOM_RUNS = enum.auto()
     SEARCH = enum.auto()
+
+
+_SEARCHES: Final = (Attempt.BRIEF_SEARCH, Attempt.SEARCH)
+_LIKELY: Final = (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS)
 
 
 class Inquiry(ABC):
@@ -77,7 +82,7 @@ class Inquiry(ABC):
             self.prove(budget, with_solver=attempt is Attempt.SOLVER)
         for region in self.regions:
             gangs, tried = self.open_gangs(region), self._tried.setdefault((region, attempt), set())
-            if not tried.issuperset(gangs):
+            if not tried.issuperset(gangs) and not _is_enough(region, attempt, is_answered):
                 share = _share(region, attempt, budget)
                 if self._read_all(region, attempt, share, budget, is_answered):
                     tried.update(gangs)
@@ -87,28 +92,32 @@ class Inquiry(ABC):
         self, region: Region, attempt: Attempt, share: Budget, budget: Budget, is_answered: Callable[[], bool]
     ) -> bool:
         """Return False if the attempt was given up because the caller has its answer."""
-        is_search = attempt in (Attempt.BRIEF_SEARCH, Attempt.SEARCH)
         try:
             with contextlib.closing(self._states(region, attempt, share)) as states:
                 for found in states:
                     self.read(region, found, budget)
-                    if not self.open_gangs(region) or (is_search and is_answered()):
+                    if not self.open_gangs(region) or _is_enough(region, attempt, is_answered):
                         return False
         except Exhausted:
             if not share.is_share_spent:
                 raise
         else:
-            if is_search and region.has_all_runs:
+            if attempt in _SEARCHES and region.has_all_runs:
                 self.completed(region)
         return True
 
     def _states(self, region: Region, attempt: Attempt, budget: Budget) -> Generator[Found, None, None]:
         is_relevant = partial(self.is_relevant, region)
-        if attempt in (Attempt.BRIEF_SEARCH, Attempt.SEARCH):
+        if attempt in _SEARCHES:
             yield from region.explore(self, is_relevant, budget)
             return
         for strategy in self.strategies(region, attempt):
             yield from region.follow(self, strategy, is_relevant, budget)
+
+
+def _is_enough(region: Region, attempt: Attempt, is_answered: Callable[[], bool]) -> bool:
+    """Where cycles are cheap, the likely runs go on after an answer, because other gangs may have a violation too."""
+    return not (attempt in _LIKELY and (region.is_small or region.effort >= _CHEAP_EFFORT)) and is_answered()
 
 
 def _share(region: Region, attempt: Attempt, budget: Budget) -> Budget:
@@ -130,7 +139,7 @@ def investigate(inquiries: Collection[Inquiry], budget: Budget, is_answered: Cal
     try:
         for attempt in Attempt:
             for inquiry in inquiries:
-                if is_answered() and attempt not in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS):
+                if is_answered() and attempt not in _LIKELY:
                     return ""
                 inquiry.attempt(attempt, budget, is_answered)
     except Exhausted as error:

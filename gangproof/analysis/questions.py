@@ -30,6 +30,8 @@ if TYPE_CHECKING:
 EVERY_ORDER: Final = "every order of arrival and completion was tried"
 MAX_THREATS: Final = 12
 """How many pairs of preemptor and victim get runs of their own."""
+_MAX_LISTED_THREATS: Final = 500
+"""With more such pairs, every waiting gang counts as a preemptor."""
 
 
 def every_gang_can_start(analysis: Analysis, budget: Budget) -> Result:
@@ -98,7 +100,6 @@ class _Invariant(Inquiry):
         return [name for name in suspects if name not in self._covered]
 
     def read(self, region: Region, found: Found, budget: Budget) -> None:
-        """The likely runs go on after a violation, because other gangs may have one of their own."""
         if (violation := self.violation(region, found, budget)) and self._covered.isdisjoint(violation.reasons):
             self._violations.append(violation)
             self._covered.update(violation.reasons)
@@ -211,7 +212,9 @@ class _Minimum(_Invariant):
         loose = (name for name in several if not rules.is_atomic and not rules.has_timer(name))
         self._singly = [name for name in loose if name in rules.contended or gangs[name].uncreated]
         self.soft = [n for n in several if rules.has_timer(n) and gangs[n].definition.style is GangStyle.SOFT]
-        preemptors = {name for name, _ in rules.threats()} if analysis.has_known_races else rules.inventory.left
+        self._threats = list(itertools.islice(rules.threats(), _MAX_LISTED_THREATS))
+        is_listed = analysis.has_known_races and len(self._threats) < _MAX_LISTED_THREATS
+        preemptors = {name for name, _ in self._threats} if is_listed else rules.inventory.left
         self._breaking = {gangs[name].workload for name in (*preemptors, *self._singly)}
         stuck = analysis.may_hold(budget) if self.soft else ()
         self._stuck = {gangs[name].workload for name in self.soft}.intersection(stuck)
@@ -237,9 +240,11 @@ class _Minimum(_Invariant):
         return is_open and _is_due(region, state, action)
 
     def strategies(self, region: Region, attempt: Attempt) -> Iterable[run.Phase]:
+        if attempt is Attempt.FIRST_RUN and self._breaking:
+            return self._evicting(region) if region.transitions.any_arrival else [run.settle]
         usual = super().strategies(region, attempt)
-        if attempt is Attempt.LIKELY_RUNS and region.transitions.any_arrival and self._breaking:
-            usual = itertools.chain(self._evicting(region), usual)
+        if attempt is Attempt.LIKELY_RUNS:
+            usual = itertools.chain(super().strategies(region, Attempt.FIRST_RUN), usual)
         return map(_with_soft_timeouts, usual) if self._stuck else usual
 
     def _evicting(self, region: Region) -> Iterator[run.Phase]:
@@ -252,7 +257,7 @@ class _Minimum(_Invariant):
         levels = sorted({app.priority for app in left.values()})
         by_priority = ([name for name, app in left.items() if app.priority == level] for level in levels)
         yield run.in_turn(run.waves(*by_priority), run.finish(run.together))
-        threats = list(itertools.islice((pair for pair in rules.threats() if pair[0] in left), MAX_THREATS))
+        threats = list(itertools.islice((pair for pair in self._threats if pair[0] in left), MAX_THREATS))
         for start, (preemptor, victim) in itertools.product(((), (run.drain(),)), threats):
             yield run.in_turn(*start, run.waves([victim], [name for name in left if name != preemptor], [preemptor]))
 

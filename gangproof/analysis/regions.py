@@ -12,9 +12,8 @@ from gangproof.analysis.search import Node, Search
 from gangproof.analysis.strategies import Phase
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.parts import Part
-from reference.cluster import Cluster
 from reference.cluster.status import Lifetime
-from reference.dynamics import Action, Event, State, Transitions
+from reference.dynamics import Action, Event, Model, State, Transitions
 
 TOO_LARGE: Final = "there are too many gangs to try every order"
 _WORK: Final = 20_000
@@ -31,7 +30,7 @@ class Region:
         self.search, self.gangs, self.workloads = Search(model), part.gangs, part.workloads
         self.transitions, self.is_small = model.full, is_small
         self.has_all_runs = len(model.background) < 2
-        self.effort = effort(model.full.model.cluster, next(model.initial_states()))
+        self.effort = effort(model.full.model, next(model.initial_states()))
         self.min_steps = _MIN_STEPS
         """What the first run gets, however large the cluster is."""
         self.spent: Counter[Hashable] = Counter()
@@ -78,10 +77,14 @@ class Region:
             self._read[reader] = position + 1
 
 
-def effort(cluster: Cluster, state: State) -> int:
+def effort(model: Model, state: State, *, with_victims: bool = True) -> int:
     """Return how many steps and cycles one attempt may take."""
+    cluster, waiting = model.cluster, len(model.cluster.applications)
     pods = len(state.pods) + len(cluster.foreign) // 4  # a cycle does little with pods outside the queues
-    return _WORK // (50 + pods + len(cluster.nodes) + 2 * len(cluster.applications))
+    victims = max(waiting * pods // 12 - 100, 0) * (
+        with_victims and model.may_evict
+    )  # each waiting gang looks for victims
+    return _WORK // (50 + pods + len(cluster.nodes) + 2 * waiting + victims)
 
 
 def regions_of(transitions: Transitions, parts: Sequence[Part]) -> list[Region]:

@@ -40,7 +40,7 @@ COVERED_RACES: Final = frozenset(
 )
 """The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
-_FEW_ROUNDS: Final = 16
+_FEW_ROUNDS: Final = 4
 _SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
 _UNSETTLED: Final = Caveat(
     "preemption loop",
@@ -267,7 +267,7 @@ class Analysis:
     @cached_property
     def effort(self) -> int:
         """How many cycles an attempt may take whose failure costs no more than a detail."""
-        return effort(self.cluster, self.model.snapshot)
+        return effort(self.model, self.model.snapshot)
 
     def present(self, budget: Budget | None = None) -> State:
         """Return the likeliest state after all that happens with no timeout and no work ending.
@@ -281,7 +281,7 @@ class Analysis:
             while names := model.controllers.competing(state):
                 state = model.next_state(state, Action(Event.CREATE, (names[0],)))
             self.first_cycle = model.cycle(model.controllers.create(state)).placement
-            rounds = unlimited.share(max(_MIN_ROUNDS, self.effort // 4))
+            rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
             try:
                 for state in model.cycles(state):  # noqa: B020  # the last one counts
                     model.before_cycle = rounds.spend if state.evictions else unlimited.spend
