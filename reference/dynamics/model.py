@@ -338,7 +338,7 @@ class Model:
         before = self.controllers.create(state)
         self.before_cycle()
         own = tuple(filter(None, [before.gangs[name].left]))
-        cycle = self.scheduler.cycle(replace(self.cluster_of(before), applications=own), None, self.scheduler.no_memory)
+        cycle = self.scheduler.cycle(replace(self.cluster_of(before), applications=own), None, before.memory)
         if not (cycle.placement.assignments or cycle.placement.partial or cycle.placement.evictions or cycle.enqueued):
             return state
         self.caveats.update(dict.fromkeys(cycle.caveats))
