@@ -161,10 +161,11 @@ def saved(result: Fuzzed, file: Path) -> Fuzzed:
     files = contents(result, file)
     for path, text in files.items():
         write_text(path, text)
-    return replace(result, file=str(file), trace_file=str(list(files)[-1]) if result.trace else "")
+    return replace(result, file=str(file), trace_file=str(list(files)[-1]) if len(files) > 1 else "")
 
 
 def contents(result: Fuzzed, file: Path) -> dict[Path, str]:
     """Return what ``saved`` writes."""
-    trace = {file.with_name(f"{file.stem}-trace.json"): result.trace_json()} if result.trace else {}
+    has_trace = result.trace and (file.is_file() or not file.exists())  # nothing is saved beside a device or a pipe
+    trace = {file.with_name(f"{file.stem}-trace.json"): result.trace_json()} if has_trace else {}
     return {file: result.cluster_json(), **trace}

@@ -88,7 +88,7 @@ def fuzz_text(result: Fuzzed, options: Mapping[str, object], properties: Sequenc
         parts += [title, *(cut(head, rows) for head, rows in failure_tables(failure))]
         if failure.placement:
             parts.append(_placements({"the policy": failure.placement}))
-        if result.file:
+        if result.file and (result.trace_file or not result.trace):
             files = " and ".join(filter(None, (result.file, result.trace_file)))
             parts.append(f"It is saved in {files}. To reproduce:\n  {_command(result, options, properties)}")
         return "\n\n".join(parts)

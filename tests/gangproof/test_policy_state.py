@@ -121,6 +121,28 @@ def test_a_policy_can_ask_for_a_cycle_and_an_endless_wish_ends():
     assert run(delays, (gang("a"), 10, 1), (gang("huge", 3), 20, 1)) == ([5010, None], ())
 
 
+def test_a_policy_has_its_clock_beside_background_pods():
+    def delays(cluster, context):
+        context.wake_at(5000)
+        return first(cluster) if context.now_ms >= 5000 else {}
+
+    cluster = replace(IDLE, running=(RunningPod("service", "n1", "root.q", POD),))
+    result = gangproof.simulate_cluster(cluster, delays, trace=Workload((Job(gang("a"), 10, (100,)),)))
+    assert [job.started for job in result.run.jobs] == [5000]
+
+
+def test_a_comparison_reports_the_violations_of_a_users_policy():
+    def once(cluster, context):
+        return {} if context.state.setdefault("first", context.now_ms) < context.now_ms else first(cluster)
+
+    trace = Workload((Job(gang("a"), 0, (100,)), Job(gang("b"), 500, (100,))))
+    found = [
+        gangproof.compare_over_time(IDLE, [once, "first-fit"], trace=trace, options=options).violations
+        for options in ({}, {"accepts": "never_retried"})
+    ]
+    assert list(map(len, found)) == [1, 0]
+
+
 @pytest.mark.parametrize(("skipped", "start"), [(3, 8000), (99, None)])
 def test_a_gang_is_never_retried_only_if_a_backoff_does_not_explain_it(skipped, start):
     def backs_off(cluster, context):

@@ -16,6 +16,7 @@ from reference.dynamics.model import DEADLINE
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
+from reference.framework.policy import PolicyName
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
 
@@ -76,6 +77,8 @@ class DynamicsScheduler:
         steps = (step for step in state.steps if step.event is Event.TIMEOUT and step.count)
         kept = tuple(step for step in steps if step.gangs[0] in state.gangs)
         self._state, self._cycles = replace(state, steps=kept, evictions=()), None
+        if isinstance(self.name, PolicyName):  # a user's policy may decide differently in the same state later
+            self._model._cycles.clear()
 
     def add_node(self, node: Node, now: int) -> None:
         if all(each.name != node.name for each in self._state.base.nodes):
