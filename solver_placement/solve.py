@@ -2,6 +2,7 @@
 
 The default objectives are the admitted weight, then the number of nodes. Every placement rule is modelled exactly. The
 default objectives without inter-pod rules use one of ``METHODS``; all else uses ``phases.lexicographic``.
+Gangs in topology domains go to ``domains`` first.
 The models are imported where they are used, because loading OR-Tools takes longer than solving most small problems.
 """
 
@@ -27,8 +28,9 @@ from solver_placement.classes.one_per_node import as_resources
 from solver_placement.classes.problem import Packing, Problem, ProblemTooLarge, Unsound, better
 from solver_placement.classes.reduction import reduce_cluster
 from solver_placement.classes.sizes import check_sizes
+from solver_placement.domains import MANY_NODE_CLASSES
 from solver_placement.effort import Effort, Watch
-from solver_placement.methods.counting import is_optimal
+from solver_placement.methods.counting import is_optimal, pooled_weight
 from solver_placement.methods.found import Found
 from solver_placement.methods.greedy_start import greedy_start
 from solver_placement.methods.search import search, search_on
@@ -42,6 +44,9 @@ Method = Callable[[Problem, Packing, Effort], Found]
 
 FEW_NODE_VARIABLES = 200
 """Up to here the model over single nodes is tried before the search, whose kernels take half a second to load."""
+
+FEW_PAIRS = 2_000
+"""Up to this many gangs times nodes, ``auto`` does without the search in domains, whose kernel takes time to load."""
 
 SUPPORTED_FEATURES = frozenset(
     {
@@ -211,13 +216,8 @@ def solve(
     effort = Effort(
         began + time_limit, workers, seed, fewest_nodes=fewest_nodes, gap=gap, steps=steps, watch=watch or Watch()
     )
-    lowered = as_resources(offered.cluster)
-    if names == DEFAULT and not first and not features(lowered) & NEIGHBOURS:
-        placement, phases = _plain(lowered, method, starts, effort)
-    else:
-        names = names[:1] if names == DEFAULT and not fewest_nodes else names
-        placement, phases = _in_phases(offered, first, names, method, starts, effort)
-        phases = phases[bool(first) :]
+    placement, phases = _search(offered, first, names, method, tuple(starts), effort)
+    phases = tuple(_within_pool(offered.cluster, phase) for phase in phases)
     placement = replace(placement, pending={**placement.pending, **contradictions(offered.cluster)})
     weights = {app.name: max(app.weight, 0) for app in cluster.applications}
     weight = sum(weights[name] for name in placement.admitted)
@@ -225,6 +225,8 @@ def solve(
     nodes = next((phase.value for phase in phases if phase.name == "nodes"), placement.nodes_used())
     by_priority = {phase.name: phase.bound for phase in phases if phase.counts_weight}
     bound = by_priority.get("admission", sum((by_priority or weights).values()))
+    if "admission" not in by_priority:
+        bound = min(bound, pooled_weight(offered.cluster, cluster.applications))
     if weight > bound:
         raise Unsound(f"a weight of {weight} was placed, yet the bound is {bound}")
     answered, launched = offered.launched(placement)
@@ -251,6 +253,81 @@ def _objectives(names: Sequence[str], launching: bool) -> tuple[str, ...]:
 
 
 Answer = tuple[Placement, tuple[Phase, ...]]
+
+
+def _within_pool(cluster: Cluster, phase: Phase) -> Phase:
+    """Keep a bound on weight within the capacity of all nodes, however early its method had to stop."""
+    if phase.proven or not phase.counts_weight:
+        return phase
+    gangs = (app for app in cluster.applications if phase.name in ("admission", f"priority {app.priority}"))
+    return replace(phase, bound=min(phase.bound, pooled_weight(cluster, gangs)))
+
+
+def _search(
+    offered: Offer,
+    first: frozenset[str],
+    names: Sequence[str],
+    method: str,
+    starts: Sequence[Placement],
+    effort: Effort,
+) -> Answer:
+    """Search in topology domains where that suits the problem, and go on with the counted classes if it may help."""
+    cluster, found = offered.cluster, None
+    is_large = len(cluster.nodes) * len(cluster.applications) > FEW_PAIRS
+    is_plain = names[0] == "admission" and not (first or offered.types or "moves" in names)
+    if is_plain and (method == "search" or (method == "auto" and is_large)) and _may_need_domains(cluster):
+        from solver_placement.domains.search import search_domains
+
+        own = replace(effort, fewest_nodes=effort.fewest_nodes and names == DEFAULT)
+        has_others = names not in (DEFAULT, DEFAULT[:1])
+        found = search_domains(cluster, own, is_only_start=has_others, is_optional=method == "auto")
+    if found is None:
+        return _in_classes(offered, first, names, method, starts, effort)
+    if found.is_final:
+        return _best_of(cluster, found.placement, found.phases[: 1 + own.fewest_nodes], starts)
+    effort = replace(effort, deadline=effort.deadline + found.loading)
+    placement, (weight, *others) = _in_classes(offered, first, names, method, (*starts, found.placement), effort)
+    if names == DEFAULT and others:
+        others = [replace(others[0], bound=max(others[0].bound, found.phases[1].bound))]
+    return placement, (replace(weight, bound=min(weight.bound, found.phases[0].bound)), *others)
+
+
+def _may_need_domains(cluster: Cluster) -> bool:
+    """Return whether gangs have rules about their own pods, or must compete for many different nodes."""
+    if features(cluster) & {Feature.TOPOLOGY, Feature.POD_AFFINITY}:
+        return True
+    if len(cluster.applications) < MANY_NODE_CLASSES or len(set(cluster.free_by_node().values())) < MANY_NODE_CLASSES:
+        return False
+    return pooled_weight(cluster, cluster.applications) < sum(max(app.weight, 0) for app in cluster.applications)
+
+
+def _best_of(cluster: Cluster, best: Placement, phases: Sequence[Phase], starts: Iterable[Placement]) -> Answer:
+    """Return ``best`` or a better start, with the values of ``phases`` for it."""
+    weights = {app.name: max(app.weight, 0) for app in cluster.applications}
+
+    def values(placement: Placement) -> tuple[int, int]:
+        return sum(weights[name] for name in placement.admitted), -placement.nodes_used()
+
+    if (chosen := max((best, *starts), key=values)) is not best:
+        why = left_out(values(chosen)[0] == phases[0].bound)
+        best = replace(chosen, pending=dict.fromkeys(sorted(weights.keys() - set(chosen.admitted)), why))
+    return best, tuple(replace(phase, value=abs(value)) for phase, value in zip(phases, values(best), strict=False))
+
+
+def _in_classes(
+    offered: Offer,
+    first: frozenset[str],
+    names: Sequence[str],
+    method: str,
+    starts: Sequence[Placement],
+    effort: Effort,
+) -> Answer:
+    lowered = as_resources(offered.cluster)
+    if names == DEFAULT and not first and not features(lowered) & NEIGHBOURS:
+        return _plain(lowered, method, starts, effort)
+    names = names[:1] if names == DEFAULT and not effort.fewest_nodes else names
+    placement, phases = _in_phases(offered, first, names, method, starts, effort)
+    return placement, phases[bool(first) :]
 
 
 def _plain(cluster: Cluster, method: str, starts: Iterable[Placement], effort: Effort) -> Answer:

@@ -16,6 +16,7 @@ from reference.cluster import (
     Constraints,
     InterPodConstraints,
     Node,
+    Operator,
     PodAffinityTerm,
     Requirement,
     SpreadConstraint,
@@ -65,11 +66,22 @@ def neighbours_broken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[Brok
     for pods in everyone:
         alike.setdefault(pods.neighbours.labels, []).append(pods)
 
+    with_label: dict[tuple[str, str], list[list[Pods]]] = {}
+    for each in alike.values():
+        for label in each[0].neighbours.labels:
+            with_label.setdefault(label, []).append(each)
+
     def select(selector: Sequence[Requirement]) -> list[Pods]:
-        return [pods for each in alike.values() if each[0].selected(selector) for pods in each]
+        named = (with_label.get((r.key, r.values[0]), []) for r in selector if _names_one_value(r))
+        candidates = min(named, key=len, default=alike.values())
+        return [pods for each in candidates if each[0].selected(selector) for pods in each]
 
     yield from _too_far(placed, select)
     yield from _uneven(cluster, placed, select)
+
+
+def _names_one_value(requirement: Requirement) -> bool:
+    return requirement.operator is Operator.IN and len(requirement.values) == 1
 
 
 def ports_taken(cluster: Cluster, placed: Sequence[Pods]) -> Iterator[tuple[str, str]]:

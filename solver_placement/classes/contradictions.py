@@ -36,7 +36,7 @@ def contradictions(cluster: Cluster) -> dict[str, str]:
         for key in (*(term.topology_key for term in own.affinity), *(each.topology_key for each in own.spread)):
             if values(group.constraints, key) == {None}:
                 yield f"none of its nodes has the label {key}, which its pod affinity or topology spread needs"
-        if own.affinity and not exists(next(company(own))):
+        if own.affinity and not (selects_labels(wanted := next(company(own)), own.labels) or exists(wanted)):
             yield "its pod affinity selects no pod that runs or waits"
 
     found: dict[str, str] = {}

@@ -194,6 +194,10 @@ class Problem:
         """Return a representative gang of class ``g``."""
         return self._applications[self.gangs[g].members[0]]
 
+    def pieces(self, name: str, form: Form) -> Sequence[tuple[Piece, ...]]:
+        """Return the ways of a gang that have this form."""
+        return self._pieces[name][form]
+
     def task_groups(self) -> list[TaskGroup]:
         """Return a representative task group for each pod class."""
         found: dict[int, TaskGroup] = {}

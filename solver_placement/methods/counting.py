@@ -5,8 +5,11 @@ The nodes are pooled, and a depth-first search shows that no better choice of ga
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from fractions import Fraction
 
+from reference.cluster import PODS, Application, Cluster, Resources, total
 from solver_placement.classes.problem import Packing, Problem
 
 MAX_CLASSES = 32
@@ -70,3 +73,24 @@ def _rows(problem: Problem, nodes: int) -> Iterator[Row]:
         yield uses, pooled([node.free[r] for node in problem.nodes])
     for t in range(len(problem.pods)):
         yield [dict(gang.pods).get(t, 0) for gang in problem.gangs], pooled([node.fits[t] for node in problem.nodes])
+
+
+def pooled_weight(cluster: Cluster, gangs: Iterable[Application]) -> int:
+    """Return a bound on the weight of ``gangs``: the least fractional knapsack over the free amounts of all nodes."""
+    items = [(app.weight, total(_required(app))) for app in gangs if app.weight > 0]
+    frees, bound = cluster.free_by_node().values(), sum(weight for weight, _ in items)
+    for name in {name for _, ask in items for name in ask}:
+        if name == PODS and any(PODS not in node.capacity for node in cluster.nodes):
+            continue
+        left, found = sum(max(free.amount(name), 0) for free in frees), 0
+        alike = Counter((weight, max(ask.amount(name), 0)) for weight, ask in items)
+        for (weight, use), count in sorted(alike.items(), key=lambda item: Fraction(item[0][1], item[0][0])):
+            found += weight * count if use * count <= left else weight * left // use
+            left = max(left - use * count, 0)
+        bound = min(bound, found)
+    return bound
+
+
+def _required(app: Application) -> Iterator[Resources]:
+    optional = {child for each in app.composites for child in each.children}
+    return (group.pod_resource * group.min_member for group in app.task_groups if group.name not in optional)
