@@ -10,19 +10,21 @@ room, except that FGD scores each device and random takes any. Of the nodes with
 - random: nothing. It takes any node, by a seed.
 
 As in FGD's simulator, scores are whole percentages, and fgd's goes through the logistic function. The published figures
-depend on the resulting ties, which go to the first node. Identical nodes are scored once.
+depend on the resulting ties, which go to the first node.
 """
 
+# float: scores, as upstream has them; what fits is decided on integers
 from __future__ import annotations
 
 import enum
-import heapq
-import math
 import random
 from collections import Counter
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
 from typing import NamedTuple
+
+import numpy as np
+import numpy.typing as npt
 
 from gangproof._aliases import renamed_argument, renamed_attribute
 from reference.cluster import (
@@ -36,7 +38,10 @@ from reference.cluster import (
     Placement,
     Reason,
     Resources,
+    total,
 )
+from reference.cluster.cards import Cards, device_resources, rounded_up
+from reference.cluster.features import Feature
 from reference.framework.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 from reference.framework.options import check_names
 from reference.framework.policy import Policy
@@ -45,6 +50,11 @@ from reference.schedulers.packing.room import why_no_room
 from reference.schedulers.result import ScheduleResult
 
 MILLION = 1_000_000
+TYPICAL_PERCENT = 95
+"""FGD weighs the most frequent kinds of pods, until they make up this part of the workload."""
+
+_UNLIMITED = 2**62
+Ints = npt.NDArray[np.int64]
 
 
 class GpuRule(enum.Enum):
@@ -73,195 +83,249 @@ class NodeClass(NamedTuple):
     devices: tuple[int, ...]
 
 
+def typical_pods(classes: Iterable[PodClass], gpu: str) -> list[PodClass]:
+    """Return the pods that FGD expects. Like its simulator, it tells them apart only by CPU, GPU and GPU model."""
+    counts: Counter[tuple[Resources, Constraints]] = Counter()
+    for each in classes:
+        counts[Resources({name: each.request.amount(name) for name in (VCORE, gpu)}), each.constraints] += each.count
+    found, left = [], counts.total() * TYPICAL_PERCENT
+    for (request, constraints), count in counts.most_common():
+        if left > 0:
+            found.append(PodClass(request, constraints, count))
+            left -= 100 * count
+    return found
+
+
 class Fleet:
-    """The free resources of all nodes, grouped by identical state."""
+    """The free resources of all nodes, as arrays with a column for each. ``classes`` are the pods that FGD expects."""
 
     def __init__(self, cluster: Cluster, classes: Iterable[PodClass], rule: GpuRule, seed: int = 0) -> None:
-        self.rule, self.chance = rule, random.Random(seed)
+        self.rule, self.chance, self.nodes = rule, random.Random(seed), cluster.nodes
         self.gpu = gpu_resource(cluster.nodes) or "gpu"
-        names = {n for node in cluster.nodes for n in node.capacity} | {n for c in classes for n in c.request}
-        self.types = tuple(sorted(names - {self.gpu}))
-        self.nodes = cluster.nodes
+        self._unshared = device_resources(cluster.nodes) - {self.gpu}
+        """Devices other than GPUs are taken whole."""
+        self.types = tuple(sorted({PODS, VCORE, *(name for node in self.nodes for name in node.capacity)} - {self.gpu}))
+        self._asks: dict[tuple[Resources, Constraints], Ask] = {}
         self.classes = [(self.ask(c.request, c.constraints), c.count) for c in classes]
-        self._pods = max(sum(count for _, count in self.classes), 1)
-        free = cluster.free_by_node()
-        running: dict[str, list[int]] = {}
+        self.largest = [max((node.capacity.amount(t) for node in cluster.nodes), default=0) for t in self.types]
+        self.most_gpu = max((node.capacity.amount(self.gpu) for node in cluster.nodes), default=0)
+        running: dict[str, list[Resources]] = {}
         for pod in cluster.running:
-            running.setdefault(pod.node, []).append(pod.resources.amount(self.gpu))
+            running.setdefault(pod.node, []).append(rounded_up(pod.resources, self._unshared))
         self.kinds: list[Node] = []
         numbers: dict[object, int] = {}
         self.class_of: list[NodeClass] = []
-        self.members: dict[NodeClass, list[int]] = {}
-        for n, node in enumerate(cluster.nodes):
-            traits = (tuple(sorted(node.labels.items())), node.taints, node.schedulable)
-            kind = numbers.setdefault(traits, len(numbers))
+        for node in cluster.nodes:
+            kind = numbers.setdefault((tuple(sorted(node.labels.items())), node.taints, node.schedulable), len(numbers))
             if kind == len(self.kinds):
                 self.kinds.append(node)
-            devices = Devices(node.available.amount(self.gpu))
-            for amount in running.get(node.name, ()):
-                devices.take(min(amount, sum(devices.free)))
-            unlimited = 2**62 if PODS not in node.capacity else free[node.name].amount(PODS)
-            amounts = tuple(unlimited if t == PODS else max(free[node.name].amount(t), 0) for t in self.types)
-            self._put(n, NodeClass(kind, amounts, tuple(sorted(devices.free))))
-        self.largest = [max((node.capacity.amount(t) for node in cluster.nodes), default=0) for t in self.types]
-        self.most_gpu = max((node.capacity.amount(self.gpu) for node in cluster.nodes), default=0)
-        self._admits: dict[tuple[int, Constraints], bool] = {}
-        self._choice: dict[Ask, dict[NodeClass, tuple[int, NodeClass] | None]] = {}
-        self._fragmented: dict[NodeClass, int] = {}
+            self.class_of.append(self._state(node, kind, running.get(node.name, [])))
+        self._kind = np.array([each.kind for each in self.class_of], np.int64)
+        self._free = np.zeros((len(self.types), len(self.nodes)), np.int64)
+        self._empty, self._idle, self._version = np.zeros((3, len(self.nodes)), np.int64)
+        self._partial = np.zeros((len(self.nodes), 1), np.int64)
+        """The free amounts of each node's partly used devices, largest first, and then 0."""
+        self._clock = 0
+        for n, state in enumerate(self.class_of):
+            self.move(n, state)
+        self._admits: dict[Constraints, npt.NDArray[np.bool_]] = {}
+        self._scores: dict[Ask, tuple[Ints, Ints, Ints]] = {}
+        """FGD's score and device for each node, and the version of the node that they belong to."""
+        self._expect()
 
     look_of = renamed_attribute("look_of", "class_of")
 
+    def _state(self, node: Node, kind: int, pods: Sequence[Resources]) -> NodeClass:
+        free = node.available - node.counted(total(pods))
+        amounts = (_UNLIMITED if t == PODS and t not in node.capacity else max(free.amount(t), 0) for t in self.types)
+        if self.gpu in node.devices:
+            cards = Cards(node.available.amount(self.gpu))
+            for pod in pods:
+                cards.add(pod.amount(self.gpu))
+            return NodeClass(kind, tuple(amounts), cards.free())
+        devices = Devices(node.available.amount(self.gpu))
+        for pod in pods:
+            devices.take(min(pod.amount(self.gpu), sum(devices.free)))
+        return NodeClass(kind, tuple(amounts), tuple(sorted(devices.free)))
+
+    def _expect(self) -> None:
+        """Make the tables of the expected pods that use a GPU, grouped by how much."""
+        asks = [(ask, count) for ask, count in self.classes if ask.gpu]
+        self._pods = max(sum(count for _, count in self.classes), 1)
+        self._sizes = np.unique(np.array([ask.gpu for ask, _ in asks], np.int64))
+        self._needs = (self._sizes - 1) % DEVICE + 1
+        shape = len(asks), len(self._sizes)
+        self._counts = np.array([(self._sizes == ask.gpu) * count for ask, count in asks], float).reshape(shape)
+        self._others = np.array([ask.others for ask, _ in asks], np.int64).reshape(-1, len(self.types)).T
+        self._asked = np.flatnonzero(self._others.any(axis=1)).tolist()
+        admitted = [self._admitted(ask.constraints) for ask, _ in asks]
+        self._admitting = np.array(admitted, np.bool_).reshape(len(asks), len(self.nodes)).T.copy()
+
+    @property
+    def members(self) -> dict[NodeClass, list[int]]:
+        """The nodes in each state."""
+        found: dict[NodeClass, list[int]] = {}
+        for node, state in enumerate(self.class_of):
+            found.setdefault(state, []).append(node)
+        return found
+
     def ask(self, request: Resources, constraints: Constraints) -> Ask:
         """Convert a request to an ``Ask``."""
+        if (found := self._asks.get((request, constraints))) is None:
+            found = self._asks[request, constraints] = self._ask(rounded_up(request, self._unshared), constraints)
+        return found
+
+    def _ask(self, request: Resources, constraints: Constraints) -> Ask:
+        if any(amount > 0 and name != self.gpu and name not in self.types for name, amount in request.items()):
+            constraints = replace(constraints, affinity_terms=((),))  # no node has that resource
         return Ask(tuple(request.amount(t) for t in self.types), request.amount(self.gpu), constraints)
 
     def place(self, ask: Ask) -> tuple[int, NodeClass] | None:
         """Place a pod. Return its node and that node's previous state, or None if no node has room."""
-        found = self._any(ask) if self.rule is GpuRule.RANDOM else self._best(ask)
-        if found is None:
+        if (found := self.choose(ask)) is None:
             return None
-        node, after = found
+        node, level = found
         before = self.class_of[node]
-        self.move(node, after)
+        devices = list(before.devices)
+        take_devices(devices, ask.gpu, level)
+        free = tuple(have - want for have, want in zip(before.free, ask.others, strict=True))
+        self.move(node, NodeClass(before.kind, free, tuple(sorted(devices))))
         return node, before
 
-    def _best(self, ask: Ask) -> tuple[int, NodeClass] | None:
-        ranked = ((score, self.members[node_class][0], after) for node_class, (score, after) in self._with_room(ask))
-        best = min(ranked, default=None)
-        return None if best is None else best[1:]
-
-    def _with_room(self, ask: Ask) -> Iterator[tuple[NodeClass, tuple[int, NodeClass]]]:
-        known = self._choice.setdefault(ask, {})
-        for node_class in self.members:
-            if node_class not in known:
-                known[node_class] = self._choose(node_class, ask)
-            if (choice := known[node_class]) is not None:
-                yield node_class, choice
-
-    def _any(self, ask: Ask) -> tuple[int, NodeClass] | None:
-        """Choose a random node with room, and a random device of it."""
-        looks = [node_class for node_class, _ in self._with_room(ask)]
-        if not looks:
+    def choose(self, ask: Ask) -> tuple[int, int] | None:
+        """Return the node for a pod and the free amount of the device for its share, or None if no node has room."""
+        whole, part = divmod(ask.gpu, DEVICE)
+        fits = self._admitted(ask.constraints) & (self._empty >= whole)
+        if part:
+            fits &= (self._empty > whole) | (self._partial[:, 0] >= part)
+        for free, want in zip(self._free, ask.others, strict=True):
+            if want > 0:
+                fits &= free >= want
+        if not len(nodes := fits.nonzero()[0]):
             return None
-        node_class = self.chance.choices(looks, [len(self.members[node_class]) for node_class in looks])[0]
-        return self.chance.choice(self.members[node_class]), self.chance.choice(list(self._options(node_class, ask)))
+        if self.rule is GpuRule.FGD:
+            return self._least_growth(ask, nodes)
+        is_random = self.rule is GpuRule.RANDOM
+        node = int(nodes[self.chance.randrange(len(nodes)) if is_random else self._percents(ask, nodes).argmin()])
+        devices = self.class_of[node].devices
+        able = [free for free in devices[: len(devices) - whole] if free >= part] or [0]
+        return node, self.chance.choice(able) if is_random else able[0]
 
     @renamed_argument("look", "node_class")
     def move(self, node: int, node_class: NodeClass) -> None:
         """Set the state of ``node``."""
-        before = self.class_of[node]
-        members = self.members[before]
-        members.remove(node)
-        heapq.heapify(members)
-        if not members:
-            del self.members[before]
-        self._put(node, node_class)
+        self.class_of[node], devices = node_class, node_class.devices
+        partial = [free for free in reversed(devices) if 0 < free < DEVICE]
+        if (lacking := len(partial) - self._partial.shape[1]) > 0:
+            self._partial = np.pad(self._partial, ((0, 0), (0, lacking)))
+        self._partial[node] = partial + [0] * -lacking
+        self._free[:, node], self._empty[node], self._idle[node] = node_class.free, devices.count(DEVICE), sum(devices)
+        self._version[node] = self._clock = self._clock + 1
 
-    def _put(self, node: int, node_class: NodeClass) -> None:
-        if node == len(self.class_of):
-            self.class_of.append(node_class)
-        self.class_of[node] = node_class
-        heapq.heappush(self.members.setdefault(node_class, []), node)
+    def _admitted(self, constraints: Constraints) -> npt.NDArray[np.bool_]:
+        if (found := self._admits.get(constraints)) is None:
+            by_kind = np.array([node.admits(constraints) for node in self.kinds], np.bool_)
+            found = self._admits[constraints] = by_kind[self._kind]
+        return found
 
-    def _choose(self, node_class: NodeClass, ask: Ask) -> tuple[int, NodeClass] | None:
-        """Return the best score of ``ask`` and the resulting state, or None if it does not fit."""
-        options = self._options(node_class, ask) if self._fits(node_class, ask) else ()
-        return min(((self._score(node_class, after, ask), after) for after in options), default=None)
+    def _percents(self, ask: Ask, nodes: Ints) -> npt.NDArray[np.float64]:
+        """Return the scores of best-fit or dot-product, rounded up because upstream rounds 100 minus them down."""
+        cpu, found = self.types.index(VCORE), np.zeros(len(nodes))
+        for want, free, most in (
+            (ask.others[cpu], self._free[cpu], self.largest[cpu]),
+            (ask.gpu, self._idle, self.most_gpu),
+        ):
+            if most:
+                found += (free[nodes] - want if self.rule is GpuRule.BEST_FIT else free[nodes] * (want / most)) / most
+        return np.ceil(50 * found - 1e-9)
 
-    def _fits(self, node_class: NodeClass, ask: Ask) -> bool:
-        if any(want > have for want, have in zip(ask.others, node_class.free, strict=True) if want > 0):
-            return False
-        key = (node_class.kind, ask.constraints)
-        if key not in self._admits:
-            self._admits[key] = self.kinds[node_class.kind].admits(ask.constraints)
-        return self._admits[key]
+    def _least_growth(self, ask: Ask, nodes: Ints) -> tuple[int, int]:
+        if ask not in self._scores:
+            if len(self._scores) * len(self.nodes) > 4 * MILLION:
+                self._scores.clear()
+            scores, levels, versions = np.zeros((3, len(self.nodes)), np.int64)
+            self._scores[ask] = scores, levels, versions
+        scores, levels, versions = self._scores[ask]
+        if len(stale := nodes[versions[nodes] != self._version[nodes]]):
+            scores[stale], levels[stale] = self._growth(ask, stale)
+            versions[stale] = self._version[stale]
+        node = int(nodes[scores[nodes].argmin()])
+        return node, int(levels[node])
 
-    def _options(self, node_class: NodeClass, ask: Ask) -> Iterator[NodeClass]:
-        """Yield the resulting state for each device that the rule may take the fraction from."""
+    def _growth(self, ask: Ask, nodes: Ints) -> tuple[Ints, Ints]:
+        """Return each node's best score, and its device. Axes are node, choice of device, and size of expected pod."""
         whole, part = divmod(ask.gpu, DEVICE)
-        full = sum(free == DEVICE for free in node_class.devices)
-        if full < whole:
-            return
-        free = tuple(have - want for have, want in zip(node_class.free, ask.others, strict=True))
-        rest = [
-            *node_class.devices[: len(node_class.devices) - whole],
-            *[0] * whole,
-        ]  # devices are sorted: the full ones are last
-        if not part:
-            yield NodeClass(node_class.kind, free, tuple(sorted(rest)))
-            return
-        able = [i for i, device in enumerate(rest) if device >= part]
-        one_each = {rest[i]: i for i in able}.values()
-        every = {GpuRule.FGD: one_each, GpuRule.RANDOM: able}.get(self.rule, able[:1])
-        for i in every:
-            yield NodeClass(node_class.kind, free, tuple(sorted((*rest[:i], rest[i] - part, *rest[i + 1 :]))))
+        partial, empty, free = self._partial[nodes], self._empty[nodes], self._free[:, nodes]
+        # Fragmentation is the idle GPU less what the expected pods can use.
+        usable = self._usable(partial).sum(axis=1) + DEVICE * empty[:, None]
+        before = (self._expected(nodes, free) * usable * (usable >= self._sizes)).sum(axis=1)
+        levels = np.column_stack([partial[:, ::-1], DEVICE * (empty > whole)]) if part else partial[:, :1]
+        usable = usable[:, None] - DEVICE * whole
+        if part:
+            usable = usable + self._usable(levels - part) - self._usable(levels)
+        expected = self._expected(nodes, free - np.array(ask.others)[:, None])
+        after = ((usable * (usable >= self._sizes)) @ expected[:, :, None])[:, :, 0]
+        growth = ((before[:, None] - after) / self._pods - ask.gpu) / DEVICE
+        # The logistic function in percent, rounded up. Near 0, a step is about 0.04 GPUs.
+        scores = np.ceil(50 + 50 * np.tanh(growth / 2)).astype(np.int64) + MILLION * (levels < part)
+        return scores.min(axis=1), levels[np.arange(len(nodes)), scores.argmin(axis=1)]
 
-    def _score(self, node_class: NodeClass, after: NodeClass, ask: Ask) -> int:
-        match self.rule:
-            case GpuRule.FGD:
-                return _logistic(self.fragmented(after) - self.fragmented(node_class), self._pods * DEVICE)
-            case GpuRule.BEST_FIT:
-                return _percent(sum(share for _, share in self._shares(after, ask)), 2 * MILLION)
-            case GpuRule.DOT_PRODUCT:
-                return _percent(sum(want * share for want, share in self._shares(node_class, ask)), 2 * MILLION**2)
-            case GpuRule.RANDOM:
-                return 0
+    def _usable(self, levels: Ints) -> Ints:
+        """Return the part of each device's free amount that an expected pod of each size can use."""
+        return levels[:, :, None] * (levels[:, :, None] >= self._needs)
 
-    def _shares(self, node_class: NodeClass, ask: Ask) -> Iterator[tuple[int, int]]:
-        """Yield the request and the free amount of CPU and of GPU, in millionths of the largest node."""
-        for name, want, have, most in zip(self.types, ask.others, node_class.free, self.largest, strict=True):
-            if name == VCORE and most:
-                yield want * MILLION // most, have * MILLION // most
-        if self.most_gpu:
-            yield ask.gpu * MILLION // self.most_gpu, sum(node_class.devices) * MILLION // self.most_gpu
+    def _expected(self, nodes: Ints, free: Ints) -> npt.NDArray[np.float64]:
+        """Return by node and size how many expected pods can run there, apart from their GPUs."""
+        fits = self._admitting[nodes]
+        for r in self._asked:
+            fits &= free[r][:, None] >= self._others[r]
+        counts: npt.NDArray[np.float64] = fits @ self._counts
+        return counts
 
     @renamed_argument("look", "node_class")
     def fragmented(self, node_class: NodeClass) -> int:
         """Return the sum of count x F_n(m) over the pod classes, for one node in this state."""
-        known = self._fragmented.get(node_class)
-        if known is None:
-            idle = sum(node_class.devices)
-            usable: dict[int, int] = {}
-            known = 0
-            for ask, count in self.classes if idle else ():
-                value = idle
-                if ask.gpu and self._fits(node_class, ask):
-                    if ask.gpu not in usable:
-                        usable[ask.gpu] = unusable(ask.gpu, node_class.devices)
-                    value = usable[ask.gpu]
-                known += count * value
-            self._fragmented[node_class] = known
-        return known
+
+        def lost(ask: Ask) -> int:
+            has_room = all(want <= have for want, have in zip(ask.others, node_class.free, strict=True))
+            can_run = ask.gpu and has_room and self.kinds[node_class.kind].admits(ask.constraints)
+            return unusable(ask.gpu, node_class.devices) if can_run else sum(node_class.devices)
+
+        return sum(count * lost(ask) for ask, count in self.classes)
 
     def fragmentation(self) -> int:
         """Return FGD's expected fragmentation of all nodes, multiplied by the number of pods."""
         return sum(self.fragmented(node_class) * len(members) for node_class, members in self.members.items())
 
 
-def _logistic(part: int, whole: int) -> int:
-    """Return the logistic function of ``part / whole`` in percent, rounded up. Near 0, a step is about 0.04."""
-    return math.ceil(50 + 50 * math.tanh(part / (2 * whole)))  # float: a score, as upstream has it; decides no capacity
-
-
-def _percent(part: int, whole: int) -> int:
-    """Round up, because upstream rounds its score of 100 minus this down."""
-    return -(-100 * part // whole)
+def take_devices(free: list[int], amount: int, level: int) -> list[tuple[int, int]]:
+    """Take whole devices, and the share from one with ``level`` free. Return the amount taken from each, by index."""
+    whole, part = divmod(amount, DEVICE)
+    taken = []
+    for before, some in [(DEVICE, DEVICE)] * whole + [(level, part)] * bool(part):
+        device = free.index(before)
+        free[device] -= some
+        taken.append((device, some))
+    return taken
 
 
 def place_gangs(cluster: Cluster, rule: GpuRule, seed: int = 0) -> Placement:
     """Place each gang whole or not at all, in submission order."""
-    fleet = Fleet(cluster, pod_classes(g for app in cluster.applications for g in app.task_groups), rule, seed)
+    classes = pod_classes(group for app in cluster.applications for group in app.task_groups)
+    fleet = Fleet(cluster, typical_pods(classes, gpu_resource(cluster.nodes) or "gpu"), rule, seed)
     quotas = Quotas(cluster)
     cells: Counter[tuple[str, str, str]] = Counter()
     admitted: list[str] = []
     pending: dict[str, str] = {}
     for app in sorted(cluster.applications, key=lambda a: (a.submitted, a.name)):
-        places = quotas.why_not(app) or _place(fleet, app)
+        is_limited = quotas.limits(app.queue)
+        places = (quotas.why_not(app) if is_limited else None) or _place(fleet, app)
         if isinstance(places, Reason):
             pending[app.name] = places
             continue
-        quotas.charge(app.queue, app.placeholder_ask)
-        quotas.count(app)
+        if is_limited:
+            quotas.charge(app.queue, app.placeholder_ask)
+            quotas.count(app)
         admitted.append(app.name)
         cells.update((app.name, group, cluster.nodes[n].name) for group, n in places)
     assignments = tuple(Assignment(*cell, count) for cell, count in sorted(cells.items()))
@@ -292,4 +356,12 @@ def policy(name: str) -> Policy:
         check_names(name, options)
         return ScheduleResult(name, place_gangs(cluster, GpuRule(name)))
 
-    return Policy(name, schedule)
+    simulator = "reference.schedulers.gpu_sharing_online:GpuSharingScheduler"
+    return Policy(
+        name,
+        schedule,
+        frozenset({Feature.DEVICES}),
+        simulator=simulator,
+        simulator_flags=frozenset({"strict"}),
+        simulator_arguments={"rule": GpuRule(name)},
+    )

@@ -74,7 +74,7 @@ def test_what_cannot_be_honoured_is_refused(files, capsys, more):
     assert not capsys.readouterr().out
 
 
-@pytest.mark.parametrize("policy", ["first-fit", "easy", "optimal", "yunikorn", "volcano", "kubernetes"])
+@pytest.mark.parametrize("policy", ["first-fit", "easy", "optimal", "yunikorn", "volcano", "kubernetes", "fgd"])
 def test_three_shares_of_0_6_do_not_fit_on_two_cards(files, policy):
     Path("nodes.csv").write_text(NODES.replace(",4,", ",2,"))
     head = "name,cpu_milli,memory_mib,num_gpu,gpu_milli,creation_time,deletion_time\n"
