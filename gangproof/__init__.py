@@ -18,6 +18,7 @@ from gangproof.errors import UserError
 from gangproof.shadowing import explain_shadowing
 
 if TYPE_CHECKING:
+    from gangproof.api.allocation import allocation_curves
     from gangproof.api.check import check, simulate
     from gangproof.api.compare import compare
     from gangproof.api.conform import conform
@@ -75,7 +76,8 @@ __all__ = [
     "Application", "Assignment", "Cluster", "CompositeGroup", "Context", "Eviction", "EvictionRule", "Feature",
     "History", "InvalidPlacement",
     "Node", "NodeType", "Outcome", "Placement", "Policy", "PolicyError", "Queue", "QueueTree", "Resources", "Spec",
-    "TaskGroup", "UserError", "check", "check_slice", "compare", "conform", "diff", "example", "examples", "explain",
+    "TaskGroup", "UserError", "allocation_curves",
+    "check", "check_slice", "compare", "conform", "diff", "example", "examples", "explain",
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
@@ -83,6 +85,7 @@ __all__ = [
 ]  # fmt: skip
 
 _MODULES: Final = {
+    "gangproof.api.allocation": ("allocation_curves",),
     "gangproof.api.check": ("check", "simulate"),
     "gangproof.api.compare": ("compare",),
     "gangproof.api.conform": ("conform",),

@@ -119,6 +119,7 @@ def compare(
     witness: bool = True,
     system: str | None = None,
     gang_seed: int = 1,
+    shared_gpus: bool = False,
 ) -> ComparisonReport:
     """Compare policies, by default the cluster's own scheduler, with the optimum. ``all`` names every policy.
 
@@ -128,7 +129,7 @@ def compare(
     chosen = objectives_of(objectives)
     if plots is not None:
         make_directory(Path(plots))
-    with reading(cluster, system, gang_seed) as loaded:
+    with reading(cluster, system, gang_seed, shared_gpus) as loaded:
         found = compare_policies(
             loaded.cluster, names, options, objectives=chosen, time_limit=time_limit, witness=witness
         )

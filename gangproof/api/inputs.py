@@ -48,10 +48,18 @@ def is_ray_input(paths: Sequence[str]) -> bool:
     )
 
 
-def load(*paths: StrPath, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False) -> LoadResult:
-    """Read files, directories or ``-`` (standard input) into a ``cluster``, with ``warnings``."""
+def load(
+    *paths: StrPath, system: str | None = None, gang_seed: int = 1, shared_gpus: bool = False, single_pods: bool = False
+) -> LoadResult:
+    """Read files, directories or ``-`` (standard input) into a ``cluster``, with ``warnings``.
+
+    The pods of an openb list are grouped into gangs by ``gang_seed``, unless ``single_pods`` is set. Their shares of a
+    GPU are rounded up, unless ``shared_gpus`` is set.
+    """
     check_system(system)
-    return reference.manifests.load(paths_of(paths), gang_seed=gang_seed, shared_gpus=shared_gpus, system=system)
+    return reference.manifests.load(
+        paths_of(paths), gang_seed=gang_seed, shared_gpus=shared_gpus, single_pods=single_pods, system=system
+    )
 
 
 @dataclass(frozen=True, slots=True)

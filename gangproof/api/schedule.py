@@ -78,6 +78,7 @@ def schedule(
     options: Mapping[str, object] | None = None,
     system: str | None = None,
     gang_seed: int = 1,
+    shared_gpus: bool = False,
 ) -> Scheduled | Autoscaled: ...
 def schedule(
     cluster: Input,
@@ -86,6 +87,7 @@ def schedule(
     options: Mapping[str, object] | None = None,
     system: str | None = None,
     gang_seed: int = 1,
+    shared_gpus: bool = False,
 ) -> Scheduled | Autoscaled:
     """Predict which gangs start, where they run, and which pods are evicted. The default policy is the cluster's own.
 
@@ -96,7 +98,7 @@ def schedule(
         return _autoscale(paths_of(cluster), options)
     with pipes_read_once():
         try:
-            with reading(cluster, system, gang_seed) as loaded:
+            with reading(cluster, system, gang_seed, shared_gpus) as loaded:
                 started = time.monotonic()
                 chosen = without_validation(policy) if policy else _owner_of(options, loaded.cluster)
                 run = run_scheduler(loaded.cluster, chosen, options)

@@ -14,6 +14,7 @@ from gangproof.commands.options import (
     gang_seed_option,
     objective_option,
     policy_options,
+    shared_gpus_option,
     system_option,
 )
 from gangproof.commands.terminal import print_answer, warn
@@ -42,6 +43,7 @@ UNPROVED = 3
     help="Also find the fewest nodes that suffice, over this many random orders. Runs each policy many times.",
 )
 @gang_seed_option
+@shared_gpus_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Compare schedulers with the optimum on INPUT, and show the smallest input on which one falls short.

@@ -21,6 +21,9 @@ gang_seed_option = click.option(
     metavar="N",
     help="Seed that groups the pods of an openb trace into gangs.",
 )
+shared_gpus_option = click.option(
+    "--shared-gpus", is_flag=True, help="Allow fractional GPU requests in an openb trace."
+)
 
 
 def system_option(command: Command) -> Command:

@@ -8,7 +8,15 @@ from typing import TYPE_CHECKING, Any
 import click
 
 import gangproof
-from gangproof.commands.options import Count, Seconds, cluster_input, gang_seed_option, objective_option, system_option
+from gangproof.commands.options import (
+    Count,
+    Seconds,
+    cluster_input,
+    gang_seed_option,
+    objective_option,
+    shared_gpus_option,
+    system_option,
+)
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
 
 if TYPE_CHECKING:
@@ -33,7 +41,7 @@ UNPROVED = 3
 @objective_option
 @click.option("--gang", "gangs", metavar="NAME", multiple=True, help="Place only this gang; repeat for more.")
 @click.option("--seed", type=int, metavar="N", default=0, show_default=True, help="Solver random seed.")
-@click.option("--shared-gpus", is_flag=True, help="Allow fractional GPU requests in an openb trace.")
+@shared_gpus_option
 @gang_seed_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:

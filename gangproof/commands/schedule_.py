@@ -7,7 +7,13 @@ from typing import Any
 import click
 
 import gangproof
-from gangproof.commands.options import cluster_input, gang_seed_option, policy_options, system_option
+from gangproof.commands.options import (
+    cluster_input,
+    gang_seed_option,
+    policy_options,
+    shared_gpus_option,
+    system_option,
+)
 from gangproof.commands.terminal import print_answer, warn, warn_of_violations
 from reference.framework import policy_names
 
@@ -23,6 +29,7 @@ from reference.framework import policy_names
 )
 @policy_options
 @gang_seed_option
+@shared_gpus_option
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     """Predict which gangs of INPUT start, where they run, and which pods are evicted for them.

@@ -15,6 +15,7 @@ from gangproof.views.blocks import to_html, to_text
 
 VIEWS: Final = {
     # By result type or its base class. Names keep the other commands' engines unloaded.
+    "gangproof.api.allocation.AllocationCurves": "allocation:curves",
     "gangproof.api.compare.ComparisonReport": "placements:comparison",
     "gangproof.api.conform.Conformed": "specs:conformance",
     "gangproof.api.explain.Explained": "specs:explanation",

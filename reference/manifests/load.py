@@ -52,13 +52,15 @@ def load(
     require_nodes: bool = True,
     gang_seed: int = 1,
     shared_gpus: bool = False,
+    single_pods: bool = False,
     system: System | str | None = None,
 ) -> LoadResult:
     """Read files, directories or ``-`` (standard input) into one cluster. Raise ManifestError for unusable input.
 
     ``paths`` may mix kubectl output, manifests, scheduler configuration and openb tables, or name one native file.
     ``require_applications`` makes it an error that no gang waits, and ``require_nodes`` that there is no node.
-    For openb, ``gang_seed`` groups the pods into gangs and ``shared_gpus`` allows fractional GPU requests.
+    For openb, ``gang_seed`` groups the pods into gangs unless ``single_pods`` is set, and ``shared_gpus`` allows
+    fractional GPU requests.
     ``system`` names the scheduler to read the cluster for, by default the one with waiting gangs.
     Gangs are numbered (``submitted``) by creationTimestamp, then in file order.
     """
@@ -72,7 +74,7 @@ def load(
             node_table, pod_table = _tables(collection) if collection.tables else (None, None)
             named = _system(system)
             cluster = _native(collection, named) or _assembled(
-                collection, named, node_table, pod_table, gang_seed, shared_gpus
+                collection, named, node_table, pod_table, None if single_pods else gang_seed, shared_gpus
             )
         if require_nodes and not cluster.nodes:
             raise ManifestError("the input has no nodes: add the output of `kubectl get nodes -o yaml`", "", first)
@@ -137,7 +139,7 @@ def _assembled(
     system: System | None,
     node_table: Table | None,
     pod_table: Table | None,
-    gang_seed: int,
+    gang_seed: int | None,
     shared_gpus: bool,
 ) -> Cluster:
     if node_table is None and pod_table is None:

@@ -106,8 +106,10 @@ def read_nodes(table: Table, shared_gpus: bool = False) -> list[tuple[Node, Fiel
     return result
 
 
-def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpus: bool = False) -> list[Application]:
-    """Group a pod list into gangs, in order of submission. The same ``seed`` gives the same gangs."""
+def read_gangs(
+    table: Table, queue: str, seed: int | None, notices: Notices, shared_gpus: bool = False
+) -> list[Application]:
+    """Group a pod list into gangs, in order of submission. Without a ``seed``, each pod is a gang."""
     classes: dict[PodClass, list[int]] = {}
     names: set[str] = set()
     shared = 0
@@ -119,9 +121,14 @@ def read_gangs(table: Table, queue: str, seed: int, notices: Notices, shared_gpu
         pods, is_shared = _pod_class(row, shared_gpus)
         shared += is_shared
         classes.setdefault(pods, []).append(_number(row, "creation_time", len(names)))
-    gangs = _draw_gangs(classes, random.Random(seed))
-    text = f"openb has no gangs: {len(names)} pods are grouped into {len(gangs)} by seed {seed}"
-    notices.add_general(text, table.file)
+    if seed is None:
+        gangs = sorted(
+            ((time, 1, 1, pods) for pods, times in classes.items() for time in times), key=lambda gang: gang[0]
+        )
+    else:
+        gangs = _draw_gangs(classes, random.Random(seed))
+        text = f"openb has no gangs: {len(names)} pods are grouped into {len(gangs)} by seed {seed}"
+        notices.add_general(text, table.file)
     if shared and not shared_gpus:
         text = f"of the pods that request a fraction of a GPU ({shared}), each gets a whole GPU"
         notices.add_general(text, table.file)

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import random
-from collections import Counter
 from fractions import Fraction
 from pathlib import Path
 from xml.etree import ElementTree
@@ -12,31 +9,26 @@ from xml.etree import ElementTree
 import pytest
 from hypothesis import given, settings
 
+import gangproof
 from gangproof.plots import write_plots
 from reference.cluster import (
-    ANYWHERE,
-    MEMORY,
     PODS,
     VCORE,
     Application,
     Assignment,
     Cluster,
-    Constraints,
     Node,
     NodeType,
-    Operator,
     Placement,
     Queue,
     QueueTree,
-    Requirement,
     Resources,
     RunningPod,
     TaskGroup,
 )
-from reference.framework.fragmentation import PodClass
 from reference.placement_metrics import measure
 from reference.schedulers.all_policies import ALL_POLICIES
-from reference.schedulers.gpu_sharing import Fleet, GpuRule, place_gangs
+from reference.schedulers.gpu_sharing import GpuRule, place_gangs
 from reference.strategies import clusters
 from reference.validate import validate
 from solver_placement import compare
@@ -166,49 +158,11 @@ PUBLISHED = {GpuRule.FGD: 95.39, GpuRule.BEST_FIT: 93.08, GpuRule.DOT_PRODUCT: 9
 default pods (hkust-adsl/kubernetes-scheduler-simulator, analysis_allo_discrete)."""
 
 
-Pods = list[tuple[Resources, Constraints]]
-
-
-def openb(folder: Path) -> tuple[tuple[Node, ...], Pods]:
-    """The GPU nodes and the default pods, each on its own, parts of GPUs as they are."""
-
-    def rows(name: str) -> list[dict[str, str]]:
-        with (folder / name).open(newline="") as file:
-            return list(csv.DictReader(file))
-
-    def amounts(row: dict[str, str], gpu: int) -> Resources:
-        return Resources({VCORE: int(row["cpu_milli"]), MEMORY: int(row["memory_mib"]) * 2**20, "gpu": gpu})
-
-    nodes = tuple(
-        Node(row["sn"], amounts(row, int(row["gpu"]) * 1000), {"gpu-model": row["model"]})
-        for row in rows("openb_node_list_gpu_node.csv")
-    )
-    pods: Pods = []
-    for row in rows("openb_pod_list_default.csv"):
-        models = tuple(filter(None, row["gpu_spec"].split("|")))
-        term = (Requirement("gpu-model", Operator.IN, models),)
-        constraints = Constraints(affinity_terms=(term,)) if models else ANYWHERE
-        pods.append((amounts(row, int(row["num_gpu"]) * int(row["gpu_milli"])), constraints))
-    return nodes, pods
-
-
-def allocated(nodes: tuple[Node, ...], pods: Pods, rule: GpuRule, seed: int) -> float:
-    """The simulator's experiment: nodes and pods in random order, then pods drawn from those until 130 % are asked."""
-    total = sum(n.capacity.amount("gpu") for n in nodes)
-    classes = [PodClass(request, constraints, n) for (request, constraints), n in Counter(pods).items()]
-    chance = random.Random(seed)
-    load, asked = chance.sample(pods, len(pods)), sum(request.amount("gpu") for request, _ in pods)
-    while asked < total * 13 // 10:
-        load.append(chance.choice(pods))
-        asked += load[-1][0].amount("gpu")
-    fleet = Fleet(Cluster(tuple(chance.sample(nodes, len(nodes))), QueueTree(Queue("root")), ()), classes, rule, seed)
-    return 100 * sum(request.amount("gpu") for request, where in load if fleet.place(fleet.ask(request, where))) / total
-
-
 @pytest.mark.slow
 @pytest.mark.large_data
 @pytest.mark.parametrize("rule", PUBLISHED)
 def test_the_published_allocation_of_fgd(rule: GpuRule, large_data: Path) -> None:
-    found = [allocated(*openb(large_data / "openb"), rule, seed) for seed in (42, 43, 44)]
+    files = [large_data / "openb" / name for name in ("openb_node_list_gpu_node.csv", "openb_pod_list_default.csv")]
+    found = gangproof.allocation_curves(files, rule.value, seeds=6).allocated(rule.value)
     print(f"{rule.value}: {sum(found) / len(found):.2f} ({min(found):.2f} to {max(found):.2f})")
     assert abs(sum(found) / len(found) - PUBLISHED[rule]) <= 0.5
