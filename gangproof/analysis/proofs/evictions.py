@@ -10,7 +10,7 @@ from reference.dynamics import Model
 
 def near_evictions(model: Model, rules: Rules, victims: Victims) -> set[str]:
     """Return the gangs that share nodes or quotas with a victim, directly or through other gangs that ask for pods."""
-    if not (rules.needs_victims() or victims.stuck):
+    if not (rules.gap() or victims.stuck):
         return set()
     state, coupled = model.snapshot, rules.coupled() & model.snapshot.gangs.keys()
     hit = victims.workloads.union(state.gangs[name].workload for name in coupled)

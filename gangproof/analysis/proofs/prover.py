@@ -92,7 +92,7 @@ class Prover:
         return gang not in self._near_evictions and not found.reserving and self._counting.can_grow(gang, found.holders)
 
     def _new_count(self, blocked: frozenset[str]) -> Suspects:
-        return self._counting.at_rest(
+        return self._counting.suspects(
             {*blocked, *self._near_evictions, *self._held} & self._rules.inventory.left.keys()
         )
 

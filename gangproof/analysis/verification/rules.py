@@ -5,33 +5,16 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Final, Protocol
+from typing import Final
 
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.quotas import Quota, exceeded
-from gangproof.analysis.verification.results import Question, Result, Violation
+from gangproof.analysis.verification.results import Question, Violation
 from reference.cluster import NOTHING, Application, Caveat, Resources, User, total
-from reference.dynamics import State
 
 EVICTIONS: Final = Caveat("evictions", "the proof does not cover what evicted pods do when they return")
-
-
-class Races(Protocol):
-    """Shortcuts for orders of events that are too fine for ``Runs``. They are built from ``Rules`` and ``Analysis``."""
-
-    def answer(self, question: Question, budget: Budget) -> Result:
-        """Decide a question other than that about quotas. Raises Exhausted."""
-
-    def gap(self, budget: Budget) -> Caveat | None:
-        """Return what these orders allow, unless counting rules it out. Raises Exhausted."""
-
-    def endangered(self, budget: Budget) -> Collection[str]:
-        """Return the gangs that may get stuck in a way that ``Proof`` leaves out. Raises Exhausted."""
-
-    def after_evictions(self, budget: Budget) -> Iterator[State]:
-        """Yield the state after each eviction in those orders. Raises Exhausted."""
 
 
 class Rules:
@@ -64,17 +47,13 @@ class Rules:
         """Return whether every run is proved to have finitely many evictions."""
         return False
 
-    def needs_victims(self) -> bool:
-        """Return whether evictions may have lasting effects that the proof by counting leaves out."""
-        return bool(self.at_risk)
-
     def coupled(self) -> set[str]:
-        """Return the gangs that such evictions may affect, even if they share no node and no maximum with a victim."""
-        return set()
+        """Return the gangs that the ``gap`` may affect, even if they share no node and no maximum with a victim."""
+        return set(self.inventory.gangs)
 
     def has_fixed_limits(self) -> bool:
-        """Return whether each pod counts with its own size against ``limits``, and no other quota decides."""
-        return True
+        """Return whether each pod counts with its own size against ``limits``, as the solver's proof assumes."""
+        return False
 
     def limits(self, queue: str, user: User) -> tuple[Quota, ...]:
         """Return the fixed limits that the scheduler checks for each pod of a user in a leaf queue."""
@@ -118,6 +97,10 @@ class Rules:
         """Return whether a timeout takes back what the gang holds while it waits."""
         return False
 
+    def places_singly(self, name: str) -> bool:
+        """Return whether some of a waiting gang's pods can run before there is room for the others."""
+        return not self.is_atomic and not self.has_timer(name)
+
     def copies_may_run_in_part(self) -> bool:
         """Return whether a waiting gang may run below its minimum beside any number of copies, without an eviction."""
         return False
@@ -128,9 +111,7 @@ class Rules:
 
     def gap(self) -> Caveat | None:
         """Return what can happen in this cluster that the proof by counting does not cover."""
-        if self.inventory.waiting and self.evicts() and self.contended:
-            return EVICTIONS
-        return None
+        return EVICTIONS if self.at_risk else None
 
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         """Yield what a verdict that holds takes for granted about the system."""
@@ -168,11 +149,19 @@ class Rules:
 
     def threats(self) -> Iterator[tuple[str, str]]:
         """Yield each waiting gang with each gang that it may take below the minimum, perhaps through other victims."""
+        for first, app in self._preemptors() if self._breakable else ():
+            yield from ((first, victim) for victim in self._breakable if self._is_threat(app, victim))
+
+    def threatening(self) -> set[str]:
+        """Return the waiting gangs in ``threats``."""
+        pairs = self._preemptors() if self._breakable else ()
+        return {first for first, app in pairs if any(self._is_threat(app, victim) for victim in self._breakable)}
+
+    @cached_property
+    def _breakable(self) -> list[str]:
         now = self.inventory
         present = {name: gang for name, gang in now.gangs.items() if name in now.left or name in now.pods}
-        victims = [name for name, gang in present.items() if gang.definition.is_gang and self.is_divisible(name)]
-        for first, app in self._preemptors() if victims else ():
-            yield from ((first, victim) for victim in victims if self._is_threat(app, victim))
+        return [name for name, gang in present.items() if gang.definition.is_gang and self.is_divisible(name)]
 
     def is_threatened(self, victim: str) -> bool:
         """Return whether ``threats`` has this victim."""

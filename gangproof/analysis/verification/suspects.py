@@ -42,7 +42,6 @@ class _Entry:
     claim: Claim
     holding: Claim | None
     lacking: Claim
-    has_timer: bool
 
 
 class Proof(ABC):
@@ -50,16 +49,7 @@ class Proof(ABC):
 
     @abstractmethod
     def suspects(self, blocked: Collection[str] = ()) -> Suspects:
-        """Return the gangs that the proof does not clear, given that those in ``blocked`` may never start."""
-
-    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
-        """Like ``suspects``, if no timeout passes."""
-        return self.suspects(blocked)
-
-    @cached_property
-    def exposed(self) -> tuple[str, ...]:
-        """The gangs that may have to wait for the timeout of gangs that block each other's placeholders."""
-        return ()
+        """Return the gangs that the proof does not clear, if no timeout passes and the ``blocked`` never start."""
 
     def can_grow(self, gang: str, holders: Collection[str] = ()) -> bool:
         """Return whether a started gang is sure to find room for another pod beside the services and ``holders``."""
@@ -78,20 +68,6 @@ class Counting(Proof):
         entries = {each.claim.name: each for name in unfinished for each in self._entries(model.workloads[name])}
         self._all = [entries[name] for name in self._now.left if name in entries]
 
-    def suspects(self, blocked: Collection[str] = ()) -> Suspects:
-        """A gang whose placeholders time out does not keep them, unless it cannot start even after that."""
-        found = self._fixed_point(blocked, set(blocked))
-        timed = {each.claim.name for each in self._all if each.has_timer}
-        return self._fixed_point(blocked, {*blocked, *found.blocked}) if timed & {*found.blocked} else found
-
-    @cached_property
-    def exposed(self) -> tuple[str, ...]:
-        timed = {each.claim.name for each in self._all if each.has_timer}
-        return self._fixed_point((), timed).gangs if timed else ()
-
-    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
-        return self._fixed_point(blocked, set(self._now.left))
-
     def can_grow(self, gang: str, holders: Collection[str] = ()) -> bool:
         app, workload = self._now.left[gang], self._state.gangs[gang].workload
         pods = [pod for pod in self._state.pods_of(workload) if pod.name not in self._fixed]
@@ -100,25 +76,25 @@ class Counting(Proof):
         short = self._rules.short_of_quota(self._room, [claim], rivals) | self._room.short_of_nodes([claim], rivals)
         return not short and self._rules.is_regular(app)
 
-    def _fixed_point(self, forced: Collection[str], lasting: set[str]) -> Suspects:
-        rules, room, entries = self._rules, self._room, self._all
-        holders = {e.workload for e in entries if e.holding and (not e.has_timer or e.claim.name in lasting)}
+    def suspects(self, blocked: Collection[str] = ()) -> Suspects:
+        rules, room, entries, forced = self._rules, self._room, self._all, set(blocked)
+        holders = {e.workload for e in entries if e.holding}
         while True:
             rivals = [each.holding for each in entries if each.holding and each.workload in holders]
             claims, unsure = [each.claim for each in entries], set(forced)
             unsure.update(each.name for each in claims if not rules.is_regular(self._now.left[each.name]))
             unsure.update(each.claim.name for each in entries if self._may_stall(each.workload))
-            blocked = rules.short_of_quota(room, claims, rivals) | set(forced)
-            for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - blocked):
+            stopped = rules.short_of_quota(room, claims, rivals) | forced
+            for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - stopped):
                 is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
                 if not (is_alone and name in self._repeatable and self._starts_alone(name)):
-                    blocked.add(name)
-            blocked |= (refused := self._refused(entries, blocked))
-            names = blocked | rules.not_admitted([each.name for each in claims if each.name not in blocked], blocked)
+                    stopped.add(name)
+            stopped |= (refused := self._refused(entries, stopped))
+            names = stopped | rules.not_admitted([each.name for each in claims if each.name not in stopped], stopped)
             workloads = {each.workload for each in entries if each.claim.name in names}
             lacking = [each.lacking for each in entries if each.workload in holders]
             short = rules.short_to_finish(room, lacking, rivals, claims) | unsure | refused
-            short.update(name for name in names - blocked if self._may_hold_before_admission(name))
+            short.update(name for name in names - stopped if self._may_hold_before_admission(name))
             short |= room.short_of_nodes(lacking, rivals, stuck=True)
             remaining = {each.workload for each in entries if each.claim.name in short} & holders & workloads
             kept = [each for each in entries if each.workload in workloads]
@@ -126,7 +102,7 @@ class Counting(Proof):
                 order = [name for name in self._now.left if self._state.gangs[name].workload in workloads]
                 cut = {self._state.gangs[name].workload for name in refused}
                 holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
-                return Suspects(tuple(order), tuple(n for n in order if n in blocked), tuple(sorted(holders)))
+                return Suspects(tuple(order), tuple(n for n in order if n in stopped), tuple(sorted(holders)))
             entries, holders = kept, remaining
 
     @cached_property
@@ -197,7 +173,7 @@ class Counting(Proof):
                 lacking = replace(whole, asks=self._claim(each.gang, each.needed - each.held).asks, held=first)
             elif pods:
                 holding = replace(whole, asks=[])
-            found.append(_Entry(workload.name, whole, holding, lacking, self._rules.has_timer(each.gang)))
+            found.append(_Entry(workload.name, whole, holding, lacking))
         return found
 
     def _claim(self, gang: str, counts: Counter[str]) -> Claim:

@@ -7,7 +7,7 @@ other work has finished. It gets that room back if its pods are equal and placed
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Iterable
 from functools import cache, cached_property
 
 from gangproof.analysis.verification.bounds import Room, slots_in
@@ -20,11 +20,6 @@ from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.dynamics.workloads import SPARK
 from reference.framework.neighbourhood import selects
-
-
-def crowding(need: str) -> str:
-    """Say why the gangs in ``Victims.crowded_out`` are not sure to start."""
-    return f"evicted services may return to the nodes that {need}, in an order that was not tried"
 
 
 class Victims:
@@ -43,14 +38,14 @@ class Victims:
     def stuck(self) -> list[str]:
         """The ``divided`` workloads, unless all get their pods back."""
         rules, state, victims = self._rules, self._state, self.divided
-        if not victims or not rules.is_atomic or rules.needs_victims():
+        if not victims or not rules.is_atomic or rules.gap():
             return victims
         victims = [name for name in victims if not self._finds_room(name)]
         # A workload that is not placed at once can take a victim's room and keep it.
         rivals = {*victims, *(name for name in state.members if name not in state.running and self._is_divisible(name))}
-        return victims if victims and (self.may_lose_room(victims) or not all(map(self._is_one_block, rivals))) else []
+        return victims if victims and (self._may_lose_room(victims) or not all(map(self._is_one_block, rivals))) else []
 
-    def may_lose_room(self, victims: Iterable[str]) -> bool:
+    def _may_lose_room(self, victims: Iterable[str]) -> bool:
         """Return whether a waiting service may take the room of these victims, or they may not be let back in."""
         if self._now.coming or any(self._rules.exceeded()):
             return True
@@ -78,21 +73,6 @@ class Victims:
         state, at_risk = self._state, self._rules.at_risk
         found = {gang.workload for name, gang in state.gangs.items() if name in at_risk}
         return found.union(n for n in state.members if any(pod.name in self.evictable for pod in state.pods_of(n)))
-
-    def crowded_out(self, evicted: Collection[str]) -> list[str]:
-        """Return the waiting gangs that may find no room after evicted services have returned to other nodes.
-
-        Of the many pods outside the queues, only those count that are ``evicted`` at once.
-        """
-        now = self._now
-        outside = {name for name, (pod,) in now.outside.items() if pod.name in evicted} if evicted else set()
-        if not (moving := self._rules.moving() | outside):
-            return []
-        room, pods = Room(now, moving=moving), [pod for name in moving for pod in now.pods_of(name)]
-        nodes = {node for each in {pod.constraints for pod in pods} for node in room.eligible(each)}
-        claims = map(room.claim, now.waiting)
-        near = [c for c in claims if any(not nodes.isdisjoint(room.eligible(s.constraints)) for s, _ in c.asks)]
-        return sorted(room.short_of_nodes(near))
 
     @cached_property
     def evictable(self) -> set[str]:

@@ -42,14 +42,13 @@ class KubernetesRules(Rules):
         """Each eviction replaces pods with ones of a higher priority, which cannot go on for ever."""
         return not any(map(self.may_reserve, self.inventory.left))
 
-    def needs_victims(self) -> bool:
-        return self._has_lasting_evictions and super().needs_victims()
+    def has_fixed_limits(self) -> bool:
+        return True
+
+    def coupled(self) -> set[str]:
+        return set()
 
     def gap(self) -> Caveat | None:
-        return super().gap() if self._has_lasting_evictions else None
-
-    @cached_property
-    def _has_lasting_evictions(self) -> bool:
         """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
         pods = (*now.cluster.running, *now.cluster.foreign)
@@ -61,7 +60,8 @@ class KubernetesRules(Rules):
             if app.can_preempt and (name in now.services or (not app.is_gang and now.gangs[name].minimum > 1))
         ]
         victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
-        return min(staying, default=self._highest) < self._highest or bool(lasting and min(victims) < max(lasting))
+        is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
+        return super().gap() if is_open else None
 
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)

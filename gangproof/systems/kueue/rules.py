@@ -10,7 +10,7 @@ from functools import cached_property
 from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.results import Violation
-from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.rules import EVICTIONS, Rules
 from gangproof.systems.kueue.contest import Contest, Entry
 from gangproof.systems.kueue.fragments import fragmenting
 from gangproof.systems.kueue.room import Pods, QuotaRoom, Rival
@@ -74,26 +74,18 @@ class KueueRules(Rules):
             ]
             yield from ((gang, kept) for kept in fragmenting(self.contest, gang, work))
 
-    def has_fixed_limits(self) -> bool:
-        return False
-
-    def needs_victims(self) -> bool:
-        """Counting covers the victims that are Workloads, and those of one pod."""
-        others = (name for name in self.at_risk if name not in self.contest.entries)
-        return self.gap() is not None or any(self.inventory.pods_of(name)[1:] for name in others)
-
     def coupled(self) -> set[str]:
         """Kueue evicts for quota, so the gangs of each cohort that preempts are affected."""
         contest, queues = self.contest, {each.name for each in self._preempting}
         return {name for name, each in contest.workloads.items() if self._preempts and each.queue in queues}
 
     def gap(self) -> Caveat | None:
-        """Counting covers evicted batch work. An evicted service may return to other nodes, or not at all."""
+        """Counting covers evicted batch Workloads. An evicted service may return to other nodes, or not at all."""
         now, contest = self.inventory, self.contest
-        if not now.waiting:
+        if not now.left:
             return None
         if self._reclaims and contest.settings.fair_sharing:
-            return Caveat("preemption loops", "preemption under fair sharing was tried in sample runs only")
+            return Caveat("preemption loops", "the proof does not cover preemption under fair sharing")
         pods = (*now.cluster.running, *now.cluster.foreign)
         staying = [
             p.priority
@@ -103,8 +95,9 @@ class KueueRules(Rules):
         staying += [min(self._pod_priorities(name)) for name in now.services if name in now.gangs]
         highest = max(max(self._pod_priorities(name)) for name in contest.entries)
         if (self._preempts and now.services & contest.workloads.keys()) or min(staying, default=highest) < highest:
-            return Caveat("evictions", "the return of evicted services was tried in sample runs only")
-        return None
+            return EVICTIONS
+        others = (name for name in self.at_risk if name not in contest.entries)
+        return EVICTIONS if any(now.pods_of(name)[1:] for name in others) else None
 
     def moving(self) -> set[str]:
         return super().moving() | (self.contest.workloads.keys() & self.inventory.staying if self._preempts else set())

@@ -65,6 +65,9 @@ class VolcanoRules(Rules):
             return self._capacity.hierarchy or path[-1].is_leaf
         return path[-1].is_leaf and any(isinstance(each, Proportion) for each in checking)
 
+    def has_fixed_limits(self) -> bool:
+        return True
+
     def limits(self, queue: str, user: User) -> tuple[Quota, ...]:
         return tuple(
             Quota(name, "", Resources(limit), None) for name, limit in self._limits.get(self._named(queue), ())

@@ -13,10 +13,10 @@ from gangproof.analysis.verification.suspects import Counting, Suspects
 class YuniKornCounting(Counting):
     """Also counts the nodes that are reserved for pods which cannot use them."""
 
-    def at_rest(self, blocked: Collection[str] = ()) -> Suspects:
+    def suspects(self, blocked: Collection[str] = ()) -> Suspects:
         forced, reserving = {*blocked, *self._outgrowing}, set[str]()
         while True:
-            found = super().at_rest(forced)
+            found = super().suspects(forced)
             reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
             if reserving <= forced:
                 return replace(found, reserving=tuple(sorted({self._state.gangs[n].workload for n in reserving})))

@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from functools import cached_property
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from gangproof.analysis.verification.inventory import Inventory
+from gangproof.analysis.verification.inventory import Inventory, listed
 from gangproof.analysis.verification.quotas import Quotas
+from gangproof.analysis.verification.results import Question
 from gangproof.analysis.verification.rules import Rules
-from reference.cluster import NOTHING, Application, Resources, SortPolicy
+from reference.cluster import NOTHING, Application, Caveat, GangStyle, Resources, SortPolicy
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, PreemptionPolicy, YuniKornSettings
+
+_TIMEOUTS: Final = {
+    Question.NEVER_STARTS: (GangStyle.HARD, "fail"),
+    Question.BELOW_MINIMUM: (GangStyle.SOFT, "start below the minimum"),
+}
 
 
 class Victim(NamedTuple):
@@ -44,6 +50,23 @@ class YuniKornRules(Rules):
 
     def has_fixed_limits(self) -> bool:
         return not self._settings.undersized
+
+    def coupled(self) -> set[str]:
+        return set()
+
+    def places_singly(self, name: str) -> bool:
+        """A placeholder that is too small is released, and its pod then competes on its own."""
+        return super().places_singly(name) or any(each.gang == name for each in self._settings.undersized)
+
+    def assumptions(self, question: Question) -> Iterator[Caveat]:
+        """No timeout passes in the model while other work is sure to finish."""
+        if question not in _TIMEOUTS:
+            return
+        now, (style, effect) = self.inventory, _TIMEOUTS[question]
+        timed = (n for n, app in now.waiting.items() if app.style is style and (app.members > 1 or n in now.pods))
+        if names := [n for n in timed if self.has_timer(n) and not self.rejects(n) and n in self.contended]:
+            text = f"{listed(names)} may {effect} if other gangs hold the room beyond the placeholder timeout"
+            yield Caveat("placeholderTimeoutInSeconds", text)
 
     def is_regular(self, app: Application) -> bool:
         """A queue that sorts its applications fairly rejects gangs."""
