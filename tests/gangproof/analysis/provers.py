@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import functools
 import pkgutil
+from typing import NamedTuple
 
 from gangproof.analysis.proofs.prover import Prover
+from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst, may_stay
 from gangproof.systems import PROFILES, scheduler_of
 from reference.cluster import Cluster
@@ -29,3 +31,19 @@ def prover_of(cluster: Cluster) -> Prover:
         return model.next_state(alone, Action(Event.CYCLE)).has_started(gang)
 
     return Prover(model, pkgutil.resolve_name(profile.rules)(Inventory(reduced)), profile.counting, starts_alone)
+
+
+class Answers(NamedTuple):
+    waiting: set[str]
+    holding: set[str]
+    deadlocked: set[str]
+
+
+def answers(cluster: Cluster, *, solve: bool = True) -> Answers:
+    """Return what the proofs leave open."""
+    prover, budget = prover_of(cluster), Budget(600, 0)
+    return Answers(
+        set(prover.may_wait(budget, solve=cluster.gangs() if solve else ())),
+        set(prover.may_hold(budget, solve=solve)),
+        set(prover.may_deadlock(budget, solve=solve)),
+    )
