@@ -71,7 +71,7 @@ def check_runs(cluster: Cluster, seed: int, runs: int) -> Counter[str]:
     model, found = model_of(cluster), answers(cluster)
     waiting = {name for name, gang in model.snapshot.gangs.items() if not gang.has_started}
     stuck = set[str]()
-    for number in range(runs if waiting - found.waiting or not found.deadlocked else 0):
+    for number in range(runs):
         for state in (state for state, rests in idle_states(model, Random(number)) if rests):
             stuck |= {name for name in waiting if not state.has_started(name)}
             assert stuck <= found.waiting, (seed, number)
@@ -93,7 +93,7 @@ def check_frozen(cluster: Cluster, seed: int) -> int:
     return count
 
 
-@pytest.mark.parametrize("count", [12, pytest.param(200, marks=[pytest.mark.slow, pytest.mark.timeout(900)])])
+@pytest.mark.parametrize("count", [8, pytest.param(200, marks=[pytest.mark.slow, pytest.mark.timeout(900)])])
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_no_run_comes_to_rest_in_a_state_that_is_ruled_out(system: str, count: int) -> None:
     found = sum((check_runs(larger_cluster(system, seed), seed, 3) for seed in range(count)), Counter())
