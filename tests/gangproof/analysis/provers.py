@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import pkgutil
+from collections.abc import Callable
 from typing import NamedTuple
 
 from gangproof.analysis.proofs.prover import Prover
@@ -19,18 +20,19 @@ def model_of(cluster: Cluster) -> Model:
     return Model(cluster, scheduler_of(PROFILES[cluster.system].policy))
 
 
-def prover_of(cluster: Cluster) -> Prover:
+def prover_of(cluster: Cluster, starts_alone: Callable[[str], bool] | None = None) -> Prover:
     profile, model = PROFILES[cluster.system], model_of(cluster)
     reduced, _ = reduce_with_caveats(at_worst(model), model.scheduler.policy.supported(), profile.policy)
 
     @functools.cache
-    def starts_alone(gang: str) -> bool:
+    def run_alone(gang: str) -> bool:
         state = model.initial
         kept = {state.gangs[gang].workload, *(n for n in state.members if may_stay(model, n) and state.pods_of(n))}
         alone = state.without_workloads(state.members.keys() - kept).changed()
         return model.next_state(alone, Action(Event.CYCLE)).has_started(gang)
 
-    return Prover(model, pkgutil.resolve_name(profile.rules)(Inventory(reduced)), profile.counting, starts_alone)
+    rules = pkgutil.resolve_name(profile.rules)(Inventory(reduced))
+    return Prover(model, rules, profile.counting, starts_alone or run_alone)
 
 
 class Answers(NamedTuple):
