@@ -9,14 +9,16 @@ from gangproof.api.over_time import ComparedOverTime
 from gangproof.render.cluster_simulation import span, unit_for
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, release_text
-from gangproof.render.text import counted, paragraph, table
+from gangproof.render.text import WIDTH, counted, paragraph, table
 from reference.simulation.estimates import Estimate
 
 
 def over_time_text(result: ComparedOverTime) -> str:
     """Return the table, what it means, and the caveats."""
     with showing_owners(result.display_names):
-        parts = [paragraph(headline(result)), table(*columns(result)), "\n".join(map(paragraph, notes(result)))]
+        # The last column holds figures, which need no room for wrapping.
+        figures = table(*columns(result), width=2 * WIDTH)
+        parts = [paragraph(headline(result)), figures, "\n".join(map(paragraph, notes(result)))]
         parts.append(caveats_text(result.caveats) if result.caveats else "")
         return "\n\n".join(filter(None, parts)) + release_text(result.release)
 
