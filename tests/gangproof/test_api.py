@@ -23,7 +23,7 @@ CLUSTERS = [
     for path in (sorted((EXAMPLES / name).glob(ALTERNATIVES[name])) if name in ALTERNATIVES else [EXAMPLES / name])
 ]
 FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["check_slice"]}
-FUNCTIONS["simulate"] = ["simulate", "simulate_cluster"]
+FUNCTIONS["simulate"] = ["simulate", "simulate_cluster", "compare_over_time"]
 PRESENTATION = {"as_json", "junit", "sarif", "shown", "form", "trace_file", "show_run", "only_list"}
 
 
