@@ -13,7 +13,6 @@ from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.victims import Victims
 from reference.cluster import Application, RunningPod, TaskGroup
-from reference.cluster.controller import PodLoss
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.dynamics.pods import is_held
@@ -111,7 +110,7 @@ class Remaining:
         if is_rejected and not (pods or gangs[1:] or gangs[0].uncreated or self._model.workloads[name].late):
             return Work(name, (), may_lack=is_suspect, is_unsure=True)
         bound = [pod for pod in pods if pod.name not in self._fixed and not is_spare(pod)]
-        is_unsure = is_rejected or self._is_unsure(name) or (is_victim and self._may_not_return(name))
+        is_unsure = is_rejected or self._is_unsure(name) or (is_victim and self._victims.may_not_return(name))
         if is_victim:
             odd = [pod for pod in bound if self._is_astray(pod)]
             return Work(name, [*self._all_pods(name)], odd, may_lack=True, stays=stays, is_unsure=is_unsure)
@@ -127,14 +126,6 @@ class Remaining:
         return any(app.all_topology or not self.rules.is_regular(app) for app in apps) or any(
             self.rules.may_reserve(gang.name) for gang in gangs if gang.name in self._now.left
         )
-
-    def _may_not_return(self, name: str) -> bool:
-        """Return whether an evicted pod may not be asked for again."""
-        gangs, others = self._state.members[name]
-        controllers = [*filter(None, (*(g.status.controller for g in gangs), *(pod.controller for pod in others)))]
-        reactions = {each for c in controllers for each in (c.on_pod_loss, *(loss for _, loss, _ in c.by_task_group))}
-        is_lost = any(pod.is_bare or pod.lifetime is Lifetime.UNKNOWN for pod in others)
-        return is_lost or bool(self._now.cluster.resource_quotas) or PodLoss.IGNORE in reactions
 
     def _is_astray(self, pod: RunningPod) -> bool:
         """Return whether the pod holds other room than its replacement could."""

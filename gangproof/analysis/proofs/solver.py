@@ -10,12 +10,14 @@ from gangproof.analysis.proofs.hints import Hint
 from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.proofs.rest_states import RestStates
 from gangproof.analysis.verification.budget import Budget
+from reference.cluster import total
 
 WORK: Final = 1.0
 """What one program may cost, in CP-SAT's deterministic seconds."""
 MAX_TASK_GROUPS: Final = 2_000
 MAX_CELLS: Final = 400
 """The most pairs of a pod shape and a node for which single nodes are modelled."""
+_MAX_AMOUNT: Final = 2**60
 
 
 class Solver:
@@ -32,10 +34,13 @@ class Solver:
         remaining = self._remaining
         pods = [each for work in remaining.work for each in work.pods]
         cells = sum(len(remaining.room.eligible(shape.constraints)) for shape in {each.shape for each in pods})
-        if len(pods) <= MAX_TASK_GROUPS:
+        sizes = [each.shape.request * each.count for each in pods]
+        sizes += [pod.resources for pod in remaining.room.inventory.cluster.running]
+        if len(pods) <= MAX_TASK_GROUPS and max(total(sizes).values(), default=0) <= _MAX_AMOUNT:
             yield False
-        if len(pods) <= MAX_TASK_GROUPS and remaining.rules.reserves_nodes and cells <= MAX_CELLS:
-            yield True
+            amounts = (amount for free in remaining.room.free.values() for amount in free.values())
+            if remaining.rules.reserves_nodes and cells <= MAX_CELLS and max(amounts, default=0) <= _MAX_AMOUNT:
+                yield True
 
     def lacking(self, budget: Budget) -> set[str]:
         """Return the workloads that nodes or limits may leave without a pod that they need."""

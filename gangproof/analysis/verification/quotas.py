@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from functools import cached_property
 
 from gangproof.analysis.verification.results import Violation
 from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
@@ -27,9 +28,10 @@ class Quota:
 
 
 class Quotas:
-    """Finds the quotas that a pod counts against."""
+    """Finds the quotas that a pod counts against. With ``only_stated``, those that the configuration has."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, *, only_stated: bool = False) -> None:
+        self._only_stated = only_stated
         self._cluster, self._users = cluster, UserGroupManager()
         self._users.configure({queue.name: queue.limits for queue in cluster.queues})
         self._known: dict[tuple[str, str, tuple[str, ...]], tuple[Quota, ...]] = {}
@@ -39,11 +41,22 @@ class Quotas:
         if (known := self._known.get(key := (leaf, user.name, user.groups))) is None:
             path = self._cluster.queues.path(leaf)[::-1]
             found = [Quota(queue.name, "", queue.maximum, queue.max_applications) for queue in path]
+            found += [Quota(path[-1].name, "", self._of_nodes, None)] if path else []
             for whose, queue, limit, _ in self._users.limits_on([q.name for q in path], "", user.name, user.groups):
                 maximum = NOTHING if limit.resources.is_zero() else limit.resources
                 found.append(Quota(queue, whose, maximum, limit.applications or None))
             known = self._known[key] = tuple(each for each in found if each.maximum or each.applications is not None)
         return known
+
+    @cached_property
+    def _of_nodes(self) -> Resources:
+        """YuniKorn limits its root queue to the sum of the nodes. That matters only if a node is overcommitted."""
+        cluster = self._cluster
+        if self._only_stated or cluster.system not in ("", "yunikorn"):
+            return NOTHING
+        names = {name for free in cluster.free_by_node().values() for name, amount in free.items() if amount < 0}
+        names -= set() if all(PODS in node.capacity for node in cluster.nodes) else {PODS}
+        return Resources({name: sum(node.capacity.amount(name) for node in cluster.nodes) for name in names})
 
     def usage(self, pods: Iterable[RunningPod]) -> dict[Quota, Resources]:
         """Return how much of each quota the pods use."""
@@ -62,7 +75,9 @@ class Quotas:
 
 def exceeded(cluster: Cluster) -> Iterator[Violation]:
     """Yield each maximum that the bound pods exceed. Terminating pods do not count."""
-    for quota, used in Quotas(cluster).usage(pod for pod in cluster.running if not pod.is_terminating).items():
+    for quota, used in (
+        Quotas(cluster, only_stated=True).usage(pod for pod in cluster.running if not pod.is_terminating).items()
+    ):
         who = f"{quota.whose} in queue {quota.queue}" if quota.whose else f"queue {quota.queue}"
         for name, limit in quota.maximum.items():
             if used.amount(name) > max(limit, 0):

@@ -15,7 +15,7 @@ from gangproof.analysis.verification.inventory import needs_peers
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.shares import Shares
 from reference.cluster import Constraints, PodAffinityTerm, Resources, RunningPod, TaskGroup
-from reference.cluster.controller import Needs
+from reference.cluster.controller import Needs, PodLoss
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.dynamics.workloads import SPARK
@@ -30,14 +30,13 @@ class Victims:
         self._fits = cache(self._fits_beside_all)
 
     @cached_property
-    def divided(self) -> list[str]:
-        """The workloads that may lose some of the pods that they need, and keep the others."""
-        return [name for name in self._state.members if self._may_lose_a_part(name) and self._is_divisible(name)]
-
-    @cached_property
     def stuck(self) -> list[str]:
-        """The ``divided`` workloads, unless all get their pods back."""
-        rules, state, victims = self._rules, self._state, self.divided
+        """The workloads that may lose some of the pods that they need, unless all get them back."""
+        divisible = [name for name in self._state.members if name in self.workloads and self._is_divisible(name)]
+        victims = [name for name in divisible if self._may_lose_a_part(name)]
+        if lost := {name for name in divisible if self._may_stay_lost(name)}:
+            return sorted(lost.union(victims))
+        rules, state = self._rules, self._state
         if not victims or not rules.is_atomic or rules.gap():
             return victims
         victims = [name for name in victims if not self._finds_room(name)]
@@ -45,9 +44,19 @@ class Victims:
         rivals = {*victims, *(name for name in state.members if name not in state.running and self._is_divisible(name))}
         return victims if victims and (self._may_lose_room(victims) or not all(map(self._is_one_block, rivals))) else []
 
+    def may_not_return(self, name: str) -> bool:
+        """Return whether the scheduler may never see the replacement of a workload's evicted pod."""
+        return bool(self._now.cluster.resource_quotas) or self._may_stay_lost(name)
+
+    def _may_stay_lost(self, name: str) -> bool:
+        gangs, others = self._state.members[name]
+        controllers = filter(None, (*(g.status.controller for g in gangs), *(pod.controller for pod in others)))
+        reactions = {each for c in controllers for each in (c.on_pod_loss, *(loss for _, loss, _ in c.by_task_group))}
+        return PodLoss.IGNORE in reactions or any(pod.is_bare or pod.lifetime is Lifetime.UNKNOWN for pod in others)
+
     def _may_lose_room(self, victims: Iterable[str]) -> bool:
         """Return whether a waiting service may take the room of these victims, or they may not be let back in."""
-        if self._now.coming or any(self._rules.exceeded()):
+        if self._now.coming or self._now.cluster.resource_quotas or any(self._rules.exceeded()):
             return True
         return any(
             pod.node not in self._room.eligible(pod.constraints) for n in victims for pod in self._state.pods_of(n)
@@ -87,8 +96,6 @@ class Victims:
         return workload.is_interdependent and pods + len(others) > 1
 
     def _may_be_evicted(self, name: str) -> bool:
-        if name not in self.workloads:
-            return False
         gangs, others = self._state.members[name]
         priorities = [pod.priority for pod in others]
         priorities += [p for gang in gangs if gang.name in self._now.gangs for p in self._rules.priorities(gang.name)]

@@ -63,7 +63,9 @@ class VolcanoRules(Rules):
             return False
         if self._capacity and self._capacity in checking:
             return self._capacity.hierarchy or path[-1].is_leaf
-        return path[-1].is_leaf and any(isinstance(each, Proportion) for each in checking)
+        guarantee = path[-1].guaranteed.amount(resource)  # a share is never below it
+        is_capped = path[-1].is_leaf and guarantee <= path[-1].maximum.get(resource, guarantee)
+        return is_capped and any(isinstance(each, Proportion) for each in checking)
 
     def has_fixed_limits(self) -> bool:
         return True

@@ -17,7 +17,8 @@ class YuniKornCounting(Counting):
         forced, reserving = {*blocked, *self._outgrowing}, set[str]()
         while True:
             found = super().suspects(forced)
-            reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
+            if not reserving.issuperset(found.gangs) or not reserving:
+                reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
             if reserving <= forced:
                 return replace(found, reserving=tuple(sorted({self._state.gangs[n].workload for n in reserving})))
             forced |= reserving

@@ -28,6 +28,7 @@ from reference.cluster import (
     RunningPod,
     TaskGroup,
 )
+from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.settings import Settings
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime
@@ -112,6 +113,20 @@ def test_a_gang_that_yunikorn_rejects_is_not_proved_and_blocks_no_other() -> Non
     found = cluster("yunikorn", {"x": [4, 4]}, gang("large", 5, 1), gang("small", 2, 2))
     queues = QueueTree(Queue("root", children=(Queue("root.x", maximum=cpu(4)),), is_parent=True))
     assert answers(replace(found, queues=queues)) == ({"large"}, set(), set())
+
+
+@pytest.mark.parametrize(("system", "unproved"), [("yunikorn", {"g"}), ("kubernetes", set())])
+def test_an_overcommitted_node_takes_headroom_from_yunikorns_root_queue(system, unproved) -> None:
+    found = cluster(system, {"x": [2], "y": [2]}, gang("g", 1, 2, "y"))
+    assert answers(running(found, gang("service", 1, 4), "x0", lifetime=Lifetime.SERVICE)).waiting == unproved
+
+
+@pytest.mark.parametrize(("loss", "unproved"), [(PodLoss.REPLACE, set()), (PodLoss.IGNORE, {"wide"})])
+def test_a_victim_whose_pod_does_not_return_keeps_its_other_pods(loss, unproved) -> None:
+    found = cluster("kubernetes", {"x": [2, 2]}, gang("urgent", 1, 2, priority=9), gang("wide", 2, 2))
+    found = running(found, gang("victim", 2, 2), "x0", "x1")
+    statuses = tuple(replace(each, controller=Controller(on_pod_loss=loss)) for each in found.statuses)
+    assert answers(replace(found, statuses=statuses)).waiting - {"urgent"} == unproved
 
 
 def preempting_volcano(*plugins: str, **fields: object) -> Cluster:
