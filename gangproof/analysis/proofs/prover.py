@@ -66,7 +66,7 @@ class Prover:
 
     def may_wait_without_evictions(self) -> Collection[str]:
         """Return the gangs that counting does not clear even if no pod is evicted."""
-        return self._counting.at_rest(_NONE).gangs
+        return self._counting.suspects(_NONE).gangs
 
     def may_hold(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
         """Return the workloads that may have only a part of their pods in a state at rest."""
