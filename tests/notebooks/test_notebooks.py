@@ -17,7 +17,7 @@ NOTEBOOKS = sorted((ROOT / "notebooks").glob("*.ipynb"))
 
 # The text of each notebook relies on these, so updated outputs must keep them.
 PROMISED = {
-    "greedy_against_optimal": [r"fgd +95\..*optimal +99\.", r"fgd +published 95.39 %, here 95\."],
+    "greedy_against_optimal": [r"fgd +95\..*optimal +99\.", r"95.39 %, here 95\.", r"19\.5.*160\.0.*15\.1"],
     "kubernetes_podgroup": ["homogeneous: misses 0 ", "heterogeneous: misses [1-9]", "pods: pending.*pods: admitted"],
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
