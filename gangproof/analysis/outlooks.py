@@ -114,8 +114,7 @@ class Outlooks:
         analysis, present = self._analysis, self._present
         unfinished = (present.gangs[name] for name in names if name in present.gangs)
         staged = {g.name for g in unfinished if g.uncreated and self._model.workloads[g.workload].has_stages}
-        if names and analysis.rules and analysis.has_known_races and not analysis.cluster.resource_quotas:
-            names = [name for name in names if name in analysis.rules.contended]
+        names = [name for name in names if not analysis.is_uncontended(name)]
         if names and not analysis.opening.is_complete(self._budget):
             staged.update(names)
         self._overtaken = analysis.opening.overtaken(names) if names else {}

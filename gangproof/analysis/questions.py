@@ -58,7 +58,7 @@ def every_gang_can_start(analysis: Analysis, budget: Budget) -> Result:
 
 def _undecided(question: Question, orders: int, gap: str, limit: str) -> Result:
     text = probably_holds(orders, gap, limit) if orders else limit
-    return Result(question, Verdict.UNKNOWN, text, likely=Verdict.HOLDS if orders else None)
+    return Result(question, Verdict.UNKNOWN, text, likely=Verdict.HOLDS if orders else None, orders_tried=orders)
 
 
 class _Invariant(Inquiry):

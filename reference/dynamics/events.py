@@ -36,7 +36,7 @@ class Event(enum.Enum):
 class Action:
     """An event that can happen.
 
-    ``subjects`` are workloads, or the gangs of a CREATE, a RETRY or a TIMEOUT. A CYCLE with a gang serves only it.
+    ``subjects`` are workloads, or the gangs of a CREATE, a RETRY or a TIMEOUT. A CYCLE with gangs serves only them.
     """
 
     event: Event

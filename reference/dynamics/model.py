@@ -57,6 +57,8 @@ class Model:
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
         """Called before the scheduler runs, and after it for every few victims. An exception stops a search."""
+        self.other_starts: Callable[[], Iterable[State]] = tuple
+        """The states in which a change of the cluster can leave it, if the snapshot shows the result of one."""
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
@@ -85,9 +87,9 @@ class Model:
         """Whether the scheduler may evict a pod in some run."""
         return self.scheduler.may_evict(self.cluster)
 
-    def unsubmitted(self) -> State:
-        """Return the snapshot before the submission of the workloads that hold nothing yet."""
-        state = self.initial
+    def unsubmitted(self, state: State | None = None) -> State:
+        """Return the snapshot, or ``state``, before the submission of the workloads that hold nothing yet."""
+        state = state or self.initial
         absent = [name for name in state.members if is_new(state, name)]
         return replace(state.with_absent(absent), memory=self.scheduler.no_memory)
 
@@ -151,7 +153,7 @@ class Model:
         """Return the state after an action. ARRIVE, BIND and FINISH accept several subjects."""
         match action.event:
             case Event.CYCLE if action.subjects:
-                return self._serve_first(state, *action.subjects)
+                return self._serve_first(state, action.subjects)
             case Event.CYCLE:
                 *_, state = self.cycles(state)
                 return state
@@ -334,18 +336,19 @@ class Model:
         others = dict(self._other_causes(state)) if state.is_idle else {}
         return replace(state, causes=with_causes(state.causes, others)) if others else state
 
-    def _serve_first(self, state: State, name: str) -> State:
+    def _serve_first(self, state: State, names: tuple[str, ...]) -> State:
         before = self.controllers.create(state)
         self.before_cycle()
-        own = tuple(filter(None, [before.gangs[name].left]))
+        own = tuple(filter(None, (before.gangs[name].left for name in names)))
         cycle = self.scheduler.cycle(replace(self.cluster_of(before), applications=own), None, before.memory)
         if not (cycle.placement.assignments or cycle.placement.partial or cycle.placement.evictions or cycle.enqueued):
             return state
         self.caveats.update(dict.fromkeys(cycle.caveats))
         before = replace(
-            before, steps=(*before.steps, Step(Event.RETRY, (name,), f"{name} is tried before the others"))
+            before,
+            steps=(*before.steps, Step(Event.RETRY, names, f"{listed(names, 'is', 'are')} tried before the others")),
         )
-        after = self._apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {name}))
+        after = self._apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
         return replace(after.changed(), broken=after.broken, is_settling=state.is_settling or bool(_victims(cycle)))
 
     def _lacks_a_cause(self, state: State) -> bool:
@@ -388,6 +391,11 @@ class Model:
     @cached_property
     def _first_key(self) -> Hashable:
         return self._visible_key(self._as_read)
+
+    def repeat(self, state: State, cycle: Cycle) -> State:
+        """Return the state after decisions that the scheduler has made in another version of the cluster."""
+        after = self._apply(state, cycle)
+        return replace(after.changed(), broken={**state.broken, **after.broken})
 
     def _apply(self, state: State, cycle: Cycle) -> State:
         placement, before, steps = cycle.placement, state, list[Step]()
@@ -440,6 +448,8 @@ class Model:
         base = state.base if settings is state.base.settings else replace(state.base, settings=settings)
         state = replace(state, base=base, causes=causes, broken=broken, evictions=state.evictions + placement.evictions)
         state = state if cycle.memory is None else replace(state, memory=cycle.memory)
+        if state.decisions is not None and len(state.steps) > len(before.steps):
+            state = replace(state, decisions=(*state.decisions, cycle))
         rejected = {name: why for name, why in cycle.rejected.items() if name in state.gangs}
         if rejected:
             state = state.without_workloads({state.gangs[name].workload for name in rejected})

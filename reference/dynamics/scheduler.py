@@ -103,6 +103,10 @@ class Scheduler:
         if self.interleaves or not state.is_settling:
             yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
 
+    def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
+        """Yield the states in which it can be when its cluster has been changed. ``state`` has its old memory."""
+        yield state
+
     def may_evict(self, cluster: Cluster) -> bool:
         """Return False only if it evicts no pod in any run from this snapshot."""
         return True

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
 from functools import cached_property
-from typing import Any, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from reference.cluster import Application, Cluster, Eviction, GangStatus, Reason, RunningPod
 from reference.cluster.controller import Controller
@@ -14,6 +14,9 @@ from reference.cluster.edits import without_foreign
 from reference.cluster.status import is_whole
 from reference.dynamics.events import Step
 from reference.dynamics.workloads import launchers
+
+if TYPE_CHECKING:
+    from reference.dynamics.scheduler import Cycle
 
 
 @dataclass(frozen=True)
@@ -135,6 +138,8 @@ class State:
     """The gangs whose timeouts have passed, apart from the harmless ones."""
     is_settling: bool = False
     """Whether the scheduler becomes idle before any work ends."""
+    decisions: tuple[Cycle, ...] | None = None
+    """The cycles that have added steps, unless they are not recorded."""
 
     @cached_property
     def members(self) -> Mapping[str, tuple[list[Gang], list[RunningPod]]]:
@@ -284,6 +289,7 @@ _STATE_PARTS: Final[_Parts] = {
     "steps": None,
     "evictions": None,
     "causes": None,
+    "decisions": None,
 }
 _WITHOUT_EVICTIONS: Final[_Parts] = {
     "gangs": lambda state: tuple([gang.key_without_evictions for gang in _by_age(state)]),

@@ -55,6 +55,10 @@ class Transitions:
         yield from scheduler.alternatives(state, waiting)
         if self.any_arrival and state.absent and state.gangs:
             yield model.initial  # a later arrival is the youngest, but a waiting gang may be older than a running one
+        for each in model.other_starts():
+            if self.any_arrival:
+                each = replace(model.unsubmitted(each), is_settling=False)
+            yield replace(each, backing_off=each.backing_off.intersection(each.gangs) | model.controllers.refused(each))
 
     def key(self, state: State) -> Hashable:
         """Return a value that is equal for states with the same future."""
@@ -135,6 +139,7 @@ class Transitions:
             return state
         is_settling = state.is_settling and bool(state.absent) and not self.any_arrival
         refused = controllers.refused(state) if state.base.resource_quotas else state.backing_off
+        refused |= {name for name in state.backing_off if name in state.gangs and state.gangs[name].uncreated}
         if (is_settling, refused) == (state.is_settling, state.backing_off):
             return state
         return replace(state, is_settling=is_settling, backing_off=refused)

@@ -36,7 +36,16 @@ from reference.dynamics.stranded import mark_stranded
 from reference.framework import PolicyRun
 
 COVERED_RACES: Final = frozenset(
-    {"outdated phases", "random victims", "reservations", "retries", "single requests", "tied nodes", "unseen gangs"}
+    {
+        "outdated phases",
+        "random victims",
+        "reservations",
+        "retries",
+        "single requests",
+        "tied nodes",
+        "unseen gangs",
+        "waking queues",
+    }
 )
 """The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
@@ -60,6 +69,8 @@ class Analysis:
         self.model = Model(cluster, scheduler_of(policy, options), known)
         mark_stranded(self.model)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
+        self.admits_in_order = True
+        """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""
         self._alone: dict[str, State] = {}
         self._present: State | None = None
         self._contradictions: tuple[Caveat, ...] | None = None
@@ -206,6 +217,16 @@ class Analysis:
         """Return the workloads that are not proved to stay out of deadlocks."""
         prover = self.prover(budget)
         return prover.may_deadlock(budget, solve=solve) if prover else self.model.snapshot.members.keys()
+
+    def is_uncontended(self, gang: str) -> bool:
+        """Return whether a gang that starts at once in the likeliest run is proved to do so in every run."""
+        if not (self.rules and self.has_known_races) or self.cluster.resource_quotas or gang in self.rules.contended:
+            return False
+        if self.admits_in_order or not self.model.scheduler.has_admission:
+            return True
+        return self.model.snapshot.gangs[gang].status.holds_quota or all(
+            each.status.holds_quota or not each.left for each in self.present().gangs.values()
+        )
 
     @property
     def hints(self) -> Sequence[Hint]:

@@ -82,6 +82,8 @@ class Result:
     """If the verdict is UNKNOWN: the gangs that can be left behind work that may never end."""
     likely: Verdict | None = None
     """If the verdict is UNKNOWN only because not every order was tried: the verdict of those that were."""
+    orders_tried: int = 0
+    """How many orders ``likely`` rests on."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

@@ -36,6 +36,9 @@ class KubernetesScheduler(Scheduler):
         """Its memory is whether it has tried the waiting gangs."""
         return replace(super().cycle(cluster, known, memory), memory=True)
 
+    def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
+        yield replace(state, memory=True)
+
     def may_evict(self, cluster: Cluster) -> bool:
         return has_unequal_priorities(cluster)
 

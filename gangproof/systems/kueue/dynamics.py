@@ -49,6 +49,8 @@ class _Cycle(Cycle):
     workloads: Mapping[str, Workload] = field(default_factory=dict)
     """The Workloads that get or lose quota, as they are afterwards."""
     looping: frozenset[str] = frozenset()
+    has_woken: bool = False
+    """Whether it is the first cycle of all queues after a change."""
 
 
 class KueueScheduler(Scheduler):
@@ -57,11 +59,20 @@ class KueueScheduler(Scheduler):
     has_admission = True
     interleaves = True
     reclaims_by_pod = True
-    races = frozenset({"tied nodes"})
+    races = frozenset({"waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         yield from super().actions(model, state)
         yield from tie_breaks(self, state)
+        if state.memory:
+            yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
+            # The jobs that are admitted together create their pods in any order.
+            loose = [gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang)]
+            yield from (Action(Event.BIND, (name,)) for name in loose if loose[1:])
+
+    def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
+        """Its memory is whether it has yet to return to all its queues after a change."""
+        yield replace(state, memory=True)
 
     def may_evict(self, cluster: Cluster) -> bool:
         settings = _settings(cluster)
@@ -90,7 +101,8 @@ class KueueScheduler(Scheduler):
             if not new:
                 break
             withheld |= new
-        return _cycle(with_gangs_on_hold(cluster, result.placement), caveats + assumed, run.changes(), looping)
+        placement = with_gangs_on_hold(cluster, result.placement)
+        return replace(_cycle(placement, caveats + assumed, run.changes(), looping), has_woken=bool(memory))
 
     def admit(self, cluster: Cluster) -> Cycle:
         placement, run = admit(reduce_with_caveats(cluster, self.policy.features, "kueue")[0])
@@ -150,7 +162,10 @@ class KueueScheduler(Scheduler):
     def before_binding(self, state: State, cycle: Cycle) -> State:
         if not isinstance(cycle, _Cycle):
             return state
-        return _with_workloads(replace(state, looping=cycle.looping), list(cycle.workloads.values()))
+        known = _workloads(state) if cycle.workloads else {}  # a queue may have moved to another cohort since
+        changed = [replace(each, queue=known.get(name, each).queue) for name, each in cycle.workloads.items()]
+        memory = None if cycle.has_woken else state.memory
+        return _with_workloads(replace(state, looping=cycle.looping, memory=memory), changed)
 
     def visible_settings(self, state: State) -> Settings:
         settings, gangs = state.base.settings, state.gangs
@@ -238,6 +253,20 @@ def _settings(cluster: Cluster) -> KueueSettings:
 
 def _workloads(state: State) -> dict[str, Workload]:
     return {each.name: each for each in _settings(state.base).workloads}
+
+
+def _early_queues(state: State) -> Iterator[tuple[str, ...]]:
+    """Yield the waiting Workloads of each queue that may be served before the others after a change.
+
+    Kueue tries a StrictFIFO queue all the time, and the others a moment later. With a topology, it wakes them singly.
+    """
+    settings, waiting = _settings(state.base), dict[str, list[str]]()
+    for each in settings.workloads:
+        if not each.admission and each.name in state.gangs and state.gangs[each.name].left:
+            waiting.setdefault(each.queue, []).append(each.name)
+    has_topology = any(each.levels for each in settings.flavors)
+    early = (each.name for each in settings.queues if each.name in waiting and (has_topology or each.strict_fifo))
+    return (tuple(waiting[name]) for name in early if len(waiting) > 1)
 
 
 def _reclaimed(workload: Workload, groups: Collection[tuple[str, str]]) -> Workload:

@@ -56,6 +56,13 @@ class YuniKornScheduler(Scheduler):
             yield from (Action(Event.BIND, pods=each) for each in requests)
             yield from (Action(Event.EVICT, pods=each) for each in requests if model.may_evict)
 
+    def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
+        """A node can join in the middle of a cycle, and a restarted shim submits the pods in any order."""
+        if not is_restarted:
+            yield state
+        if has_new_nodes or is_restarted:
+            yield replace(state, memory=self.no_memory)
+
     def may_evict(self, cluster: Cluster) -> bool:
         settings = cluster.settings.yunikorn or YuniKornSettings()
         preempts = settings.preemption and any(not queue.guaranteed.is_zero() for queue in cluster.queues)
