@@ -111,7 +111,7 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
             if review.fixes and review.fixes.problems:
                 click.echo(f"\n{fixes_text(review.fixes)}\n")
         hint = " No fix is proposed." if fixes else ""
-        if fixes and review.fixes and any(each.fixes for each in review.fixes.problems):
+        if fixes and review.fixes and any(each.offered for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
         click.echo(paragraph(f"The page is in {output}.{hint}"))
     if changed and reports:

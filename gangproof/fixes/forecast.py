@@ -3,32 +3,37 @@
 # float: seconds only
 from __future__ import annotations
 
-import contextlib
 import enum
 import pkgutil
 import sys
-from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from functools import cached_property
+from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, Prospects, prospects
-from gangproof.analysis.verification import Question, Result, verify
+from gangproof.analysis.inquiry import investigate
+from gangproof.analysis.opening import starts_in
+from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.editing.source import Source
 from gangproof.editing.work import identity
 from gangproof.fixes.parts import Part, part_of
+from gangproof.fixes.rollout import Rollout
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.scope import Scope, is_small
 from gangproof.remedies.workloads import leaks
 from gangproof.systems import PROFILES, default_policy
 from gangproof.systems.releases import Effect
 from reference.cluster import Cluster, Reason, ReasonCode
-from reference.cluster.settings.kueue import KueueSettings
-from reference.dynamics import State
+from reference.dynamics import Event, Model, State
 from reference.manifests.core.objects import is_stored
 from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
+
+_EFFORTS: Final = 4
+_MIN_CYCLES: Final = 24
+"""The steps of a fix get this many attempts' worth of cycles, and even in the largest cluster that many cycles."""
 
 
 class Prospect(enum.IntEnum):
@@ -64,16 +69,39 @@ def remedies_of(cluster: Cluster) -> type[Remedies]:
     return found
 
 
+def _after_rollout(analysis: Analysis, rollout: Rollout, seconds: float) -> None:
+    """Let a new analysis begin in every state in which a change can land. Its proofs know only the final rules."""
+    analysis.model.other_starts = rollout.landings
+    analysis.model.before_cycle = _share(analysis, seconds).spend
+    try:
+        analysis.has_known_races &= rollout.stays_within_last_rules()
+        analysis.admits_in_order = not analysis.model.scheduler.has_admission or rollout.keeps_order()
+    except Exhausted:
+        analysis.has_known_races = False
+    analysis.model.before_cycle = lambda: None
+
+
+def _share(analysis: Analysis, seconds: float) -> Budget:
+    return Budget(seconds, max(analysis.effort * _EFFORTS, _MIN_CYCLES))
+
+
 class Forecast:
     """The verdicts and outlooks of ``source``. ``seconds`` limits each search.
 
-    ``known`` are its verdicts and ``pending`` all its diagnoses, if the caller has them.
+    ``known`` are its verdicts and ``pending`` all its diagnoses, if the caller has them. If ``source`` is the result of
+    a fix, ``rollout`` gives the way to its model, and the answers hold wherever the last step lands.
     """
 
     def __init__(
-        self, source: Source, seconds: float, known: Iterable[Result] = (), pending: Iterable[Diagnosis] | None = None
+        self,
+        source: Source,
+        seconds: float,
+        known: Iterable[Result] = (),
+        pending: Iterable[Diagnosis] | None = None,
+        rollout: Callable[[Model], Rollout] | None = None,
     ) -> None:
         self.source, self.cluster, self._seconds = source, source.cluster, seconds
+        self._rollout = rollout
         self._results = {each.question: each for each in known}
         self._pending = None if pending is None else tuple(pending)
         self._single: dict[str, Diagnosis | None] = {}
@@ -81,13 +109,17 @@ class Forecast:
         """The questions and the gangs whose search the time limit stopped."""
 
     @cached_property
-    def _analysis(self) -> Analysis:
-        return Analysis(self.cluster, default_policy(self.cluster))
+    def analysis(self) -> Analysis:
+        """What the answers share."""
+        analysis = Analysis(self.cluster, default_policy(self.cluster))
+        if self._rollout:
+            _after_rollout(analysis, self._rollout(analysis.model), self._seconds)
+        return analysis
 
     def result(self, question: Question) -> Result:
         """Return the verdict of one question."""
         if question not in self._results:
-            analysis = self._analysis if self.cluster.system else None
+            analysis = self.analysis if self.cluster.system else None
             if (kueue := self.cluster.settings.kueue) and any(each.levels for each in kueue.flavors):
                 _ = self.present  # its caveats need the first cycle, which would otherwise run twice
             found = verify(self.cluster, questions=(question,), time_limit=self._seconds, analysis=analysis)
@@ -96,7 +128,7 @@ class Forecast:
         return self._results[question]
 
     def _prospects(self, gangs: Collection[str] | None) -> Prospects:
-        analysis = self._analysis
+        analysis = self.analysis
         found = prospects(self.cluster, analysis.policy, gangs=gangs, time_limit=self._seconds, analysis=analysis)
         if found.timed_out:
             self.timed_out.update(each.gang for each in found.pending)
@@ -127,18 +159,30 @@ class Forecast:
     @cached_property
     def present(self) -> State:
         """The state after all that happens with no timeout and no work ending."""
-        return self._analysis.present(Budget(self._seconds, sys.maxsize))
+        return self.analysis.present(Budget(self._seconds, sys.maxsize))
+
+    def rivals(self, gang: str) -> set[str] | None:
+        """Return the gangs that can get the room first which ``gang`` gets now. None if not all orders were tried."""
+        analysis = self.analysis
+        if analysis.is_uncontended(gang):
+            return set()
+        is_complete = self._has_all_openings
+        if (end := analysis.opening.overtaken([gang]).get(gang)) is None:
+            return set() if is_complete else None
+        served = {name for step in end.steps if step.event in (Event.BIND, Event.ENQUEUE) for name in step.gangs}
+        return served - {gang} or {gang}
 
     @cached_property
-    def takers(self) -> dict[str, tuple[int, bool]]:
-        """The gangs that get pods or quota now, each with its number of pods and whether it holds quota."""
-        old = self._analysis.model.snapshot.gangs
-        now = {name: (len(gang.pods), gang.status.holds_quota) for name, gang in self.present.gangs.items()}
-        return {n: own for n, own in now.items() if n not in old or own > (len(old[n].pods), old[n].status.holds_quota)}
+    def _has_all_openings(self) -> bool:
+        try:
+            return self.analysis.opening.is_complete(Budget(self._seconds, sys.maxsize))
+        except Exhausted:
+            return False
 
-    def nodes_of(self, gang: str) -> Counter[str]:
-        """Return how many pods a gang then has on each node."""
-        return Counter(pod.node for pod in self.present.gangs[gang].pods) if gang in self.present.gangs else Counter()
+    @property
+    def orders_before_any_end(self) -> int:
+        """How many outcomes are known of what the scheduler does before any work ends."""
+        return max(len(self.analysis.opening.ends), 1)
 
     @cached_property
     def leaks(self) -> set[str]:
@@ -161,80 +205,47 @@ class Forecast:
         return {name for name in names if self.diagnoses[name].reason.code is ReasonCode.REJECTED}
 
     @cached_property
-    def _queued(self) -> dict[str, tuple[str, bool]]:
-        """The Kueue Workloads without quota, each with its top cohort and whether its queue is StrictFIFO."""
-        kueue, waiting = self.cluster.settings.kueue or KueueSettings(), {a.name for a in self.cluster.applications}
-        queues = {each.name: (".".join(each.name.split(".")[:2]), each.strict_fifo) for each in kueue.queues}
-        own = (each for each in kueue.workloads if each.name in waiting and not each.admission)
-        return {each.name: queues[each.queue] for each in own if each.queue in queues}
+    def victims(self) -> set[str]:
+        """The gangs and the single pods that are evicted now."""
+        return self.victims_in([self.present])
+
+    def victims_in(self, states: Collection[State]) -> set[str]:
+        """Return the gangs and the single pods of this cluster that have been evicted in any of the states."""
+        pods = {each.victim for state in states for each in state.evictions if each.preemptor}
+        steps = (step for state in states if state.evictions for step in state.steps if step.event is Event.EVICT)
+        hit = {name for step in steps if step.nodes for name in step.gangs}  # their pods may be newer than the snapshot
+        return self._owners(pods) | hit.intersection(self.cluster.gangs())
+
+    def _owners(self, pods: Collection[str]) -> set[str]:
+        every = (*self.cluster.running, *self.cluster.foreign) if pods else ()
+        return {pod.application or pod.name for pod in every if pod.name in pods}
 
     @cached_property
-    def overtaking(self) -> set[str]:
-        """Kueue tries a StrictFIFO queue all the time, and others only a moment after a change."""
-        if not any(is_strict for _, is_strict in self._queued.values()):
-            return set()
-        slow = {root for name, (root, is_strict) in self._queued.items() if not is_strict and name in self.takers}
-        return {n for n, (root, is_strict) in self._queued.items() if is_strict and root in slow} - self.takers.keys()
+    def landings(self) -> tuple[list[State], bool]:
+        """The states in which the last step of a fix can land, and whether these are all."""
+        found: list[State] = []
+        self.analysis.model.before_cycle = _share(self.analysis, self._seconds).spend
+        try:
+            for each in self.analysis.model.other_starts():
+                found.append(each)
+        except Exhausted:
+            return found, False
+        finally:
+            self.analysis.model.before_cycle = lambda: None
+        return found, True
 
-    @cached_property
-    def contending(self) -> set[str]:
-        """The Workloads that Kueue admits now, if the order in which they get their nodes is open.
-
-        Kueue wakes its queues one by one. Without a topology, the pods of one queue also reach the nodes in any order.
-        """
-        gangs, kueue = self.cluster.gangs(), self.cluster.settings.kueue
-        names = self._queued.keys() & self.takers.keys() if self._queued else set()
-        if kueue and all(each.levels for each in kueue.flavors):
-            return names if len({gangs[name].definition.queue for name in names}) > 1 else set()
-        return names if len(names) > 1 else set()
-
-    @cached_property
-    def in_separate_cohorts(self) -> set[str]:
-        """The Workloads that Kueue does not retry if one of another cohort takes their topology domain first."""
-        flavors = self.cluster.settings.kueue.flavors if self.cluster.settings.kueue else ()
-        if not any(each.levels for each in flavors) or len({root for root, _ in self._queued.values()}) < 2:
-            return set()
-        return {name for name, (_, is_strict) in self._queued.items() if not is_strict}
-
-    @cached_property
-    def reserving(self) -> set[str]:
-        """The gangs that the scheduler may then serve out of turn."""
-        return remedies_of(self.cluster).reserving(self._analysis.model.cluster_of(self.present))
-
-    def fits_wherever(self, gang: str, others: Collection[str]) -> bool:
-        """Return whether a gang fits whichever nodes the pods that are placed now take, and those of ``others``."""
-        cluster, waiting = self.cluster, {app.name: app for app in self.cluster.applications}
-        if (own := waiting.get(gang)) is None or self.victims or own.all_topology:
-            return False
-        kueue, free = cluster.settings.kueue, cluster.free_by_node()
-        if kueue and any(each.levels for each in kueue.flavors):
-            return False
-        every = [group for name in {*self.takers, *others} if name in waiting for group in waiting[name].task_groups]
-        for group in remedies_of(cluster)(Scope(self.source, None, {})).as_placed(own):
-            if group.neighbours.has_required_rules:
-                return False
-            request = {name: amount for name, amount in group.pod_resource.items() if amount > 0}
-            usable = [node for node in cluster.nodes if node.admits(group.constraints)]
-            slots = sum(max(min(free[e.name].amount(name) // n for name, n in request.items()), 0) for e in usable)
-            # Kueue's flavors add tolerations, so there the nodes of other pods are not known.
-            groups = [g for g in every if kueue or any(node.admits(g.constraints) for node in usable)]
-            # A pod can spoil as many slots as it is larger, in the resource in which it is largest.
-            sizes = (max(-(-g.pod_resource.amount(name) // n) for name, n in request.items()) for g in groups)
-            if slots < sum(size * g.max_pods for size, g in zip(sizes, groups, strict=True)):
-                return False
-        return True
-
-    @cached_property
-    def victims(self) -> dict[str, str]:
-        """The gangs and the single pods that are evicted now, each with its preemptor."""
-        evicted = {each.victim: each.preemptor for each in self.present.evictions if each.preemptor}
-        pods = (*self.cluster.running, *self.cluster.foreign)
-        return {pod.application or pod.name: evicted[pod.name] for pod in pods if pod.name in evicted}
+    def victims_in_any_order(self) -> tuple[set[str], set[str]]:
+        """Return the work that is evicted in some order before any work ends, and other work that may be."""
+        if not (self.may_evict and self.cluster.applications):
+            return self.victims, set()
+        unproved = set() if self._has_all_openings else self._owners(self.analysis.evictable)
+        found = self.victims | self.victims_in(self.analysis.opening.ends)
+        return found, unproved - found
 
     @cached_property
     def may_evict(self) -> bool:
         """Whether the scheduler can evict any pod, now or later."""
-        rules, cluster = self._analysis.rules, self.cluster
+        rules, cluster = self.analysis.rules, self.cluster
         if kueue := cluster.settings.kueue:  # its rules are only about the pods of gangs
             highest = max((s.pod_priority for each in kueue.workloads for s in each.pod_sets), default=0)
             if kueue.preempts or any(pod.priority < highest for pod in (*cluster.running, *cluster.foreign)):
@@ -243,34 +254,39 @@ class Forecast:
 
     def part_with(self, gangs: Collection[str]) -> Part | None:
         """Return the part of the cluster that these gangs can affect, unless that is all of it."""
-        return part_of(self._analysis, gangs)
+        return part_of(self.analysis, gangs)
 
     def doubted(self) -> dict[str, Reason]:
         """Return the pending gangs that a known fault of the scheduler's release may block, with their causes."""
         faults = (Effect.BLOCKS.value, DELETED_PLACEHOLDERS)
-        names = (each.gang for each in self._analysis.caveats if each.subject in faults)
+        names = (each.gang for each in self.analysis.caveats if each.subject in faults)
         return {name: found.reason for name in names if (found := self.diagnosis(name))}
 
     def with_doubts(self, changed: Source) -> Source:
         """Return a changed input with the contradictions of this one. No change is known to remove their cause."""
-        if not (doubts := self._analysis.contradictions(Budget(self._seconds, sys.maxsize))):
+        if not (doubts := self.analysis.contradictions(Budget(self._seconds, sys.maxsize))):
             return changed
         names = self.names_in(Forecast(changed, 0), [each.gang for each in doubts])
         kept = (replace(each, gang=names[each.gang]) for each in doubts if each.gang in names)
         return replace(changed, cluster=replace(changed.cluster, caveats=(*changed.cluster.caveats, *kept)))
 
-    def is_likely(self, gang: str) -> bool:
-        """Return whether a gang that waits has started in all sample runs."""
+    def likely_orders(self, gang: str) -> int:
+        """Return how many orders were tried for a gang that has started in them all, but is not proved to start."""
         found = self.diagnosis(gang)
-        return found is not None and found.likely is Outlook.WAIT and not found.after_timeouts
+        return found.orders_tried if found and found.likely is Outlook.WAIT and not found.after_timeouts else 0
 
-    def is_cleared(self, gang: str) -> bool:
-        """Return whether counting shows that a gang starts in every order of arrival."""
-        analysis = self._analysis
-        with contextlib.suppress(Exhausted):
-            budget = Budget(self._seconds, sys.maxsize)
-            return not analysis.support.against_start(gang) and gang not in analysis.may_wait(budget)
-        return False
+    def may_starve(self, gangs: Collection[str]) -> bool:
+        """Return whether a run is known in which one of the gangs never starts. A verdict names only some of those."""
+        result, runs = self.result(Question.NEVER_STARTS), self.analysis.starts_in_any_order
+        if result.verdict is Verdict.VIOLATED and set(result.gangs).isdisjoint(gangs):
+            runs.ask([name for name in self.analysis.waiting() if name in gangs])
+            investigate([runs], Budget(self._seconds, sys.maxsize), lambda: not runs.bad.keys().isdisjoint(gangs))
+            return not runs.bad.keys().isdisjoint(gangs)
+        return result.verdict is Verdict.VIOLATED
+
+    def starts_first(self, gang: str) -> bool:
+        """Return whether a gang has started before any work ended, in each order that was tried."""
+        return starts_in(self.analysis.model, self.present, gang) and not self.rivals(gang)
 
     def prospect(self, gang: str) -> Prospect:
         """Return what a gang can expect."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Iterator, Sequence
 from functools import cached_property
 from typing import Any, Final, NamedTuple
@@ -31,6 +32,10 @@ class Stage(NamedTuple):
     edits: list[Edit]
     additions: list[Addition]
     to_stop: set[str]
+    waits: bool
+    """Whether the operator then gives the scheduler time."""
+    is_looser: bool
+    """Whether a later step may tighten a rule."""
 
 
 class Plan:
@@ -95,13 +100,15 @@ class Plan:
     def _has_patch(self, obj: Object | None) -> bool:
         return obj is not None and any(each.target == target(obj) for each in self.patches)
 
+    @cached_property
     def stages(self) -> list[Stage]:
-        """Return what differs after each step but the last. The scheduler does not wait for the remaining steps."""
+        """What differs after each step but the last. The scheduler does not wait for the remaining steps."""
         order = {each.target: (self._phase(each), i) for i, each in enumerate(self.patches)}
         edits: list[tuple[_Moment, Edit]] = []
         additions: list[tuple[_Moment, Addition]] = []
         paused = [*self._resubmitted, *(work for each in self.changes for work in each.requeues)]
         start = {work.title: (Phase.START, i) for i, work in enumerate(paused)}
+        tightening: list[_Moment] = []
         for number, change in enumerate(self.changes):
             own: list[_Moment] = [(each.phase, number) for each in change.steps if each.phase not in _DELAYS]
             back = [start[work.title] for work in (*change.resubmits, *change.requeues)]
@@ -115,16 +122,20 @@ class Plan:
                 own.append(edits[-1][0])
             last = max(back if change.requeues else own, default=(Phase.PATCH, 0))
             edits += [(last, each) for each in change.effects]
+            tightening += (at for at in own if at[0] < Phase.GROW and not change.only_relaxes)
             for each in change.additions:
                 additions.append(((Phase.GROW, len(additions)) if each.value.get("kind") == "Node" else last, each))
         edits += [(start[w.title], edit) for w in self._resubmitted if w.is_live for edit in w.resubmitted()]
         stop = {title: (Phase.STOP, i) for title, (_, i) in start.items()}
         moments = sorted({*(at for at, _ in (*edits, *additions)), *stop.values(), *start.values()})
         found = []
-        for now in moments[:-1]:
-            gone = [edit for w in paused if stop[w.title] <= now < start[w.title] for edit in w.deleted()]
+        for now, following in itertools.pairwise(moments):
+            stopped = [w for w in paused if stop[w.title] <= now or not w.is_live]
+            gone = [edit for w in stopped if now < start[w.title] for edit in w.deleted()]
             done, added = [e for at, e in edits if at <= now], [a for at, a in additions if at <= now]
-            found.append(Stage([*done, *gone], added, {w.gang for w in paused if now < stop[w.title]}))
+            to_stop = {w.gang for w in paused} - {w.gang for w in stopped}
+            waits = now[0] < Phase.WAIT < following[0] and any(w.is_live for w in self._resubmitted)
+            found.append(Stage([*done, *gone], added, to_stop, waits, any(at > now for at in tightening)))
         return found
 
     def is_patched(self, change: Change) -> bool:

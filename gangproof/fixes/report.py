@@ -26,16 +26,23 @@ def describe(fix: Fix) -> str:
     effects = [f"'{question.title}' becomes {after.name}" for question, _, after in fix.verdicts]
     effects += [f"{sample(list(fix.gains))} can start"] if fix.gains else []
     effects += [f"{sample(list(fix.unblocks))} can start after running work ends"] if fix.unblocks else []
+    if fix.orders_tried:
+        effects += [f"'{question.title}' holds" for question in fix.likely_holds]
+        effects += [f"{sample(list(fix.likely_starts))} can start"] if fix.likely_starts else []
     effects += [f"{sample(list(fix.at_risk))} can be left behind work that may never end"] if fix.at_risk else []
-    if fix.loses or not (fix.worsens or fix.at_risk):
-        effects.append(f"worse off: {sample(list(fix.loses))}" if fix.loses else "no gang is worse off")
+    effects += [f"worse off: {sample(list(fix.loses))}"] if fix.loses else []
+    unknown = [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]
+    effects += [f"the effect on {sample(unknown, 3)} is unknown"] if unknown else []
+    if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
+        effects.append("no gang is worse off")
+    basis = f"Probably ({counted(fix.orders_tried, 'order')} tried, no proof)" if fix.orders_tried else "Verified"
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = f" {lasting_text(fix.lasting)}" if fix.lasting else ""
     if fix.lasts_for:
         own = sample(list(fix.lasts_for), 3)
         lasts = f" It lasts for any number of gangs like {own}, and other gangs were not examined."
-    return one_line(f"{changes[0].upper()}{changes[1:]}. Verified: {'; '.join(effects)}.{lasts}")
+    return one_line(f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(effects)}.{lasts}")
 
 
 def _in_short(changes: Sequence[str]) -> Sequence[str]:
@@ -62,6 +69,8 @@ def lasting_text(result: Result) -> str:
 
 def without_fix(problem: Problem) -> str:
     """Say why a problem has no fix."""
+    if problem.likely:
+        return "No fix is proved. The likely ones resolve it in all the orders that were tried."
     if not problem.complete and problem.is_outlook_unknown:
         return "Whether this gang needs a fix is unknown. Name it with --gang to search for one."
     if not problem.complete and problem.only_waits:
@@ -84,8 +93,8 @@ def fixes_text(fixes: Fixes) -> str:
     """Return the best fix of the first problems. Those with the same fix share it."""
     texts: dict[object, tuple[str, list[str]]] = {}
     for each in (each for each in fixes.problems if not each.only_waits):
-        text = describe(each.fixes[0]) if each.fixes else without_fix(each)
-        texts.setdefault(each.fixes[0].changes if each.fixes else text, (text, []))[1].append(each.name)
+        text = describe(each.offered[0]) if each.offered else without_fix(each)
+        texts.setdefault(each.offered[0].changes if each.offered else text, (text, []))[1].append(each.name)
     lines, room = list[str](), _MAX_LINES
     for key, (text, (first, *others)) in texts.items():
         if room <= 0:
@@ -107,27 +116,27 @@ def fixes_text(fixes: Fixes) -> str:
 def write_fixes(fixes: Fixes, directory: Path) -> None:
     """Write each fix into an existing directory, with a README.txt that says how to apply it."""
     lines = [
-        "Each fix is verified alone. Apply one, in the order of its steps, then review again."
+        "Each fix is checked alone. Apply one, in the order of its steps, then review again."
         if fixes.problems
         else "No fix is proposed."
     ]
     first: dict[tuple[str, ...], str] = {}
-    skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.fixes)]
+    skipped = [each for each in fixes.problems if each.only_waits and not (each.complete or each.offered)]
     for number, problem in enumerate(fixes.problems, 1):
         if problem in skipped:
             continue
         lines += ["", f"== {one_line(problem.name)}"]
-        if problem.only_waits and problem.fixes:
+        if problem.only_waits and problem.offered:
             lines.append(
                 "This gang may or may not start. With these changes it is sure to."
                 if problem.is_outlook_unknown
                 else "This gang only waits, and needs no fix. These changes would start it now."
             )
-        if not problem.fixes:
+        if not problem.offered:
             lines.append(paragraph(without_fix(problem)))
-        elif problem.fixes[0].risk.is_costly and problem.rejected:
+        elif problem.offered[0].risk.is_costly and problem.rejected:
             lines.append("These remedies do not resolve it alone:")
-        if not problem.fixes or problem.fixes[0].risk.is_costly:
+        if not problem.offered or problem.offered[0].risk.is_costly:
             lines += [
                 paragraph(one_line(f"  Tried: {change}. Then {why}."), indent="    ")
                 for change, why in problem.rejected
@@ -169,4 +178,4 @@ def attachments(stem: str, fix: Fix) -> dict[Attachment, str]:
 def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
     """Yield each fix of a problem with the stem of its files."""
     slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
-    return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.fixes))
+    return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.offered))

@@ -13,7 +13,7 @@ from gangproof.remedies.setting import Risk
 
 @dataclass(frozen=True, slots=True)
 class Fix:
-    """A verified change and its other effects. ``diff`` is empty if the input cannot be edited as text."""
+    """A change and its effects. ``diff`` is empty if the input cannot be edited as text."""
 
     changes: tuple[str, ...]
     gains: tuple[str, ...]
@@ -38,6 +38,14 @@ class Fix:
     """If only the affected part of the cluster was examined, and the fix lasts there: the gangs of that part."""
     at_risk: tuple[str, ...] = ()
     """Gangs that can then be left waiting behind work that may never end, such as a RayJob that keeps its cluster."""
+    undecided: tuple[str, ...] = ()
+    """Gangs that are neither known to be worse off, nor proved not to be."""
+    likely_holds: tuple[Question, ...] = ()
+    """The violated checks that then hold in all the orders that were tried, without a proof."""
+    likely_starts: tuple[str, ...] = ()
+    """Gangs that are better off in all the orders that were tried, without a proof."""
+    orders_tried: int = 0
+    """For one of ``Problem.likely``: in how many orders it resolved the problem."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:
@@ -47,7 +55,7 @@ class Fix:
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are alternatives, best first."""
+    """A violated check, or one pending gang if ``question`` is None. ``fixes`` are verified, the best first."""
 
     question: Question | None
     gangs: tuple[str, ...]
@@ -65,6 +73,13 @@ class Problem:
     """Whether nobody has asked about this gang, and nothing is known to block it. Its fixes make it start now."""
     is_outlook_unknown: bool = False
     """Whether such a gang is not known to start either."""
+    likely: tuple[Fix, ...] = ()
+    """Further changes that resolve it in all the orders that were tried, which were not all."""
+
+    @property
+    def offered(self) -> tuple[Fix, ...]:
+        """The verified fixes, and then the likely ones."""
+        return (*self.fixes, *self.likely)
 
     @property
     def name(self) -> str:

@@ -168,6 +168,17 @@ def _places(changes: Iterable[Change]) -> set[object]:
     return {(address(each), each.path) for each in edits}
 
 
+def _as_fix_of(goal: Goal, trial: Trial, fix: Fix, orders: int) -> Fix | None:
+    """Return the fix with the orders that it rests on if it is not proved, or None if it does not help the gang."""
+    if goal.gang in trial.names and goal.gang not in (
+        *fix.gains,
+        *fix.unblocks,
+        *(fix.likely_starts if orders else ()),
+    ):
+        return None
+    return replace(fix, orders_tried=orders)
+
+
 def _is_harmless(fix: Fix) -> bool:
     return not (fix.risk.is_costly or fix.worsens or fix.loses or fix.at_risk)
 
@@ -182,6 +193,12 @@ class _Search:
         self._parts: dict[Part, _Search] = {}
         self._is_undecided = False
         """Whether the time limit has cut a trial of the current problem short."""
+        self._takes_likely = False
+        """Whether a likely fix is worth offering. It is not if the goal is as likely without it."""
+
+    def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False) -> bool:
+        obstacle = self._trials.obstacle(goal, trial)
+        return obstacle is None or (obstacle.orders > 0 and self._takes_likely and not needs_proof)
 
     def solve(self, goal: Goal) -> Problem:
         """Return the problem of an unmet goal, with its fixes."""
@@ -193,23 +210,26 @@ class _Search:
         assert first.scope is not None
         scope, found, rejected = first.scope, dict[frozenset[str], Fix](), dict[str, str]()
         is_complete, made, self._is_undecided = True, self._made, False
+        self._takes_likely = not first.orders
         try:
             for variants in self._resolving(goal, first, rejected):
                 for trial in variants:
                     # The page shows a shared fix once, with whether it lasts for the first of its problems.
                     shown = next(iter(trial.fixes.values()), None) if self._quick else None
                     fix = shown or trials.fix(trial, question)
-                    if fix and (goal.gang not in trial.names or goal.gang in (*fix.gains, *fix.unblocks)):
+                    unproved = trials.obstacle(goal, trial)
+                    if fix and (fix := _as_fix_of(goal, trial, fix, unproved.orders if unproved else 0)):
                         found.setdefault(frozenset(fix.changes), fix)
                         made.setdefault(fix.changes, trial)
                 takes_any = not (trials.is_small or scope.is_present)  # only new nodes are left, and seldom help
-                if sum(takes_any or not each.worsens for each in found.values()) >= self._wanted:
+                enough = (each for each in found.values() if not (each.orders_tried and trials.is_small))
+                if sum(takes_any or not each.worsens for each in enough) >= self._wanted:
                     break
         except OutOfTime:
             is_complete = False
         # A fix that stops other gangs for good is offered only if there is no other.
         safe = [each for each in found.values() if _SERIOUS.isdisjoint(each.worsens)]
-        best = tuple(sorted(safe or found.values(), key=_rank)[: self._wanted])
+        best = tuple(sorted(safe or found.values(), key=partial(self._position, question))[: self._wanted])
         is_complete &= bool(best) or not self._is_undecided
         # What starts a named gang at once is often more than a check needs.
         if goal.prospect is not Prospect.RUNS or goal.only_waits or not trials.is_small:
@@ -222,14 +242,20 @@ class _Search:
         return Problem(
             question,
             tuple(sorted(scope.causes)),
-            best,
+            tuple(each for each in best if not each.orders_tried),
             is_complete,
             scope.named_queues,
             names,
             scope.cluster.system == "yunikorn" and any(scope.statuses[name].definition.is_gang for name in names),
             (*ruled_out, *rejected.items()),
             goal.only_waits,
+            likely=tuple(each for each in best if each.orders_tried),
         )
+
+    def _position(self, question: Question | None, fix: Fix) -> tuple[object, ...]:
+        """A safeguard that the present gangs do not need follows the fix without it."""
+        plain = (trial := self._made[fix.changes].plain) and self._trials.fix(trial, question)
+        return *_rank(replace(plain, orders_tried=fix.orders_tried) if plain else fix), bool(plain)
 
     def _resolving(self, goal: Goal, first: Obstacle, rejected: dict[str, str]) -> Iterator[list[Trial]]:
         """Yield the smallest variants of each remedy that meets the goal, least risky first."""
@@ -240,13 +266,14 @@ class _Search:
         is_shared = names <= set(trials.before.result(Question.DEADLOCK).gangs) and not is_deadlock
         solutions = [(t, own) for t, own in self._solutions if not t.part or names <= t.part.names.keys()]
         earlier = [t for t, own in solutions if own == names or (is_shared and names <= own) or not trials.is_small]
-        reused = [each for each in earlier if trials.obstacle(goal, each) is None]
+        reused = [each for each in earlier if self._meets(goal, each)]
         if not reused and goal.questions:  # so are checks that one harmless fix resolves
             harmless = (t for t, _ in solutions if t.described and _is_harmless(t.described))
-            reused = [each for each in harmless if trials.obstacle(goal, each) is None]
+            reused = [each for each in harmless if self._meets(goal, each, needs_proof=trials.is_small)]
         yield reused
         # A gang that the user has named gets its own alternatives too.
-        if reused and trials.is_small and (goal.prospect is not Prospect.RUNS or goal.only_waits):
+        is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
+        if is_proved and trials.is_small and (goal.prospect is not Prospect.RUNS or goal.only_waits):
             return
         if not trials.allowed:
             raise OutOfTime
@@ -281,13 +308,13 @@ class _Search:
                     continue
                 further -= 1
             values, obstacle = self._attempt(own_goal, base, remedy)
-            if obstacle is None:
-                values, trial = self._smallest(values, lambda each, own=own_goal: trials.obstacle(own, each) is None)  # type: ignore[misc]
+            if obstacle is None or (obstacle.orders and self._takes_likely):
+                values, trial = self._smallest(values, partial(self._meets, own_goal, needs_proof=obstacle is None))
                 yield [trial, *self._safeguarded(own_goal, values, trial)]
                 fix = trials.fix(trial, next(iter(goal.questions), None))
                 if trial.harm:
                     rejected.setdefault(_in_words(values), trial.harm)
-                if further is None and fix and _is_harmless(fix):
+                if further is None and fix and _is_harmless(fix) and obstacle is None:
                     further, highest = _MAX_FURTHER, Risk.EVICTION.level - 1
                 elif further is None and fix and fix.risk is Risk.NODES and _SERIOUS.isdisjoint(fix.worsens):
                     further = _MAX_FURTHER // 2  # another change as well may save some of the nodes
@@ -318,9 +345,9 @@ class _Search:
         inner._trials.deadline = (time.monotonic() + trials.deadline) / 2
         if inner._trials.obstacle(goal) is None:
             return []
-        fixes = inner.solve(goal).fixes
+        fixes = inner.solve(goal).offered
         for own in (inner._made[each.changes] for each in fixes) if fixes and not fixes[0].risk.is_costly else ():
-            if isinstance(whole := trials.run(own.changes), Trial) and trials.obstacle(goal, whole) is None:
+            if isinstance(whole := trials.run(own.changes), Trial) and self._meets(goal, whole):
                 whole.part = own if part.is_independent else None
                 found.append(whole)
         return found
@@ -337,16 +364,19 @@ class _Search:
                 nodes = (less[i] if each.at(1).risk is Risk.NODES else guess[i] for i, each in enumerate(remedy))
                 sizes[-2:-2] = less, tuple(nodes)
         values, obstacle = base, Obstacle("it changes nothing")
+        likely: tuple[_Values, Obstacle] | None = None
         for steps in dict.fromkeys(each for each in sizes if any(each)):
             values = (*base, *zip(remedy, steps, strict=True))
             trial = self._trials.run(_changes(values))
             if (found := Obstacle(trial) if isinstance(trial, str) else self._trials.obstacle(goal, trial)) is None:
                 return values, None
+            if found.orders and self._takes_likely:
+                likely = likely or (values, found)
             obstacle = found
             if found.is_timeout:
                 self._is_undecided = True
                 break
-        return values, obstacle
+        return likely or (values, obstacle)
 
     def _smallest(self, values: _Values, is_enough: Callable[[Trial], bool]) -> tuple[_Values, Trial]:
         """Drop the settings that are not needed, riskiest first, and take the others back as far as possible."""
@@ -398,7 +428,8 @@ class _Search:
             fix = trials.fix(each, question) if trials.obstacle(goal, each) is None else None
             return fix.lasting.verdict if fix and fix.lasting else None
 
-        if not trials.is_small or verdict(trial) is not Verdict.VIOLATED:
+        is_optional = trials.before.result(Question.DEADLOCK).verdict is not Verdict.VIOLATED and goal.to_start
+        if not trials.is_small or (is_optional and self._wanted == 1) or verdict(trial) is not Verdict.VIOLATED:
             return
         if any(each.risk.is_costly for each in trial.plan.changes):
             return
@@ -410,19 +441,22 @@ class _Search:
             for step in range(1, min(setting.steps, _MAX_CAUSES) + 1):
                 guarded = trials.run(_changes(more := (*values, (setting, step))))
                 if isinstance(guarded, Trial) and verdict(guarded) is Verdict.HOLDS:
-                    yield self._smallest(more, lambda each: verdict(each) is Verdict.HOLDS)[1]
+                    guarded = self._smallest(more, lambda each: verdict(each) is Verdict.HOLDS)[1]
+                    guarded.plain = trial if is_optional else None
+                    yield guarded
                     return
 
 
 def _rank(fix: Fix) -> tuple[object, ...]:
     """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better.
 
-    A fix that makes another verdict worse counts as costly.
+    A fix that makes another verdict worse counts as costly. One that is only likely follows all the verified ones.
     """
     tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
     lasts = Verdict.HOLDS if fix.lasts_for else fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
     tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
     return (
+        fix.orders_tried > 0,
         len(_SERIOUS.intersection(fix.worsens)),
         tier,
         len(fix.worsens),

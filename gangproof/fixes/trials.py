@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
@@ -17,19 +17,19 @@ from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
 from gangproof.fixes.forecast import Forecast, Prospect, as_changed, prospect_of, remedies_of
 from gangproof.fixes.patches import base_directory, patched_texts, unified_diff
-from gangproof.fixes.plan import Plan, Refused
+from gangproof.fixes.plan import Plan, Refused, Stage
 from gangproof.fixes.results import Fix
+from gangproof.fixes.rollout import Rollout, Version
 from gangproof.remedies.scope import Scope, is_small, size_of
 from gangproof.remedies.setting import Change
+from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import Cluster, Reason, ReasonCode
 from reference.cluster.progress import partly_placed
+from reference.dynamics import Model
 from reference.errors import InputError, sample
 
 _MAX_CACHED: Final = 50_000
 """The most nodes and pods to keep in the clusters of earlier trials."""
-_MAX_STAGES: Final = 24
-_MAX_STAGES_IF_LARGE: Final = 3
-"""How many states between the steps of a fix are scheduled. With more, any waiting gang may take the room."""
 
 
 class OutOfTime(Exception):
@@ -60,6 +60,8 @@ class Obstacle:
     scope: Scope | None = None
     is_timeout: bool = False
     """Whether more time might decide it."""
+    orders: int = 0
+    """If only a proof is missing: in how many orders the goal was tried and met."""
 
     @property
     def signature(self) -> object:
@@ -78,23 +80,6 @@ def _names_in(reason: Reason) -> frozenset[tuple[str, str]]:
     return frozenset((key, value if isinstance(value, str) else "") for key, value in reason.details.items())
 
 
-@dataclass(frozen=True, slots=True)
-class Race:
-    """What the scheduler does between the steps of a fix, and would not do after all of them."""
-
-    takers: frozenset[str] = frozenset()
-    victims: frozenset[str] = frozenset()
-    movers: frozenset[str] = frozenset()
-    """The gangs that get other nodes, or that may be served out of turn."""
-    late: frozenset[str] = frozenset()
-    """The gangs whose pods are created at an unknown time."""
-
-    def rivals(self, after: Forecast, gang: str) -> frozenset[str]:
-        """Return the gangs that can keep ``gang`` from the start that it has after all steps at once."""
-        is_tight = self.movers and gang in after.takers and not after.fits_wherever(gang, self.movers)
-        return self.takers.union((*after.takers, *self.movers) if is_tight else ()) - {gang} | (self.late & {gang})
-
-
 @dataclass(slots=True, eq=False)
 class Trial:
     """The cluster after ``plan``."""
@@ -106,9 +91,10 @@ class Trial:
     """The new name of each gang that is left."""
     part: Trial | None = None
     """The same changes of the affected part alone. Whether they last is a question about that part."""
+    plain: Trial | None = None
+    """If it has a safeguard against a deadlock that the snapshot does not have: the fix without that."""
     harm: str = ""
     """Why it is no fix, though it meets its goal."""
-    race: Race | None = None
     described: Fix | None = None
     fixes: dict[Question | None, Fix | None] = field(default_factory=dict)
     """``described`` for each problem, with whether it lasts."""
@@ -118,9 +104,14 @@ def _never_starts(gang: Diagnosis) -> bool:
     return gang.outlook is Outlook.NEVER or (gang.outlook is Outlook.EXTERNAL and exceeds_limit(gang.reason))
 
 
-def _starts_in_every_order(forecast: Forecast, gang: str) -> bool:
-    """Return whether a gang starts even if others arrive before it. An outlook covers only the present order."""
-    return forecast.result(Question.NEVER_STARTS).verdict is Verdict.HOLDS or forecast.is_cleared(gang)
+def _not_starting(goal: Goal, after: Forecast, name: str) -> Iterator[Obstacle]:
+    if after.prospect(name) > goal.prospect and (found := after.diagnosis(name)):
+        cause = Scope(after.source, None, {name: found.reason})
+        if found.outlook is not Outlook.UNKNOWN:
+            yield Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
+        else:
+            orders = after.likely_orders(name) if goal.prospect is Prospect.WAITS or after.starts_first(name) else 0
+            yield Obstacle(f"{goal.gang} may stay pending: {found.advice}", cause, name in after.timed_out, orders)
 
 
 def _queued(cluster: Cluster) -> set[str]:
@@ -181,7 +172,7 @@ class Trials:
         except NotEditable:
             return "the input cannot be changed in this way"
         source = replace(source, cluster=self._as_changed(source.cluster, plan))
-        after = Forecast(before.with_doubts(source), self._seconds)
+        after = Forecast(before.with_doubts(source), self._seconds, rollout=partial(self._rollout, plan))
         if harm := self.remedies.side_effect(before.cluster, after.cluster, plan.changes):
             return harm
         # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.
@@ -201,48 +192,70 @@ class Trials:
         restarted = {work.gang for each in plan.changes for work in each.resubmits}
         return self.remedies.remembering(self.before.source, as_changed(cluster), restarted)
 
+    def _rollout(self, plan: Plan, last: Model) -> Rollout:
+        source = self.before.source
+        paused = {work.gang for each in plan.changes for work in (*each.resubmits, *each.requeues)}
+
+        def build(stage: Stage) -> Model:
+            cluster = source.changed(stage.edits, stage.additions).cluster
+            cluster = self.remedies.remembering(source, cluster, paused - stage.to_stop)
+            return Model(cluster, scheduler_of(default_policy(cluster), None))
+
+        between = (Version(partial(build, each), each.to_stop, each.waits, each.is_looser) for each in plan.stages)
+        versions = [Version(lambda: self.before.analysis.model, paused), *between, Version(lambda: last)]
+        restarts = any("restart" in step.words for step in plan.steps())
+        return Rollout(versions, self.before.backing_off - paused, restarts=restarts)
+
     def obstacle(self, goal: Goal, trial: Trial | None = None) -> Obstacle | None:
-        """Return why the cluster after ``trial``, or the unchanged one, does not meet the goal."""
+        """Return why the cluster after ``trial``, or the unchanged one, is not proved to meet the goal."""
+        unproved: list[Obstacle] = []
+        for each in self._obstacles(goal, trial):
+            if not each.orders:
+                return each
+            unproved.append(each)
+        return min(unproved, key=lambda each: each.orders, default=None)
+
+    def _obstacles(self, goal: Goal, trial: Trial | None) -> Iterator[Obstacle]:
         after = trial.after if trial else self.before
         if goal.gang:
             if (name := trial.names.get(goal.gang) if trial else goal.gang) is None:
-                return None if goal.gang in self.before.leaks else Obstacle(f"{goal.gang} would be deleted")
-            if after.prospect(name) > goal.prospect:
-                found = after.diagnosis(name)
-                assert found is not None
-                cause = Scope(after.source, None, {name: found.reason})
-                if found.outlook is Outlook.UNKNOWN:
-                    return Obstacle(f"{goal.gang} may stay pending: {found.advice}", cause, name in after.timed_out)
-                return Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
+                yield from [Obstacle(f"{goal.gang} would be deleted")] * (goal.gang not in self.before.leaks)
+                return
+            yield from _not_starting(goal, after, name)
         if trial and goal.to_start and not self.is_small:  # this is much cheaper than a search for starving gangs
             if not set(map(trial.names.get, goal.to_start)).isdisjoint(after.result(Question.DEADLOCK).gangs):
-                return _violation(after, after.result(Question.DEADLOCK))
+                yield _violation(after, after.result(Question.DEADLOCK))
         for question in goal.questions:
             if (result := after.result(question)).verdict is Verdict.VIOLATED:
-                return _violation(after, result)
-            if result.verdict is not Verdict.HOLDS:
+                yield _violation(after, result)
+            elif result.verdict is not Verdict.HOLDS:
                 # Such as a Workload that Kueue does not retry. A further remedy may remove the doubt.
                 doubted = after.doubted() if question is Question.NEVER_STARTS else {}
                 scope = Scope(after.source, None, doubted) if doubted else None
                 text = f"'{question.title}' is then unknown: {result.summary}"
-                return Obstacle(text, scope, question in after.timed_out)
-        if trial and (failing := self._failing(trial)):
-            if goal.gang in failing or Question.NEVER_STARTS in goal.questions:
-                scope = Scope(after.source, None, {trial.names[name]: why for name, why in failing.items()})
-                return Obstacle(f"{sample(sorted(failing))} may not be tried again", scope)
-        if trial and (own := [trial.names[name] for name in goal.deadlocked if name in trial.names]):
-            if all(after.prospect(name) is Prospect.BLOCKED for name in own):
-                causes = {name: after.diagnoses[name].reason for name in own}
-                return Obstacle(f"{sample(own)} would still not start", Scope(after.source, None, causes))
-        if trial and (names := {trial.names.get(name) for name in goal.to_start}):
+                orders = result.orders_tried if result.likely is Verdict.HOLDS else 0
+                yield Obstacle(text, scope, question in after.timed_out, orders)
+        if trial:
+            yield from self._still_blocked(goal, trial)
+            yield from self._between_steps(goal, trial)
+
+    def _still_blocked(self, goal: Goal, trial: Trial) -> Iterator[Obstacle]:
+        after = trial.after
+        if (failing := self._failing(trial)) and (goal.gang in failing or Question.NEVER_STARTS in goal.questions):
+            scope = Scope(after.source, None, {trial.names[name]: why for name, why in failing.items()})
+            yield Obstacle(f"{sample(sorted(failing))} may not be tried again", scope)
+        own = [trial.names[name] for name in goal.deadlocked if name in trial.names]
+        if own and all(after.prospect(name) is Prospect.BLOCKED for name in own):
+            causes = {name: after.diagnoses[name].reason for name in own}
+            yield Obstacle(f"{sample(own)} would still not start", Scope(after.source, None, causes))
+        if names := {trial.names[name] for name in goal.to_start if name in trial.names}:
             if not names.isdisjoint((result := after.result(Question.DEADLOCK)).gangs):
-                return _violation(after, result)
-            if self.is_small and not names.isdisjoint((starving := after.result(Question.NEVER_STARTS)).gangs):
-                return _violation(after, starving)  # it starts only if it is ahead of another gang
-            partial = {each.status.name for each in partly_placed(after.cluster)}
-            if result.verdict is Verdict.NOT_CHECKED and len(partial) > 1 and not names.isdisjoint(partial):
-                return Obstacle("several gangs stay partly placed, and whether they deadlock is not checked")
-        return self._between_steps(goal, trial) if trial else None
+                yield _violation(after, result)
+            if self.is_small and after.may_starve(names):  # it starts only if it is ahead of another gang
+                yield _violation(after, after.result(Question.NEVER_STARTS))
+            holding = {each.status.name for each in partly_placed(after.cluster)}
+            if result.verdict is Verdict.NOT_CHECKED and len(holding) > 1 and not names.isdisjoint(holding):
+                yield Obstacle("several gangs stay partly placed, and whether they deadlock is not checked")
 
     def _failing(self, trial: Trial) -> dict[str, Reason]:
         """Return the gangs that the scheduler may not try again after the steps, with their causes."""
@@ -250,52 +263,28 @@ class Trials:
         again = {work.gang for each in trial.plan.changes for work in each.resubmits}
         # YuniKorn does not look at a rejected application again, and a Job that replaces its pods may fail first.
         live = (name for name in before.rejected if name in trial.names and name not in again)
-        apart = after.in_separate_cohorts if after.in_separate_cohorts and trial.plan.stages() else ()
+        apart = self.remedies.set_aside(after.cluster) if trial.plan.stages else ()
         names = (*live, *(old for old, new in trial.names.items() if new in apart))
         return {name: found.reason for name in names if (found := before.diagnosis(name))}
 
-    def _between_steps(self, goal: Goal, trial: Trial) -> Obstacle | None:
-        if not (goal.gang or self.before.may_evict or trial.after.may_evict):
-            return None
-        race = self._race(trial)
-        if race.victims:
-            return Obstacle(f"{sample(sorted(race.victims))} would be evicted between its steps")
-        if goal.gang and (others := race.rivals(trial.after, trial.names[goal.gang])):
-            if goal.prospect is Prospect.RUNS or not _starts_in_every_order(trial.after, trial.names[goal.gang]):
-                return Obstacle(f"{sample(sorted(others))} could take the room between its steps")
-        return None
+    def _between_steps(self, goal: Goal, trial: Trial) -> Iterator[Obstacle]:
+        """The forecast begins after the last step, so it leaves out the evictions before that."""
+        before, after = self.before, trial.after
+        if (before.may_evict or after.may_evict) and trial.plan.stages:
+            states, is_complete = after.landings
+            if victims := after.victims_in(states) - after.victims - before.victims:
+                yield Obstacle(f"{sample(sorted(victims))} would be evicted between its steps")
+            if not is_complete:
+                yield Obstacle("pods may be evicted between its steps", orders=len(states) + 1)
+        if goal.gang and goal.prospect is Prospect.RUNS:
+            if (rivals := self._rivals(trial, trial.names[goal.gang])) is None:
+                yield Obstacle("another gang may take the room first", orders=after.orders_before_any_end)
+            elif rivals:
+                yield Obstacle(f"{sample(sorted(rivals))} could take the room between its steps")
 
-    def _race(self, trial: Trial) -> Race:
-        """Schedule the cluster as it is after each step."""
-        if trial.race is None:
-            after, stages = trial.after, trial.plan.stages()
-            takers, victims, movers = set[str](), set[str](), set[str]()
-            anyone = {app.name for app in after.cluster.applications} - after.takers.keys()
-            if len(stages) > (_MAX_STAGES if self.is_small else _MAX_STAGES_IF_LARGE):
-                stages, takers, movers = [], anyone, set(after.takers)
-            if self.remedies.has_placeholders and any("restart" in step.words for step in trial.plan.steps()):
-                takers, movers = anyone, set(after.takers)  # the restarted shim submits the pods in any order
-            if late := after.backing_off & after.takers.keys():
-                takers, movers = anyone, set(after.takers)
-            takers, movers = takers | after.overtaking, movers | after.contending
-            if self.remedies.has_placeholders and trial.plan.additions:  # a node can join in the middle of a cycle
-                movers |= {app.name for app in after.cluster.applications}
-            movers |= {trial.names[name] for name in self.before.reserving if name in trial.names}
-            for edits, additions, to_stop in stages:
-                try:
-                    stage = Forecast(self.before.source.changed(edits, additions), self._seconds)
-                except (InputError, NotEditable):
-                    takers |= anyone
-                    continue
-                if stage.cluster == self.before.cluster:  # such as after creating an object that nothing uses yet
-                    continue
-                names = stage.names_in(after, stage.takers.keys() - to_stop)
-                takers |= {new for old, new in names.items() if stage.takers[old] > after.takers.get(new, (0, False))}
-                movers |= {new for old, new in names.items() if stage.nodes_of(old) - after.nodes_of(new)}
-                movers |= set(stage.names_in(after, stage.reserving - to_stop).values())
-                victims |= stage.victims.keys() - after.victims.keys() - self.before.victims.keys()
-            trial.race = Race(frozenset(takers), frozenset(victims), frozenset(movers), frozenset(late))
-        return trial.race
+    def _rivals(self, trial: Trial, gang: str) -> set[str] | None:
+        """Work can end while a Job backs off for minutes, so then any gang may come first."""
+        return {gang} if gang in trial.after.backing_off else trial.after.rivals(gang)
 
     def fix(self, trial: Trial, question: Question | None) -> Fix | None:
         """Describe a trial that resolves ``question``, or a gang's problem. None if the patched files disagree."""
@@ -341,31 +330,11 @@ class Trials:
         if names := [name for name, was in outlooks if was is None or not _never_starts(was)]:
             trial.harm = f"{sample(names)} could never start"
             return None
-        old = {name: before.prospect(name) for name in trial.names}
-        new = {name: after.prospect(now) for name, now in trial.names.items()}
         # A start in the scheduler's own order is no promise if a counterexample has the gang wait forever.
         doubtful = {name for q in (Question.DEADLOCK, Question.NEVER_STARTS) for name in after.result(q).gangs}
-        doubtful |= {trial.names[name] for name in failing}
-        better = [name for name, now in trial.names.items() if new[name] < old[name] and now not in doubtful]
-        old_names = {now: name for name, now in trial.names.items()}
-        loses = {name for name in old if new[name] > old[name]}
-        loses |= {old_names.get(name, name) for name in after.victims} - before.victims.keys()
-        loses |= {name for each in plan.changes for name in each.evicts if name in old and old[name] is Prospect.RUNS}
-        loses |= {name for each in plan.changes for name in each.deletes if name in self._with_pods}
-        broken = (after.result(q) for q, _, now in verdicts if now is Verdict.VIOLATED)
-        loses |= {old_names.get(name, name) for each in broken for name in each.gangs} - {
-            name for name, was in old.items() if was is Prospect.BLOCKED
-        }
-        at_risk = {old_names.get(name, name) for name in after.result(Question.NEVER_STARTS).doubtful} - loses
-        at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
-        regrouped = after.starting - old_names.keys() - doubtful
-        gains = {*(name for name in better if trial.names[name] in after.starting), *regrouped}
-        unblocks = {name for name in better if new[name] is Prospect.WAITS and not before.is_likely(name)}
-        if (gains or unblocks) and ((race := self._race(trial)).takers or race.movers):
-            now = {name: trial.names.get(name, name) for name in gains | unblocks}
-            raced = {name for name in now if race.rivals(after, now[name])}
-            sure = {name for name in raced if _starts_in_every_order(after, now[name])}
-            gains, unblocks = gains - raced, (unblocks - raced) | {n for n in sure if old.get(n) is not Prospect.WAITS}
+        gains, unblocks, likely = self._better_off(trial, doubtful | {trial.names[name] for name in failing})
+        loses, at_risk, undecided = self._worse_off(trial, [q for q, _, now in verdicts if now is Verdict.VIOLATED])
+        violated = (q for q in Question if before.result(q).verdict is Verdict.VIOLATED)
         return Fix(
             tuple(each.text for each in plan.changes),
             tuple(sorted(gains)),
@@ -378,7 +347,57 @@ class Trials:
             tuple(sorted(unblocks)),
             max((each.risk for each in plan.changes), key=lambda risk: risk.level),
             at_risk=tuple(sorted(at_risk)),
+            undecided=tuple(sorted(undecided)),
+            likely_holds=tuple(q for q in violated if after.result(q).likely is Verdict.HOLDS),
+            likely_starts=tuple(sorted(likely)),
         )
+
+    def _better_off(self, trial: Trial, doubtful: set[str]) -> tuple[set[str], set[str], set[str]]:
+        """Return the gangs that now start at once, those that start later, and those that are only likely to."""
+        before, after = self.before, trial.after
+        names = {name: name for name in after.starting - set(trial.names.values())}  # single pods that became a gang
+        gains, unblocks, likely = set[str](), set[str](), set[str]()
+        for name, now in (pair for pair in (names | dict(trial.names)).items() if pair[1] not in doubtful):
+            old = before.prospect(name) if name in trial.names else Prospect.BLOCKED
+            was_blocked = old > Prospect.WAITS and not (name in trial.names and before.likely_orders(name))
+            if old > Prospect.RUNS and now in after.starting:
+                rivals = self._rivals(trial, now)
+                if rivals == set():
+                    gains.add(name)
+                elif old > Prospect.WAITS:  # a gang that can be overtaken is starting only if it is proved to start
+                    unblocks.add(name)
+                elif rivals is None:
+                    likely.add(name)
+            elif was_blocked and after.prospect(now) is Prospect.WAITS:
+                unblocks.add(name)
+            elif old > Prospect.RUNS and after.likely_orders(now) and (was_blocked or after.starts_first(now)):
+                likely.add(name)
+        return gains, unblocks, likely
+
+    def _worse_off(self, trial: Trial, broken: Sequence[Question]) -> tuple[set[str], set[str], set[str]]:
+        """Return the gangs that lose, those that can be left behind endless work, and those without an answer."""
+        before, after, changes = self.before, trial.after, trial.plan.changes
+        old = {name: before.prospect(name) for name in trial.names}
+        new = {name: after.prospect(now) for name, now in trial.names.items()}
+        old_names = {now: name for name, now in trial.names.items()}
+
+        def renamed(names: Iterable[str]) -> set[str]:
+            return {old_names.get(name, name) for name in names}
+
+        victims, possible = after.victims_in_any_order()
+        unsure = {name for name in old if new[name] is old[name] is Prospect.UNSURE}
+        loses = {name for name in old if new[name] > old[name]}
+        loses |= renamed(victims) - (before.victims_in_any_order()[0] if victims else set())
+        loses |= {name for each in changes for name in each.evicts if old.get(name) is Prospect.RUNS}
+        loses |= {name for each in changes for name in each.deletes if name in self._with_pods}
+        for name in (name for name in old if old[name] is Prospect.RUNS and name in before.starting):
+            if (rivals := after.rivals(trial.names[name])) != set() and before.rivals(name) == set():
+                (loses if rivals else unsure).add(name)
+        blocked = {name for name, was in old.items() if was is Prospect.BLOCKED}
+        loses |= renamed(name for question in broken for name in after.result(question).gangs) - blocked
+        at_risk = renamed(after.result(Question.NEVER_STARTS).doubtful) - loses
+        at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
+        return loses, at_risk, (unsure | renamed(possible)) - loses - at_risk
 
     @cached_property
     def _with_pods(self) -> set[str]:

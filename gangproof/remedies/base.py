@@ -135,8 +135,8 @@ class Remedies:
         return after
 
     @staticmethod
-    def reserving(cluster: Cluster) -> set[str]:
-        """Return the waiting gangs for which the scheduler may have reserved a node. A snapshot does not show that."""
+    def set_aside(cluster: Cluster) -> set[str]:
+        """Return the gangs that the scheduler may not try again if another takes their room between two steps."""
         return set()
 
     @staticmethod

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from gangproof.editing.edits import Addition, Edit, assign
 from gangproof.editing.steps import Step
@@ -62,6 +62,8 @@ class Change:
     """Whether it lets work in that should find the new nodes there already."""
     defaults: tuple[Edit, ...] = ()
     """Edits of a stock configuration that the input lacks. ``Remedies.completed`` turns them into one step."""
+    only_relaxes: bool = False
+    """Whether all that the scheduler may do before this change is still allowed after it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +112,8 @@ def number(
 
     def at(step: int) -> Change:
         new, verb = values(limit)[step - 1] * unit, "raise" if limit > old else "lower"
-        return write(f"{verb} {what} from {show(resource, old)} to {exact(resource, new)}", new)
+        change = write(f"{verb} {what} from {show(resource, old)} to {exact(resource, new)}", new)
+        return replace(change, only_relaxes=True) if limit > old and change.risk is Risk.LIMIT else change
 
     if limit != old:
         steps = len(values(limit))

@@ -76,7 +76,7 @@ def actions(review: Review) -> Iterator[Action]:
         if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
             groups.setdefault(each.reason.code, []).append(each)
     for code, own in groups.items():
-        shown = next((each for each in own if each.gang in problems and problems[each.gang].fixes), own[0])
+        shown = next((each for each in own if each.gang in problems and problems[each.gang].offered), own[0])
         evidence = [
             f"Will waiting help? {shown.advice}",
             *[f"The real scheduler says: {shown.message}"] * bool(shown.message),

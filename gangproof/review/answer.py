@@ -39,6 +39,7 @@ class _NamedFix:
 class _NamedProblem:
     problem: Problem
     alternatives: tuple[_NamedFix, ...]
+    likely: tuple[_NamedFix, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,8 +55,11 @@ def _problems(review: Review) -> list[_NamedProblem]:
 
 
 def _named(fixes: Fixes) -> list[_NamedProblem]:
-    problems = enumerate(fixes.problems, 1)
-    return [_NamedProblem(own, tuple(_NamedFix(*pair) for pair in named(i, own))) for i, own in problems]
+    found = []
+    for number, own in enumerate(fixes.problems, 1):
+        every = tuple(_NamedFix(*pair) for pair in named(number, own))
+        found.append(_NamedProblem(own, every[: len(own.fixes)], every[len(own.fixes) :]))
+    return found
 
 
 def _actions(review: Review) -> list[Action]:
@@ -107,10 +111,16 @@ _LASTING = View(
 _FIX = View(
     "Fix",
     "A verified fix. name is the stem of its files, verdicts are those that it changes, and steps are its commands.",
-    "name fix.changes fix.gains fix.unblocks fix.loses fix.at_risk fix.risk fix.lasts_for",
+    "name fix.changes fix.gains fix.unblocks fix.loses fix.at_risk fix.undecided fix.risk fix.lasts_for",
     verdicts=_verdicts,
     steps=_steps,
     lasting=At("fix.lasting", _LASTING),
+)
+_LIKELY_FIX = View(
+    "LikelyFix",
+    "A fix that is not proved. The keys of a verified fix have only what is proved, and the likely ones the rest.",
+    At("", _FIX),
+    "fix.likely_holds fix.likely_starts fix.orders_tried",
 )
 _PROBLEM = View(
     "Problem",
@@ -118,6 +128,7 @@ _PROBLEM = View(
     "problem.gangs problem.complete problem.only_waits",
     check="problem.question",
     alternatives=each("alternatives", _FIX),
+    likely_alternatives=each("likely", _LIKELY_FIX),
     why_none=_why_none,
     rejected=_rejected,
 )

@@ -41,7 +41,10 @@ def _changes(result: WhatIf) -> Sequence[Change]:
 
 
 _PENDING = View(
-    "Pending", "Why a gang does not start now.", "outlook advice depends_on_order after_timeouts likely", reason=_reason
+    "Pending",
+    "Why a gang does not start now.",
+    "outlook advice depends_on_order after_timeouts likely orders_tried",
+    reason=_reason,
 )
 _START = View(
     "StartTime",

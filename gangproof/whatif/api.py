@@ -7,6 +7,7 @@ import sys
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -20,12 +21,15 @@ from gangproof.api.inputs import check_system, paths_of, recognising_ray
 from gangproof.editing.source import Documents
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
+from gangproof.fixes.forecast import Forecast
+from gangproof.fixes.rollout import Rollout, Version
 from gangproof.render.change import Change
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
 from gangproof.whatif.durations import Durations
 from gangproof.whatif.timing import Prerequisites, StartTime, Timing
-from reference.cluster import Caveat, Cluster, Move, Placement
+from reference.cluster import Caveat, Cluster, Move, Placement, Reason, ReasonCode
+from reference.dynamics import Model
 from reference.errors import InputError, sample
 from reference.manifests import System
 from reference.parsing.pipes import pipes_read_once
@@ -101,7 +105,8 @@ class WhatIf(AboutCluster):
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
-        outlooks = {each.diagnosis.outlook for each in self.gangs if each.diagnosis}
+        pending = [each.diagnosis for each in self.gangs if each.diagnosis]
+        outlooks = {Outlook.UNKNOWN if _may_start_now(each) and not self.may_wait else each.outlook for each in pending}
         is_worse = self.comparison and self.comparison.regressions and self.changes_cluster
         if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * self.may_wait} or is_worse:
             return False
@@ -110,6 +115,10 @@ class WhatIf(AboutCluster):
         checks = self.comparison.after.checks if self.comparison and self.changes_cluster else ()
         is_open = any(each.result.verdict is Verdict.UNKNOWN for each in checks)
         return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered else True
+
+
+def _may_start_now(gang: Diagnosis) -> bool:
+    return gang.outlook is Outlook.WAIT and gang.reason.code is ReasonCode.UNSUPPORTED
 
 
 @with_checked_limits
@@ -157,11 +166,14 @@ def what_if(
     cluster, known = found.cluster, Durations(found.after, None if durations is None else os.fspath(durations))
     named = [_one_gang(cluster, name) for name in asked]
     names = list(dict.fromkeys([*found.submitted, *named]))
-    analysis = Analysis(cluster, policy := default_policy(cluster))
+    rollout = partial(_at_once, found) if (files or add_nodes) and not drained else None
+    forecast = Forecast(replace(found.after, cluster=cluster), time_limit, rollout=rollout)
+    analysis, policy = forecast.analysis, default_policy(cluster)
     answers, caveats, delays = list[GangAnswer](), cluster.caveats, tuple[str, ...]()
     if names:
         now = prospects(cluster, policy, gangs=names, time_limit=time_limit, analysis=analysis)
         pending, caveats = {each.gang: each for each in now.pending}, now.caveats
+        pending |= {name: race for name in now.placement.admitted if rollout and (race := _raced(forecast, name))}
         answers = [_answer(cluster, name, pending.get(name), now.placement) for name in names]
         delays = _delays(found, analysis, time_limit)
     for position, each in enumerate(answers):
@@ -198,6 +210,21 @@ def what_if(
     )
 
 
+def _at_once(found: Changed, after: Model) -> Rollout:
+    """The supposed changes are one step, which meets the same races as the last step of a fix."""
+    before = Forecast(found.before, 0)
+    return Rollout([Version(lambda: before.analysis.model), Version(lambda: after)], before.backing_off)
+
+
+def _raced(after: Forecast, gang: str) -> Diagnosis | None:
+    """Return the doubt about a gang that is proved to start, and does so at once in the likeliest order."""
+    if (rivals := after.rivals(gang)) == set():
+        return None
+    text = f"{sample(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
+    advice = "It starts at the latest when the other work has finished."
+    return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice)
+
+
 def _texts(given: Sequence[StrPath] | StrPath) -> list[str]:
     return [os.fspath(each) for each in ([given] if isinstance(given, str | os.PathLike) else given)]
 
@@ -220,7 +247,14 @@ def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement:
     size = sum(group.max_pods for app in cluster.applications if app.name == name for group in app.task_groups)
     charges = (each for quota in cluster.resource_quotas for each in quota.charges if each.gang == name)
     size = max(size, sum({each.task_group: each.uncreated + each.pending for each in charges}.values()))
-    return GangAnswer(name, diagnosis, tuple(nodes), victims, owner=cluster.owners().get(name), pods=(placed, size))
+    return GangAnswer(
+        name,
+        diagnosis,
+        () if diagnosis else tuple(nodes),
+        victims,
+        owner=cluster.owners().get(name),
+        pods=(placed, size),
+    )
 
 
 def _delays(found: Changed, after: Analysis, seconds: float) -> tuple[str, ...]:
@@ -241,7 +275,7 @@ def _timed(
     answer: GangAnswer, found: Diagnosis, analysis: Analysis, durations: Durations, seconds: float
 ) -> GangAnswer:
     """Only a gang that starts in every order gets a time. One that may start gets the work that would let it."""
-    if found.outlook is not Outlook.WAIT and not found.depends_on_order:
+    if (found.outlook is not Outlook.WAIT and not found.depends_on_order) or _may_start_now(found):
         return answer
     likely = [each.workload for each in found.holders]
     answer = replace(

@@ -22,7 +22,7 @@ from gangproof.remedies.setting import Change, Remedy, Risk, Setting, number, on
 from gangproof.remedies.workloads import creation, missing_names, renamed
 from gangproof.systems.kueue import admission_rules
 from gangproof.systems.kueue.configuration import block_admission, integrations, managed_namespaces, with_retry
-from reference.cluster import MEMORY, VCORE, Application, Node, ReasonCode, TaskGroup, total
+from reference.cluster import MEMORY, VCORE, Application, Cluster, Node, ReasonCode, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import leaves
 from reference.cluster.settings.kueue import KueueSettings, ResourceFlavor
@@ -50,6 +50,17 @@ class KueueRemedies(Remedies):
     seconds_to_forget = 12  # kube-scheduler backs off for up to 10 s
     notices_freed_nodes = False
     refusals = staticmethod(admission_rules.refusals)
+
+    @staticmethod
+    def set_aside(cluster: Cluster) -> set[str]:
+        """A Workload without a topology domain returns when one of its own cohort ends, but not one of another."""
+        kueue, waiting = cluster.settings.kueue or KueueSettings(), {app.name for app in cluster.applications}
+        queues = {each.name: each for each in kueue.queues}
+        queued = [w for w in kueue.workloads if w.name in waiting and not w.admission and w.queue in queues]
+        cohorts = {each.queue.split(".")[1] for each in queued}
+        if len(cohorts) < 2 or not any(each.levels for each in kueue.flavors):
+            return set()
+        return {each.name for each in queued if not queues[each.queue].strict_fifo}
 
     def own(self) -> Iterator[Remedy]:
         """Yield the remedies of each cause."""

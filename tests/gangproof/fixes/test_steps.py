@@ -20,6 +20,7 @@ from fix_objects import (
 )
 from public_reports import hosts, tas_queues
 
+from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.editing.edits import assign
 from gangproof.editing.source import Source
@@ -37,6 +38,7 @@ from gangproof.systems.volcano.configuration import Configuration
 from gangproof.systems.volcano.remedies import VolcanoRemedies
 from gangproof.systems.yunikorn.remedies import YuniKornRemedies
 from reference.cluster import Reason
+from reference.dynamics import Event, Transitions
 
 
 def more_nodes(source, count):
@@ -274,12 +276,16 @@ def two_cluster_queues(flavor=None, **spec):
     return [*first, other, local]
 
 
+def after_a_change(folder, objects):
+    return trials_of(folder, objects)[0].run([Change("change nothing", Risk.CAUSE)]).after
+
+
 @pytest.mark.parametrize(("strategy", "overtaking"), [("StrictFIFO", {"default/y"}), ("BestEffortFIFO", set())])
 def test_a_strict_queue_can_borrow_new_quota_first(tmp_path, strategy, overtaking):
     queues = two_cluster_queues(cohortName="all")
     queues[3]["spec"]["queueingStrategy"] = strategy
-    trials, _ = trials_of(tmp_path, [node(8), *queues, kueue_job("x", 2), kueue_job("y", 3, "other")])
-    assert (set(trials.before.takers), trials.before.overtaking) == ({"default/x"}, overtaking)
+    after = after_a_change(tmp_path, [node(8), *queues, kueue_job("x", 2), kueue_job("y", 3, "other")])
+    assert (after.starting, after.rivals("default/x")) == ({"default/x"}, overtaking)
 
 
 @pytest.mark.parametrize(("spec", "unblocks"), [({}, False), ({"cohortName": "all"}, True)])
@@ -309,7 +315,11 @@ def test_workloads_of_two_queues_contend_for_a_topology(tmp_path):
         team, other = tas_queues(4, cohortName="all"), tas_queues(4, cohortName="all", local={"clusterQueue": "b"})[2:]
         other[0]["metadata"]["name"] = other[1]["metadata"]["name"] = "b"
         jobs = [kueue_job(name, 2, queue) for name, queue in zip("xy", queues, strict=True)]
-        return Forecast(Source.read([str(saved(tmp_path, [*hosts(4), *team, *other, *jobs]))]), 10).contending
+        after = after_a_change(tmp_path, [*hosts(4), *team, *other, *jobs])
+        assert not after.rivals("default/x")
+        orders = Immediate(Transitions(after.analysis.model))
+        actions = (each for state in orders.initial_states() for each in orders.actions(state))
+        return {name for each in actions if each.event is Event.CYCLE for name in each.subjects}
 
     assert contending("team", "b") == {"default/x", "default/y"}
     assert not contending("team", "team")

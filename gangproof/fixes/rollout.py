@@ -1,0 +1,205 @@
+"""The transition model of a cluster while the steps of a fix are applied.
+
+The scheduler does not wait for the last step. Each step makes a new version of the cluster, which inherits what was
+created, admitted, bound and evicted in the earlier ones. The first step meets the snapshot as it is, and no work ends
+before the last one.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Final
+
+from gangproof.analysis.reductions import Immediate
+from gangproof.analysis.search import Search
+from gangproof.analysis.verification.budget import Exhausted
+from gangproof.editing.text import NotEditable
+from reference.dynamics import Action, Cycle, Event, Model, State, Transitions
+from reference.dynamics.pods import refreshed
+from reference.errors import InputError
+
+_NOT_CARRIED: Final = "what the scheduler does between the steps cannot be followed"
+
+
+class Operator(enum.Enum):
+    """What the person who applies the fix can do."""
+
+    APPLY = enum.auto()
+
+
+@dataclass(frozen=True)
+class Version:
+    """The cluster after some of the steps. ``build`` is called on first use."""
+
+    build: Callable[[], Model]
+    to_stop: Collection[str] = ()
+    """The gangs that a later step deletes. One that comes back under its name inherits nothing."""
+    waits: bool = False
+    """Whether the next step comes only when the scheduler is idle."""
+    is_looser: bool = False
+    """Whether it may allow something that the last version does not."""
+
+    @cached_property
+    def runs(self) -> Immediate:
+        """What its scheduler and controllers can do. Raises Exhausted."""
+        try:
+            return Immediate(Transitions(self.build()))
+        except (InputError, NotEditable):
+            raise Exhausted(_NOT_CARRIED) from None
+
+    @property
+    def model(self) -> Model:
+        """Its model. Raises Exhausted."""
+        return self.runs.full.model
+
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """A state of one version, and the scheduler's decisions in each earlier one."""
+
+    state: State
+    history: tuple[tuple[Cycle, ...], ...] = ()
+
+    @property
+    def version(self) -> int:
+        """How many steps have been applied."""
+        return len(self.history)
+
+
+class Rollout:
+    """``versions`` go from the snapshot to the result. The last one's ``before_cycle`` limits the search.
+
+    The controllers of the ``late`` gangs are backing off. With ``restarts``, a step restarts the scheduler.
+    """
+
+    def __init__(self, versions: Sequence[Version], late: Collection[str] = (), *, restarts: bool = False) -> None:
+        self._versions, self._late, self._restarts = versions, late, restarts
+        self._search: Search[Moment, Action | Operator] = Search(self)
+
+    def landings(self) -> Iterator[State]:
+        """Yield each state in which the last step can leave the cluster. Raises Exhausted."""
+        last = len(self._versions) - 1
+        return (each.state for each in self._moments(last) if each.version == last)
+
+    def stays_within_last_rules(self) -> bool:
+        """Return whether the scheduler decides nothing in a looser version, so that proofs apply. Raises Exhausted."""
+        looser = [number for number, each in enumerate(self._versions) if each.is_looser]
+        moments = self._moments(looser[-1]) if looser else ()
+        return not any(each.state.decisions and each.version in looser for each in moments)
+
+    def keeps_order(self) -> bool:
+        """Return whether there is only one step, after which no gang is served out of turn. Raises Exhausted."""
+        actions = (each for state in self.landings() for each in self._versions[-1].runs.actions(state))
+        return len(self._versions) == 2 and not any(each.event is Event.CYCLE and each.subjects for each in actions)
+
+    def _moments(self, last: int) -> Iterator[Moment]:
+        """Several readers share the search, and each sees all that it has found."""
+        nodes, position = self._search.nodes, 0
+        more = self._search.explore(lambda moment, action: moment.version < last or action is not Operator.APPLY)
+        try:
+            while position < len(nodes) or next(more, None):
+                yield nodes[position].state
+                position += 1
+        finally:
+            more.close()
+
+    # The model
+
+    def initial_states(self) -> Iterator[Moment]:
+        """Yield the snapshot, with each memory that its scheduler may have."""
+        first = self._versions[0]
+        yield Moment(first.model.initial)
+        for state in first.runs.initial_states() if first.model.scheduler.no_memory is not None else ():
+            after = self._limited(first).next_state(replace(state, decisions=()), Action(Event.CYCLE))
+            if not after.decisions and not state.absent:
+                yield Moment(after)
+
+    def actions(self, moment: Moment) -> list[Action | Operator]:
+        """Return what the scheduler and the controllers can do, and then the next step."""
+        version = self._versions[moment.version]
+        if version is self._versions[-1]:
+            return []
+        own = version.runs.actions(moment.state) if moment.version else []
+        return [*own, *[Operator.APPLY] * (moment.state.is_idle or not version.waits)]
+
+    def successors(self, moment: Moment, action: Action | Operator) -> Iterator[Moment]:
+        """Yield each state that an action can lead to."""
+        version = self._versions[moment.version]
+        if isinstance(action, Action):
+            self._limited(version)
+            yield from (replace(moment, state=each) for each in version.runs.successors(moment.state, action))
+            return
+        self._versions[-1].model.before_cycle()
+        history = (*moment.history, moment.state.decisions or ())
+        after = self._versions[len(history)]
+        model, is_last = after.model, after is self._versions[-1]
+        has_new_nodes = len(model.cluster.nodes) > len(version.model.cluster.nodes)
+        states = [self._inherited(after, moment.state, history)]
+        if not (is_last or any(history)):
+            states += after.runs.initial_states()
+        if late := _backing_off(model, states[0], self._late):
+            states.append(late)
+        for state in states:
+            for each in model.scheduler.after_change(state, has_new_nodes=has_new_nodes, is_restarted=self._restarts):
+                yield Moment(replace(each, is_settling=True, decisions=None if is_last else ()), history)
+
+    def key(self, moment: Moment) -> Hashable:
+        """Return a value that is equal for states with the same future."""
+        evicted = frozenset(each.victim for each in moment.state.evictions)
+        return moment.version, self._versions[moment.version].runs.key(moment.state), evicted
+
+    def _limited(self, version: Version) -> Model:
+        version.model.before_cycle = self._versions[-1].model.before_cycle
+        return version.model
+
+    def _inherited(self, version: Version, old: State, history: Sequence[Sequence[Cycle]]) -> State:
+        """Repeat the earlier decisions in a version. Raises Exhausted if they do not have the same result there."""
+        model, created = version.model, _created(old)
+        state = model.initial
+        for earlier, cycles in zip(self._versions, history, strict=False):
+            new = [g for name, g in state.gangs.items() if name in earlier.to_stop and name not in version.to_stop]
+            if cycles:
+                state = state.without_workloads({gang.workload for gang in new}) if new else state
+                for cycle in cycles:
+                    state = model.repeat(_with_pods(model, state, created), cycle)
+                state = state.with_gangs(new)
+        state = _with_pods(model, state, created)
+        previous = self._versions[len(history) - 1]
+        for name in old.gangs.keys() & state.gangs.keys():
+            is_same = name in version.to_stop or name not in previous.to_stop
+            if is_same and _gained(old, previous.model, name) != _gained(state, model, name):
+                raise Exhausted(_NOT_CARRIED)
+        return replace(state, memory=old.memory, backing_off=model.controllers.refused(state))
+
+
+def _created(state: State) -> Counter[str]:
+    found = Counter[str]()
+    for step in (step for step in state.steps if step.event is Event.CREATE):
+        found[step.gangs[0]] += step.count
+    return found
+
+
+def _with_pods(model: Model, state: State, created: Counter[str]) -> State:
+    """Create the pods that exist already, as far as they are due."""
+    for name, count in (created - _created(state)).items():
+        for _ in range(count if name in state.gangs and state.gangs[name].uncreated else 0):
+            state = model.controllers.create(state, name)
+    return state
+
+
+def _gained(state: State, model: Model, gang: str) -> Counter[str]:
+    """Return the nodes of the pods that a gang has got since the snapshot."""
+    first = model.initial.gangs.get(gang)
+    return Counter(pod.node for pod in state.gangs[gang].pods) - Counter(p.node for p in (first.pods if first else ()))
+
+
+def _backing_off(model: Model, state: State, names: Collection[str]) -> State | None:
+    """Return the state in which the waiting pods of these gangs have yet to be created."""
+    gangs = [state.gangs[name] for name in names if name in state.gangs and state.gangs[name].waiting]
+    late = (replace(g, waiting={}, uncreated=Counter(g.waiting) + Counter(g.uncreated)) for g in gangs)
+    state = state.with_gangs(refreshed(gang, model.labels) for gang in late)
+    return replace(state, backing_off=state.backing_off | {gang.name for gang in gangs}) if gangs else None
