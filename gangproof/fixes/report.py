@@ -126,7 +126,7 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
         if problem in skipped:
             continue
         lines += ["", f"== {one_line(problem.name)}"]
-        if problem.only_waits and problem.offered:
+        if problem.only_waits and problem.fixes:
             lines.append(
                 "This gang may or may not start. With these changes it is sure to."
                 if problem.is_outlook_unknown

@@ -390,7 +390,7 @@ class Trials:
         loses |= renamed(victims) - (before.victims_in_any_order()[0] if victims else set())
         loses |= {name for each in changes for name in each.evicts if old.get(name) is Prospect.RUNS}
         loses |= {name for each in changes for name in each.deletes if name in self._with_pods}
-        for name in (name for name in old if old[name] is Prospect.RUNS and name in before.starting):
+        for name in (app.name for app in before.cluster.applications if old.get(app.name) is Prospect.RUNS):
             if (rivals := after.rivals(trial.names[name])) != set() and before.rivals(name) == set():
                 (loses if rivals else unsure).add(name)
         blocked = {name for name, was in old.items() if was is Prospect.BLOCKED}
