@@ -349,7 +349,8 @@ class Model:
             steps=(*before.steps, Step(Event.RETRY, names, f"{listed(names, 'is', 'are')} tried before the others")),
         )
         after = self._apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
-        return replace(after.changed(), broken=after.broken, is_settling=state.is_settling or bool(_victims(cycle)))
+        is_settling = state.is_settling or bool(_victims(cycle))
+        return replace(after.changed(), broken=after.broken, is_settling=is_settling, memory=before.memory)
 
     def _lacks_a_cause(self, state: State) -> bool:
         """A gang that has just grown, or just lost its new pods, has not been refused yet."""

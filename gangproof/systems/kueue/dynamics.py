@@ -64,7 +64,7 @@ class KueueScheduler(Scheduler):
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         yield from super().actions(model, state)
         yield from tie_breaks(self, state)
-        if state.memory:
+        if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
             # The jobs that are admitted together create their pods in any order.
             loose = [gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang)]
@@ -102,7 +102,7 @@ class KueueScheduler(Scheduler):
                 break
             withheld |= new
         placement = with_gangs_on_hold(cluster, result.placement)
-        return replace(_cycle(placement, caveats + assumed, run.changes(), looping), has_woken=bool(memory))
+        return replace(_cycle(placement, caveats + assumed, run.changes(), looping), has_woken=memory is True)
 
     def admit(self, cluster: Cluster) -> Cycle:
         placement, run = admit(reduce_with_caveats(cluster, self.policy.features, "kueue")[0])

@@ -30,6 +30,7 @@ from reference.schedulers.yunikorn.options import Options
 
 _SECOND: Final = 1_000_000
 _NEVER: Final = 2**62
+_DISTURBED: Final = Reservations(frozenset(), is_disturbed=True)
 
 
 class YuniKornScheduler(Scheduler):
@@ -46,10 +47,10 @@ class YuniKornScheduler(Scheduler):
 
         Once an ask has waited, the core serves it first.
         """
-        if state.ending or state.memory != self.no_memory:
+        if state.ending or state.memory not in (self.no_memory, _DISTURBED):
             return
         gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
-        if state.is_settling:  # in the snapshot as it is, the order of creation is known
+        if state.is_settling and state.memory != _DISTURBED:  # in the snapshot as it is, the order of creation is known
             gangs = [state.gangs[name] for name in self.racing(state, [gang.name for gang in gangs])]
         requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
         if gangs[1:] or state.absent or model.may_evict:
@@ -61,7 +62,7 @@ class YuniKornScheduler(Scheduler):
         if not is_restarted:
             yield state
         if has_new_nodes or is_restarted:
-            yield replace(state, memory=self.no_memory)
+            yield replace(state, memory=_DISTURBED)
 
     def may_evict(self, cluster: Cluster) -> bool:
         settings = cluster.settings.yunikorn or YuniKornSettings()

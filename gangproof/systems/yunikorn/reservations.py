@@ -37,6 +37,8 @@ class Reservations:
     """The gangs that have had placeholders. They count against maxapplications even after they lose them."""
     blocked: frozenset[tuple[tuple[str, str], int]] = frozenset()
     """By gang and task group, the pods without a placeholder. They wait until the pending placeholders are used."""
+    is_disturbed: bool = False
+    """Whether a change of the cluster lets the core come to the pending asks in any order."""
 
     @classmethod
     def of(cls, run: Gangs, before: Hashable = None) -> Reservations:
