@@ -64,7 +64,7 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
 
     prover = analysis.prover(budget)
     is_proved = bool(prover and gang.left and prover.can_grow(name))
-    if not is_proved and not has_grown(alone := Runs(model, budget).alone(start, gang.workload), name):
+    if not is_proved and not has_grown(alone := _alone(analysis, start, gang, budget), name):
         if not one_by_one and "volcano.sh/job-name" in gang.definition.task_groups[0].neighbours.label_map:
             return Answer(Outlook.UNKNOWN, "Only if some of its own running pods finish first.")
         return Answer(Outlook.NEVER, f"No. {advice.never('Its remaining pods stay', cause, cause_of(alone, name))}")
@@ -85,6 +85,12 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
     if doubtful := fates.doubtful.get(name):
         return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(model, doubtful)}.")
     return _answer(fates, name, limit, Outlook.WAIT, text, is_one_by_one=one_by_one)
+
+
+def _alone(analysis: Analysis, start: State, gang: Gang, budget: Budget) -> State:
+    staying = analysis.impasse.lasting_services(analysis.model.initial, gang.name)
+    state = variants.beside(analysis.model, start, gang.workload, staying)
+    return Runs(analysis.model, budget).past_stages(state, gang.workload)
 
 
 def _may_be_stranded(model: Model, gang: Gang) -> bool:

@@ -27,6 +27,7 @@ class Impasse:
     def __init__(self, analysis: Analysis) -> None:
         self._analysis, self._model = analysis, analysis.model
         self._stalled: dict[tuple[int, frozenset[str]], frozenset[str]] = {}
+        self._best_alone: dict[tuple[int, str], bool] = {}
         self._finishes: dict[tuple[int, str, frozenset[str]], tuple[State, State]] = {}
 
     def fits_alone(self, gang: str) -> bool:
@@ -69,11 +70,23 @@ class Impasse:
 
     def _stays(self, state: State, workload: str, gang: str) -> bool:
         """Return whether the workload keeps its pods, unless the gang itself evicts them."""
-        if not self._model.may_evict or self._preemptors <= {gang}:
+        if not self._model.may_evict or (self._preemptors <= {gang} and self._is_best_alone(state, gang)):
             return True
         evictable = self._analysis.evictable
         known = {pod.name for pod in self._model.snapshot.pods_of(workload)}
         return all(pod.name in known and pod.name not in evictable for pod in state.pods_of(workload))
+
+    def _is_best_alone(self, state: State, gang: str) -> bool:
+        """Work in another queue can keep that queue above its guarantee, and so expose its pods to the gang."""
+        if (key := (id(state), gang)) not in self._best_alone:
+            passing = state.members.keys() - set(variants.services(self._model, state))
+            queues = {pod.queue for name in passing for pod in state.pods_of(name)}
+            self._best_alone[key] = queues <= {"", state.gangs[gang].definition.queue}
+        return self._best_alone[key]
+
+    def lasting_services(self, state: State, gang: str) -> list[str]:
+        """Return the services that keep their pods in every run, unless the gang evicts them when it is alone."""
+        return [name for name in variants.services(self._model, state) if self._stays(state, name, gang)]
 
     @cached_property
     def _preemptors(self) -> set[str]:
@@ -102,9 +115,7 @@ class Impasse:
         self, first: State, workload: str, stalled: frozenset[str], gang: str, runs: Runs
     ) -> tuple[State, State]:
         """Schedule one workload beside only what the services and the stalled ones hold. Return both ends of that."""
-        staying = stalled.union(
-            name for name in variants.services(self._model, first) if self._stays(first, name, gang)
-        )
+        staying = stalled.union(self.lasting_services(first, gang))
         if (key := (id(first), workload, staying)) not in self._finishes:
             state = variants.served_first(self._model, first, workload, staying)
             self._finishes[key] = state, runs.past_stages(state, workload)

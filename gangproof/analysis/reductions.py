@@ -22,11 +22,11 @@ class Reduced:
     """
 
     def __init__(self, full: Transitions, dropped: Collection[str] = (), background: Collection[str] = ()) -> None:
-        self.full, self._dropped, self.background = full, dropped, background
+        self.full, self._dropped, self.background = full, dropped, background if len(background) > 1 else ()
 
     def initial_states(self) -> Iterator[State]:
         """Yield the first states."""
-        states = self.full.initial_states()
+        states = self.full.initial_states(self._dropped)
         return (state.without_workloads(self._dropped) for state in states) if self._dropped else states
 
     def actions(self, state: State) -> list[Action]:
@@ -83,6 +83,7 @@ def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:
     """Return a function whose value is equal for workloads that differ only in name and age."""
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
     has_rules = any(each.neighbours.has_required_rules for gang in gangs for each in gang.definition.task_groups)
+    has_rules = has_rules or any(pod.neighbours.has_required_rules for _, pod in state.others.values())
     if has_rules or state.base.resource_quotas or state.base.settings.kueue:
         return lambda name: name if has_rules or state.members.get(name, [True])[0] else _shape(model, state, name)
     return lambda name: _shape(model, state, name)
@@ -91,7 +92,7 @@ def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:
 def _shape(model: Model, state: State, name: str) -> Hashable:
     gangs, pods, workload = state.absent.get(name) or state.members[name][0], state.pods_of(name), model.workloads[name]
     is_waiting = name not in state.absent and any(gang.lacks_pods for gang in gangs)
-    if len(pods) > 1 or is_waiting or (pods and state.base.resource_quotas):
+    if len(pods) > 1 or is_waiting or (pods and (state.base.resource_quotas or model.may_evict)):
         return name  # their age decides which of them loses pods, or gets more
     apps = [(gang.definition, gang.status) for gang in gangs]
     return (
@@ -102,5 +103,9 @@ def _shape(model: Model, state: State, name: str) -> Hashable:
         ),
         tuple((a.queue, a.user, a.priority, a.can_preempt, a.min_resources, a.style, a.topology) for a, _ in apps),
         tuple((a.is_gang, a.namespace, a.composites, s.minimum, s.controller) for a, s in apps),
-        tuple((g.min_resource, g.constraints, g.min_member, g.max_pods) for a, _ in apps for g in a.task_groups),
+        tuple(
+            (g.min_resource, g.constraints, g.min_member, g.max_pods, g.priority)
+            for a, _ in apps
+            for g in a.task_groups
+        ),
     )

@@ -29,7 +29,7 @@ class Region:
     def __init__(self, model: Reduced, part: Part, *, is_small: bool) -> None:
         self.search, self.gangs, self.workloads = Search(model), part.gangs, part.workloads
         self.transitions, self.is_small = model.full, is_small
-        self.has_all_runs = len(model.background) < 2
+        self.has_all_runs = not model.background
         self.effort = effort(model.full.model, next(model.initial_states()))
         self.min_steps = _MIN_STEPS
         """What the first run gets, however large the cluster is."""

@@ -39,15 +39,15 @@ class Transitions:
         self.model, self.any_arrival, self._start, self._staying = model, any_arrival, start, staying
         self.may_evict = model.may_evict
 
-    def initial_states(self) -> Iterator[State]:
-        """Yield every first state that fits the snapshot, the likeliest first."""
+    def initial_states(self, ignoring: Collection[str] = ()) -> Iterator[State]:
+        """Yield every first state that fits the snapshot, the likeliest first. None differ only in ``ignoring``."""
         model, scheduler = self.model, self.model.scheduler
         if self._start is not None:
             yield self._start
             return
         state = model.unsubmitted() if self.any_arrival else replace(model.initial, is_settling=True)
         yield (state := replace(state, backing_off=model.controllers.refused(state)))
-        waiting = sorted(name for name, gang in state.gangs.items() if gang.left)
+        waiting = sorted(name for name, gang in state.gangs.items() if gang.left and gang.workload not in ignoring)
         if not self.any_arrival:
             new = [name for name in waiting if is_new(state, state.gangs[name].workload)]
             if len(unseen := {state.gangs[name].workload for name in scheduler.unseen(state, new)}) > 1:

@@ -26,7 +26,7 @@ from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs, cause_of
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
-from reference.cluster import Caveat, Cluster, Effect, Placement
+from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.status import Lifetime
@@ -344,6 +344,6 @@ class Analysis:
         names += [
             gang.name
             for gang in unknown
-            if cause_of(present, gang.name) != gang.status.hold and not present.has_started(gang.name)
+            if cause_of(present, gang.name).code is not ReasonCode.SHORT_OF_PODS and not present.has_started(gang.name)
         ]
         return sorted(names, key=lambda name: (self.model.snapshot.gangs[name].definition.submitted, name))

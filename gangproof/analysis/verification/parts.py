@@ -121,6 +121,8 @@ class _Footprints:
     def held(self, name: str, gangs: Collection[Gang]) -> set[Hashable]:
         pods = self._state.pods_of(name)
         found: set[Hashable] = {pod.node for pod in pods}
+        for node, key in {(pod.node, term.topology_key) for pod in pods for term in pod.neighbours.anti_affinity}:
+            found |= self._domains(frozenset({node}), key)
         found |= self._limits(
             quota for key in {(pod.queue, pod.user) for pod in pods} for quota in self._quotas.of(*key)
         )

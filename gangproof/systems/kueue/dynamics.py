@@ -181,7 +181,8 @@ class KueueScheduler(Scheduler):
         held = [each for each in present if each.admission]
         if settings.preempts:  # the newest are preempted first
             held.sort(key=lambda each: each.reserved_at)
-        requeued = ((each.name, each.requeues, each.backoff) for each in present if each.requeued_at or each.backoff)
+        by_return = sorted(present, key=lambda each: each.requeued_at)
+        requeued = ((each.name, each.requeues, each.backoff) for each in by_return if each.requeued_at or each.backoff)
         nominated = tuple(each.name for each in present if each.is_nominated)
         return tuple((each.name, each.admission) for each in held), tuple(requeued), nominated
 

@@ -42,13 +42,19 @@ class VolcanoScheduler(Scheduler):
             yield replace(state, base=replace(state.base, settings=_without_status(state.base.settings, outdated)))
 
     def is_affected_by(self, state: State, gangs: Collection[Gang], queue: str) -> bool:
-        """Work elsewhere changes the order and the shares of queues, and the budget of the overcommit plugin."""
+        """Work elsewhere changes the order and the shares of queues, and the budget for enqueueing."""
         settings, own = state.base.settings.volcano, {gang.definition.queue for gang in gangs}
         if settings is None or len(own) > 1 or state.base.namespace_weights:
             return True
         plugins = {each.name: dict(each.arguments) for tier in settings.tiers for each in tier}
         if "proportion" in plugins and queue not in own:
             return True
+        if "proportion" in plugins or "capacity" in plugins:
+            guarantees = total(
+                each.guaranteed or NOTHING for each in state.base.queues.leaves() if each.name not in own
+            )
+            if (guarantees or "enqueue" in settings.actions) and _may_overcommit(state, "1", guarantees):
+                return True
         is_checked = "overcommit" in plugins and "enqueue" in settings.actions
         return is_checked and _may_overcommit(state, plugins["overcommit"].get("overcommit-factor", DEFAULT_FACTOR))
 
@@ -87,10 +93,10 @@ class VolcanoScheduler(Scheduler):
         return _without_status(settings, names)
 
 
-def _may_overcommit(state: State, factor: str) -> bool:
+def _may_overcommit(state: State, factor: str, reserved: Resources = NOTHING) -> bool:
     """Return whether the bound pods, and all that the gangs may yet reserve, exceed the nodes by that factor."""
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
-    asked = [pod.resources for pod in state.pods.values()]
+    asked = [reserved, *(pod.resources for pod in state.pods.values())]
     for app in (gang.definition for gang in gangs if gang.lacks_pods):
         size, least = total(g.pod_resource * g.max_pods for g in app.task_groups), app.min_resources or NOTHING
         asked.append(Resources({name: max(size.amount(name), least.amount(name)) for name in (*size, *least)}))

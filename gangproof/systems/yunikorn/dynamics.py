@@ -154,19 +154,27 @@ class YuniKornScheduler(Scheduler):
         if state.memory == self.no_memory:  # the other gangs have yet to arrive, but these may have waited
             yield from [replace(state, memory=Reservations(frozenset(names)))] * bool(names)
             return
-        for order in _equal_orders(gangs):
-            yield state.with_gangs(
+        memories = list(self._memories(state, gangs))
+
+        def in_order(order: list[Gang]) -> State:
+            return state.with_gangs(
                 g.submitted_as(old.definition.submitted) for g, old in zip(order, gangs, strict=True)
             )
-        seen = seen_gangs(state.base)
+
+        yield from map(in_order, _likely_orders(gangs))
+        yield from (replace(state, memory=each) for each in memories)
+        for other in map(in_order, itertools.islice(_all_orders(gangs), 1, None)):
+            yield from (replace(other, memory=each) for each in (state.memory, *memories))
+
+    def _memories(self, state: State, gangs: list[Gang]) -> Iterator[Reservations]:
+        names, seen = {gang.name for gang in gangs}, seen_gangs(state.base)
         if holding := {gang.name for gang in gangs if gang.pods} - seen:  # it is not known for how long
-            yield replace(state, memory=Reservations(seen | holding))
+            yield Reservations(seen | holding)
         running = {gang.name for gang in gangs if gang.runs_pods} & seen  # their waiting pods may be replacements
         if running and seen.intersection(names) - running:
-            yield replace(state, memory=Reservations(seen - running))
+            yield Reservations(seen - running)
         if len(gangs) > 1:
-            hidden = after_evictions(state.base, (gang.left for gang in gangs if gang.left))
-            yield from (replace(state, memory=each) for each in hidden)
+            yield from after_evictions(state.base, (gang.left for gang in gangs if gang.left))
 
     def unseen(self, state: State, names: Collection[str]) -> Collection[str]:
         return set(names) - seen_gangs(state.base)
@@ -270,8 +278,22 @@ def _delay_caveats(timer: tuple[float, str], preemptors: list[str]) -> tuple[Cav
     )
 
 
-def _equal_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:
-    """Yield the orders in which a gang passes the ones that were created at most a second earlier."""
+def _all_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:
+    """Yield every order in which no gang passes one that is more than a second older, the given order first."""
+    todo = [(list[Gang](), gangs, 0)]
+    while todo:
+        done, rest, position = todo.pop()
+        if not rest:
+            yield done
+            continue
+        oldest = rest[0].definition.created
+        if oldest and position + 1 < len(rest) and 0 <= rest[position + 1].definition.created - oldest <= _SECOND:
+            todo.append((done, rest, position + 1))
+        todo.append(([*done, rest[position]], [*rest[:position], *rest[position + 1 :]], 0))
+
+
+def _likely_orders(gangs: list[Gang]) -> Iterator[list[Gang]]:
+    """Yield the orders in which one gang passes the ones that were created at most a second earlier."""
     for late, gang in enumerate(gangs):
         created = gang.definition.created
         early = next(
