@@ -15,8 +15,9 @@ from reference.cluster import Cluster
 from reference.cluster.features import Feature
 from reference.framework.findings import Check
 from reference.simulation import Workload
-from reference.strategies.boundaries import build, shapes
+from reference.strategies.boundaries import build_limits, shapes
 from reference.strategies.boundaries.shape import Shape
+from reference.strategies.boundaries.victims import with_victims
 from reference.strategies.histories import build_history
 from reference.strategies.small import small_clusters
 from solver_placement.fuzzing.gap import is_comparable
@@ -56,7 +57,7 @@ class Search:
         self._comparable, self._random = 0, random.Random(self.seed)
 
     def random_clusters(self, count: int, features: frozenset[Feature]) -> None:
-        """Try ``count`` clusters from Hypothesis, and a history after every few."""
+        """Try ``count`` clusters from Hypothesis, some again with running victims, and a history after every few."""
         not_simulated = features - self.subject.simulated_features
 
         @hypothesis.seed(self.seed)
@@ -72,7 +73,9 @@ class Search:
         @hypothesis.given(shapes(features))
         def policy_keeps_the_rules(shape: Shape) -> None:
             try:
-                self._try_cluster(build(shape))
+                self._try_cluster(cluster := build_limits(shape))
+                if (full := with_victims(shape, cluster)) is not cluster:
+                    self._judged(self.subject.run(full))
                 if self.tried % self.subject.clusters_per_history == 0 or self.tried == count:
                     self._try_history(*build_history(shape, not_simulated))
             except Exception as error:  # noqa: BLE001 - raised below, so that Hypothesis does not run it again

@@ -102,7 +102,8 @@ class Subject:
                     run = self._lenient.run(cluster, self._options)
         except PolicyError as error:
             return _failed(cluster, error)
-        broken = validate(run.cluster, run.placement) or [each for each in run.findings if each.is_violation]
+        failed = [each for each in run.findings if each.is_violation]
+        broken: Sequence[Violation | Finding] = [*validate(run.cluster, run.placement), *failed]
         return Trial(run.cluster, run.placement, *_described(broken), findings=run.findings, session=session)
 
     def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:

@@ -50,9 +50,7 @@ def shapes(draw: st.DrawFn, features: frozenset[Feature] = frozenset()) -> Shape
 
 def build(shape: Shape) -> Cluster:
     """Return the cluster of this shape. Most of those with priorities are full of gangs that may be evicted."""
-    cluster = build_limits(shape)
-    is_plain = not shape.has(Feature.FLAVORS, Feature.DEVICES)
-    return with_victims(shape, cluster) if is_plain and shape.sometimes(Aspect.PRIORITIES, 0.7) else cluster
+    return with_victims(shape, build_limits(shape))
 
 
 def build_limits(shape: Shape) -> Cluster:

@@ -6,14 +6,20 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Application, Cluster, GangState, GangStatus, Resources, RunningPod, TaskGroup
-from reference.strategies.boundaries.shape import Shape
+from reference.cluster.features import Feature
+from reference.strategies.boundaries.shape import Aspect, Shape
 
 _MAX_VICTIMS: Final = 6
 _MAX_MEMBERS: Final = 4
 
 
 def with_victims(shape: Shape, cluster: Cluster) -> Cluster:
-    """Start smaller copies of the waiting gangs wherever they fit, most of them at a lower priority."""
+    """Start smaller copies of the waiting gangs wherever they fit, most of them at a lower priority.
+
+    Return ``cluster`` itself if it has no priorities, and by chance.
+    """
+    if shape.has(Feature.FLAVORS, Feature.DEVICES) or not shape.sometimes(Aspect.PRIORITIES, 0.7):
+        return cluster
     leaves = [queue.name for queue in cluster.queues.leaves()]
     for number in range(1, _MAX_VICTIMS + 1):
         model = shape.pick(cluster.applications)
