@@ -2,6 +2,7 @@
 #   review           Review examples/spark-gangs and write report.html
 #   test             Run the fast tests; COVERAGE=1 also checks coverage
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
+#   false-answers    Compare the answers about CLUSTERS small clusters of SYSTEM with an exhaustive search
 #   test-slow        Run all slow tests, with more random examples
 #   test-newest      Run a review and the language tests on the newest Python
 #   test-page        Test the review page (needs Chromium)
@@ -139,6 +140,12 @@ SYSTEM     ?= volcano
 SITUATIONS ?= 10
 SEED       ?= 0
 RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)-$(SEED).jsonl
+CLUSTERS   ?= 1000
+
+.PHONY: false-answers
+false-answers: $(READY)
+	PYTHONPATH=. $(BIN)/python tests/gangproof/analysis/false_answers.py $(SYSTEM) --first $(SEED) --count $(CLUSTERS) \
+		$(if $(FAMILY),--family $(FAMILY)) $(if $(TIME_LIMIT),--time-limit $(TIME_LIMIT))
 
 .PHONY: test-live
 test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)

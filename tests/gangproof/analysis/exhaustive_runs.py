@@ -1,110 +1,461 @@
 """Try every run of a small cluster, by the definitions in docs/operators/cluster-verification.md.
 
-It imports nothing from the verifier and has no bounds, heuristics or solver. Placeholder allocation is written out
-here. Everything else calls the reference scheduler in every state.
+It imports nothing from the analysis or the transition model, and has no heuristics or solver. Controllers and
+ResourceQuotas are written out here. A subclass adds the steps of one scheduler.
+
+There are two sets of runs. Every answer must cover the *required* runs, so these refute HOLDS, `wait` and `stuck`.
+The *permitted* runs add the freedoms that the documentation leaves open, and a VIOLATED needs one of them.
 """
 
 from __future__ import annotations
 
 import functools
-import itertools
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
-from dataclasses import replace
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
-from small_clusters import bound_pod, services, with_units
+import networkx
+from small_clusters import bound_pod, late_group, services
 
-from reference.cluster import Application, Cluster, GangState, GangStatus, GangStyle, Node, Queue, RunningPod, TaskGroup
+from reference.cluster import Application, Cluster, GangState, GangStatus, Queue, Reason, ReasonCode, RunningPod
+from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.status import remainder
-from reference.framework import get_policy
-from reference.schedulers.yunikorn.current.snapshot import start
 
 DEADLOCK, MINIMUM, QUOTA, START = "no_deadlock", "gangs_keep_minimum", "quotas_honoured", "every_gang_can_start"
+MAX_STATES = 60_000
 
 
-def violated(cluster: Cluster) -> tuple[set[str], set[str]]:
-    """Return the questions that some run violates, and those that a run which is not tried here may violate too."""
-    found = {QUOTA} if over_maximum(cluster, cluster.running) or over_promised(cluster) else set()
-    if cluster.system != "yunikorn":
-        return found | Sessions(cluster, cluster.system).search(), set()
-    may_preempt = cluster.settings.yunikorn.preemption and any(queue.guaranteed for queue in cluster.queues)
-    if may_preempt:
-        found |= Sessions(cluster, "yunikorn-current").search() & {MINIMUM}
-    elif any(stuck for stuck in own_order(cluster)):
-        found.add(START)
-    found |= Interleavings(cluster).search() | set(behind_reservations(cluster))
-    bound = cluster.pods_by_gang()
-    partly_placed = [s for s in cluster.statuses if s.name in bound and not whole(s.definition, bound[s.name])]
-    if DEADLOCK in found and partly_placed[1:]:
-        found.add(START)
-    # Evicted pods return and pods end one by one, which the searches of YuniKorn above leave out.
-    return found, {START, MINIMUM, DEADLOCK} if may_preempt else {START} if DEADLOCK in found else set()
+class TooLargeError(Exception):
+    """The search has more than MAX_STATES states."""
 
 
-def own_order(cluster: Cluster, ended: tuple[str, ...] = ()) -> Iterator[set[str]]:
-    """Yield the gangs that never start, for each order in which work can finish. One core runs throughout."""
-    left, bound = {app.name for app in cluster.applications}, cluster.pods_by_gang()
-    run = start(replace(cluster, running=tuple(p for p in cluster.running if p.application in left)))
-    for name in sorted(bound.keys() - left):
-        run.recover(name, bound[name])
-    started = {name for name, pods in bound.items() if not pods[0].is_placeholder}
-    for name in (*ended, ""):
-        run.finish(timeouts=False)
-        started |= {each for each, gang in run.gangs.items() if gang.is_running}
-        run.withdraw(name)
-        run.partition.remove_application(name)
-    if not (running := sorted(started - services(cluster) - set(ended))):
-        yield left - started
-    for name in running:
-        yield from own_order(cluster, (*ended, name))
+class Pod(NamedTuple):
+    gang: str
+    group: str
+    node: str
+    name: str = ""
 
 
-def behind_reservations(cluster: Cluster) -> Iterator[str]:
-    """Submit the gangs in every order to the core with its node reservations.
+class Job(NamedTuple):
+    """A gang with its controller. ``waiting`` and ``uncreated`` have the task group of each pod without a node."""
 
-    They come all at once, or one by one while the work goes on, or each after all work has finished that can.
-    """
-    left, bound = {app.name: app for app in cluster.applications}, cluster.pods_by_gang()
-    started = {name for name, pods in bound.items() if not pods[0].is_placeholder}
-    # The asks of a gang that holds placeholders may be old enough to reserve a node.
-    ages = (0, 2001) if left.keys() & bound.keys() - started else (0,)
+    name: str
+    pods: tuple[Pod, ...]
+    waiting: tuple[str, ...]
+    uncreated: tuple[str, ...]
+    enqueued: bool = False
+    has_started: bool = False
+    backs_off: bool = False
+    losses: int = 0
+    restarts: int = 0
+    has_succeeded: bool = False
+    """Whether some of its pods have ended while others have yet to run."""
+    is_reserving: bool = False
+    """Whether its pods are placeholders."""
+    has_waited: bool = False
+    """Whether YuniKorn has all its requests, and they are old enough to reserve a node."""
+    spent: tuple[str, ...] = ()
+    """The requests that have preempted. Under YuniKorn each does so only once."""
 
-    def wait(run) -> None:
-        for delay in (0, 2001, 27_999):
-            run.partition.set_clock(run.partition.now + delay)
-            run.decide()
-
-    def drain(run) -> Iterator[str]:
-        ended = set(services(cluster))
-        while wait(run) or (ending := (started | {n for n, gang in run.gangs.items() if gang.is_running}) - ended):
-            for name in sorted(ending):
-                run.withdraw(name)
-                run.partition.remove_application(name)
-            ended |= ending
-        for name, gang in run.gangs.items():
-            if gang.bound and run.why(name).code.name == "NODE_RESERVED":
-                yield from [DEADLOCK] * (run.why(name).details["holder"] != name)
-                yield from [MINIMUM] * (gang.application.style is GangStyle.SOFT)
-
-    orders = itertools.permutations(sorted(left.keys() - bound.keys()))
-    for order, age, pause in itertools.product(orders, ages, (None, wait, drain)):
-        run = start(replace(cluster, running=tuple(p for p in cluster.running if p.application in left)), submit=False)
-        for name in sorted(bound.keys() - left.keys()):
-            run.recover(name, bound[name])
-        run.partition.set_clock(age)
-        for name in order:
-            yield from (pause and pause(run)) or ()
-            run.submit(left[name])
-        yield from drain(run)
+    @property
+    def lacks(self) -> int:
+        return len(self.waiting) + len(self.uncreated)
 
 
-def visit(first: Any, successors: Callable[[Any], Iterable[Any]]) -> None:
-    seen, todo = {first}, [first]
-    while todo:
-        new = set(successors(todo.pop())) - seen
-        seen |= new
-        todo += new
+class State(NamedTuple):
+    """``jobs`` are in order of arrival. While ``is_busy``, a required run lets the scheduler go first."""
+
+    jobs: tuple[Job, ...]
+    coming: frozenset[Job] = frozenset()
+    ending: tuple[Pod, ...] = ()
+    failed: frozenset[str] = frozenset()
+    reservations: frozenset[Pod] = frozenset()
+    is_busy: bool = False
+    has_timed_out: bool = False
+
+    @property
+    def pods(self) -> tuple[Pod, ...]:
+        return (*(pod for job in self.jobs for pod in job.pods), *self.ending)
+
+
+@dataclass
+class Findings:
+    """The questions that some run violates, and the gangs with each fate at the end of some run."""
+
+    violated: set[str] = field(default_factory=set)
+    starting: set[str] = field(default_factory=set)
+    pending: set[str] = field(default_factory=set)
+    looping: set[str] = field(default_factory=set)
+    stranded: set[str] = field(default_factory=set)
+    """They have started, but their last pods never do."""
+
+
+class Runs:
+    """A step is *certain* if no run ends while it is possible. Work ends and gangs arrive in the other steps."""
+
+    keeps_age = True
+    """Whether a gang that the scheduler sees late may be older than the others."""
+
+    def __init__(self, cluster: Cluster, *, may_evict: bool) -> None:
+        self.cluster, self.services, self.may_evict = cluster, services(cluster), may_evict
+        self.statuses = {each.name: each for each in cluster.statuses}
+        self.gangs = {name: each.definition for name, each in self.statuses.items()}
+        self.groups = {(name, group.name): group for name, gang in self.gangs.items() for group in gang.task_groups}
+        self.controllers = {name: each.controller or Controller() for name, each in self.statuses.items()}
+        self.late = {name: late_group(gang) for name, gang in self.gangs.items()}
+        self.charges = {(c.gang, c.task_group): c for quota in cluster.resource_quotas for c in quota.charges}
+        self.charged = {name for name, _ in self.charges}
+        self.labels = {node.name: node.labels for node in cluster.nodes}
+        self.found, self.is_free, self.may_exceed_quota = Findings(), False, False
+        self._victims: set[str] = set()
+        self._running: dict[tuple, RunningPod] = {}
+        self.view, self.noted = functools.cache(self._view), functools.cache(self._noted)
+        self.first = tuple(self.first_job(name) for name in self.gangs)
+        self.started = {job.name for job in self.first if job.has_started}
+
+    # Searches
+
+    def as_observed(self) -> Findings:
+        """Return the required runs in which all gangs are there from the start."""
+        *_, found = self.search([self.opened(State(self.first, is_busy=True))], is_free=False)
+        return found
+
+    def in_any_order(self, *, is_free: bool) -> Iterator[Findings]:
+        """Yield what has been found so far, in the required or the permitted runs. Waiting gangs may come later."""
+        present = tuple(
+            job for job in self.first if job.pods or job.enqueued or (self.holds_quota(job) and not is_free)
+        )
+        firsts = [State(present, frozenset(self.first) - set(present)), State(self.first)]
+        return self.search([self.opened(each) for each in firsts], is_free=is_free)
+
+    def search(self, firsts: list[State], *, is_free: bool) -> Iterator[Findings]:
+        found, seen, todo = Findings(), set[State](), firsts
+        if over_maximum(self.cluster, self.cluster.running) or over_promised(self.cluster):
+            found.violated.add(QUOTA)
+        while todo:
+            self.found, self.is_free = found, is_free
+            states, rests = self.closure([todo.pop()], seen)
+            for rest, looping in rests:
+                todo += self.at_rest(rest, looping)
+            for state in (each for each in states if is_free or not any(map(self.is_creating, each.jobs))):
+                todo += self.random_steps(state)
+                todo += self.other_steps(state) if is_free or not state.is_busy else ()
+            if states:
+                yield found
+
+    def closure(self, todo: list[State], seen: set[State]) -> tuple[list[State], list[tuple[list[State], set[str]]]]:
+        """Follow the certain steps. Return the new states, and each set that no such step leaves, with its victims."""
+        edges, victims = dict[State, list[State]](), dict[State, set[str]]()
+        while todo:
+            if (state := todo.pop()) not in seen:
+                seen.add(state)
+                victims[state] = self._victims = set()
+                edges[state] = [each for each in self.certain_steps(state) if each != state]
+                todo += edges[state]
+            if len(seen) > MAX_STATES:
+                raise TooLargeError
+        self._victims = set()
+        if not any(victims.values()):  # only evictions make a cycle
+            return list(edges), [([state], set()) for state, following in edges.items() if not following]
+        components = networkx.attracting_components(networkx.DiGraph(edges))
+        rests = ([state for state in edges if state in each] for each in components if each <= edges.keys())
+        return list(edges), [(rest, set().union(*(victims[state] for state in rest))) for rest in rests]
+
+    def at_rest(self, states: list[State], looping: set[str]) -> Iterator[State]:
+        """Judge an idle state or an eviction loop, and yield what can follow."""
+        state = states[0]
+        if any(self.is_short(job) and job.name not in looping for job in state.jobs):
+            self.found.violated.add(MINIMUM)
+        for each in (each for each in states if each.is_busy):
+            yield from self.other_steps(each._replace(is_busy=False))
+        if not state.ending and not any(self.can_end(job) and job.name not in looping for job in state.jobs):
+            self.at_end(state, looping)
+            yield from self.timeouts(state)
+
+    def at_end(self, state: State, looping: set[str]) -> None:
+        found = self.found
+        if DEADLOCK not in found.violated and self.is_deadlock(state):
+            found.violated.add(DEADLOCK)
+        if state.coming:  # a later arrival may evict what blocks a gang
+            return
+        pending = {job.name for job in state.jobs if not job.has_started} | state.failed | looping
+        stranded = {job.name for job in state.jobs if job.has_succeeded and job.lacks}
+        if pending - self.started or state.has_timed_out or (stranded and self.is_free):
+            found.violated.add(START)
+        if not state.has_timed_out:
+            found.pending |= pending
+            found.starting |= self.gangs.keys() - pending
+            found.looping |= looping
+            found.stranded |= stranded
+
+    def is_deadlock(self, state: State) -> bool:
+        """Return whether several gangs hold a part, and one would get further without the others."""
+        holders = [job for job in state.jobs if (job.pods or self.holds_quota(job)) and not self.runs(job)]
+        holders = [job for job in holders if (job.pods or job.uncreated) and (self.is_free or not job.has_succeeded)]
+        if not holders or len({job.name for job in holders} | self.reserving(state)) < 2:
+            return False
+        for job in holders:
+            staying = (j for j in state.jobs if j is job or (j.pods and j.name in self.services and not j.is_reserving))
+            found, self.found = self.found, Findings()  # nothing that happens without the others is a run
+            _, rests = self.closure([State(tuple(staying), is_busy=True)], set())
+            self.found = found
+            own = (each for rest, _ in rests for after in rest for each in after.jobs if each.name == job.name)
+            if any((each.lacks, len(each.uncreated)) < (job.lacks, len(job.uncreated)) for each in own):
+                return True
+        return False
+
+    def reserving(self, state: State) -> set[str]:
+        """Return the gangs for which the scheduler keeps room on a node."""
+        return {pod.gang for pod in state.reservations}
+
+    # Steps
+
+    def certain_steps(self, state: State) -> Iterator[State]:
+        """Controllers race for a ResourceQuota pod by pod. One that is refused backs off, and others may go first."""
+        for job in state.jobs:
+            admitted = [group for group in self.due(state, job) if self.is_admitted(state, job, group)]
+            if job.backs_off:
+                yield from [self.with_job(state, job._replace(backs_off=False))] if admitted else ()
+            elif self.is_creating(job) and not admitted:
+                yield self.with_job(state, job._replace(backs_off=True))
+            else:
+                created = (self.created(job, [group]) for group in admitted[: None if self.is_free else 1])
+                yield from (self.with_job(state, each) for each in created)
+        if not any(job.lacks for job in state.jobs):
+            yield state._replace(is_busy=False)
+        elif self.is_free or not any(self.is_creating(job) for job in state.jobs):
+            yield from self.scheduler_steps(state)
+
+    def other_steps(self, state: State) -> Iterator[State]:
+        if not (state.coming or any(job.lacks for job in state.jobs)):  # nothing is left to go wrong
+            yield State((), failed=state.failed, has_timed_out=state.has_timed_out)
+            return
+        yield from self.optional_steps(state) if self.is_free and any(job.lacks for job in state.jobs) else ()
+        for job in sorted(state.coming) if self.is_free or not state.ending else ():
+            for place in range(0 if self.is_free and self.keeps_age else len(state.jobs), len(state.jobs) + 1):
+                jobs = (*state.jobs[:place], job, *state.jobs[place:])
+                yield self.opened(state._replace(jobs=jobs, coming=state.coming - {job}))
+        if self.is_free or self.may_end_work(state):
+            yield from map(self.after_ending, self.endings(state))
+
+    def endings(self, state: State) -> Iterator[State]:
+        """The scheduler may run after any of the pods has ended. One workload ends at a time."""
+        if state.ending:
+            yield state._replace(ending=())
+            for i in {(pod.group, pod.node): i for i, pod in enumerate(state.ending)}.values():
+                yield state._replace(ending=state.ending[:i] + state.ending[i + 1 :])
+            return
+        for job in state.jobs:
+            may_end = self.is_free and job.pods and self.controllers[job.name].has_stages  # with only some of its pods
+            if not (self.can_end(job) or may_end):
+                continue
+            if job.lacks and self.counts_only_active_pods(job):
+                for i in range(len(job.pods)):
+                    yield self.with_job(state, job._replace(pods=job.pods[:i] + job.pods[i + 1 :], has_succeeded=True))
+                if not self.is_free:
+                    continue
+            if self.is_in_first_stage(job):  # others may take the room before the next pods are created
+                later = tuple(group for group in job.uncreated if group == self.late[job.name])
+                after = self.with_job(state, job._replace(pods=(), waiting=(), uncreated=later, backs_off=True))
+            else:
+                after = self.without(state, job._replace(has_started=True))
+            yield from self.endings(after._replace(ending=job.pods))
+
+    def after_ending(self, state: State) -> State:
+        return state
+
+    def may_end_work(self, state: State) -> bool:
+        return True
+
+    def counts_only_active_pods(self, job: Job) -> bool:
+        """Return whether its pods succeed one by one, and then no longer count for its minimum."""
+        return False
+
+    def opened(self, state: State) -> State:
+        """Return the state after the scheduler has accepted or rejected the new gangs."""
+        return state
+
+    def scheduler_steps(self, state: State) -> Iterator[State]:
+        raise NotImplementedError
+
+    def random_steps(self, state: State) -> Iterable[State]:
+        """Return the other results that a certain step of the scheduler can have."""
+        return ()
+
+    def optional_steps(self, state: State) -> Iterator[State]:
+        """Yield the steps of the scheduler that only the permitted runs have."""
+        raise NotImplementedError
+
+    def timeouts(self, state: State) -> Iterable[State]:
+        return ()
+
+    # Controllers
+
+    def first_job(self, name: str) -> Job:
+        pods = tuple(Pod(name, p.task_group, p.node, p.name) for p in self.cluster.running if p.application == name)
+        missing = Counter({g.name: g.max_pods for g in self.gangs[name].task_groups}) - Counter(p.group for p in pods)
+        uncreated = Counter({group: c.uncreated for (gang, group), c in self.charges.items() if gang == name})
+        uncreated[self.late[name]] = missing[self.late[name]]
+        waiting = tuple((missing - uncreated).elements())
+        return self.noted(Job(name, pods, waiting, tuple(uncreated.elements()), self.statuses[name].holds_quota))
+
+    def _noted(self, job: Job) -> Job:
+        """Create the pods that are due and need no quota, and record a start."""
+        if not self.may_evict:  # only the choice of victims depends on the names and the order of pods
+            job = job._replace(pods=tuple(sorted(Pod(*pod[:3]) for pod in job.pods)))
+        if job.uncreated and job.name not in self.charged and not job.backs_off:
+            due = self.due(State(()), job)
+            job = self.created(job, [group for group in job.uncreated if group in due])
+        return job._replace(
+            has_started=job.has_started or self.runs(job),
+            backs_off=job.backs_off and bool(job.uncreated),
+            has_waited=job.has_waited and bool(job.lacks),
+        )
+
+    def due(self, state: State, job: Job) -> list[str]:
+        """Late pods come when the others are bound, and a later stage when they have ended."""
+        if not job.uncreated or not self.may_create(job):
+            return []
+        late, has_stages = self.late[job.name], self.controllers[job.name].has_stages
+        first = {
+            *job.waiting,
+            *job.uncreated,
+            *(p.group for p in (*job.pods, *state.ending) if has_stages and p.gang == job.name),
+        }
+        return [group for group in dict.fromkeys(job.uncreated) if group != late or first == {late}]
+
+    def may_create(self, job: Job) -> bool:
+        return True
+
+    def is_creating(self, job: Job) -> bool:
+        return not job.backs_off and bool(self.due(State(()), job))
+
+    def is_admitted(self, state: State, job: Job, group: str) -> bool:
+        """A pod counts against a ResourceQuota from its creation to its end."""
+        if job.name not in self.charged:
+            return True
+        (quota,), jobs = self.cluster.resource_quotas, (*state.jobs, *state.coming)
+        pods = [(job.name, group), *(pod[:2] for pod in state.pods), *((j.name, g) for j in jobs for g in j.waiting)]
+        amounts = [self.charges[each].amounts for each in pods if each in self.charges]
+        return all(sum(each[key] for each in amounts) <= most for key, most in quota.hard.items())
+
+    def holds_quota(self, job: Job) -> bool:
+        return job.name in self.charged and bool(job.waiting)
+
+    def created(self, job: Job, groups: Iterable[str]) -> Job:
+        groups = tuple(groups)
+        return job._replace(waiting=tuple(sorted(job.waiting + groups)), uncreated=minus(job.uncreated, groups))
+
+    def evicted(self, before: State, state: State, job: Job, lost: Collection[str]) -> State:
+        """Let the controller react. ``job`` no longer has the pods that it ``lost``, given by their task groups."""
+        self._victims.add(job.name)
+        controller, old = self.controllers[job.name], next(each for each in before.jobs if each.name == job.name)
+        losses = job.losses + len(lost) * (not old.is_reserving)
+        reaction = controller.on_pod_loss if losses > controller.tolerated_losses else PodLoss.REPLACE
+        job = job._replace(losses=min(losses, controller.tolerated_losses))
+        if reaction in (PodLoss.RESTART, PodLoss.RESTART_POD) and controller.restarts_left is not None:
+            reaction = PodLoss.ABORT if job.restarts == controller.restarts_left else reaction
+            job = job._replace(restarts=job.restarts + 1)
+        if reaction is PodLoss.ABORT or ("driver" in lost and not old.is_reserving):  # Spark needs its driver
+            return self.without(state, job)
+        if reaction is PodLoss.RESTART:
+            job, lost = job._replace(pods=()), [*lost, *(pod.group for pod in job.pods)]
+        job = job._replace(uncreated=tuple(sorted((*job.uncreated, *lost))))
+        job = job if job.name in self.charged else self.created(job, lost)
+        if self.is_whole(old) and self.is_short(job):
+            self.found.violated.add(MINIMUM)
+        state = self.with_job(state, job)
+        return self.restarted(state, job.name) if reaction is PodLoss.RESTART else state
+
+    def restarted(self, state: State, name: str) -> State:
+        return state
+
+    def with_job(self, state: State, job: Job) -> State:
+        job = self.noted(job)
+        return state._replace(jobs=tuple(job if each.name == job.name else each for each in state.jobs))
+
+    def without(self, state: State, job: Job) -> State:
+        return state._replace(
+            jobs=tuple(each for each in state.jobs if each.name != job.name),
+            failed=state.failed if job.has_started else state.failed | {job.name},
+            reservations=frozenset(each for each in state.reservations if each.gang != job.name),
+        )
+
+    # What a gang has
+
+    def has_minimum(self, name: str, groups: list[str]) -> bool:
+        return bool(groups) and all(
+            groups.count(group.name) >= group.min_member for group in self.gangs[name].task_groups
+        )
+
+    def is_whole(self, job: Job) -> bool:
+        return self.has_minimum(job.name, [pod.group for pod in job.pods])
+
+    def is_short(self, job: Job) -> bool:
+        """Return whether a gang runs below its minimum. A submitter that is left alone does not count."""
+        is_running = any(pod.group != "submitter" for pod in job.pods) and not (job.is_reserving or job.has_succeeded)
+        return is_running and self.gangs[job.name].is_gang and not self.is_whole(job)
+
+    def runs(self, job: Job) -> bool:
+        """Spark and Ray also need one of their late pods, and a JobSet all pods of its last stage."""
+        if self.controllers[job.name].has_stages:
+            return not job.lacks
+        if job.has_succeeded:
+            return bool(job.pods)
+        return self.is_whole(job) and self.late[job.name] in {"", *(pod.group for pod in job.pods)}
+
+    def is_in_first_stage(self, job: Job) -> bool:
+        return self.controllers[job.name].has_stages and any(pod.group != self.late[job.name] for pod in job.pods)
+
+    def can_end(self, job: Job) -> bool:
+        if self.is_in_first_stage(job):
+            return {*job.waiting, *job.uncreated} == {self.late[job.name]}
+        return job.name not in self.services and self.runs(job)
+
+    # The cluster as a scheduler sees it
+
+    def running_pod(self, pod: Pod, *, is_placeholder: bool = False) -> RunningPod:
+        if (key := (pod, is_placeholder)) not in self._running:
+            made = bound_pod(self.gangs[pod.gang], self.groups[pod[:2]], 0, pod.node)
+            self._running[key] = replace(made, name=pod.name, is_placeholder=is_placeholder)
+        return self._running[key]
+
+    def _view(self, job: Job, place: int) -> tuple[GangStatus, Application | None]:
+        """Return the status of a gang, and its part that waits. Only the pods that exist count."""
+        gang, bound = replace(self.gangs[job.name], submitted=place), Counter(pod.group for pod in job.pods)
+        sizes, minimum = bound + Counter(job.waiting), self.statuses[job.name].minimum
+        is_atomic = self.is_atomic(job)
+        if not sizes or (is_atomic and not self.has_minimum(job.name, [*sizes.elements()])):
+            state = GangState.PARTLY_PLACED if job.pods else GangState.WAITING
+            hold = Reason("too few of its pods exist", ReasonCode.SHORT_OF_PODS)
+            return GangStatus(gang, state, minimum, hold=hold, holds_quota=job.enqueued), None
+        least = {group: min(group.min_member, sizes[group.name]) for group in gang.task_groups if sizes[group.name]}
+        groups = (replace(g, min_member=n, size=sizes[g.name] if sizes[g.name] > n else None) for g, n in least.items())
+        gang = replace(gang, task_groups=tuple(groups), is_gang=is_atomic)
+        rest = remainder(gang, bound, {pod.group: self.labels[pod.node] for pod in job.pods})
+        state = GangState.WAITING if not job.pods else GangState.PARTLY_PLACED if rest else GangState.RUNNING
+        return GangStatus(gang, state, minimum, holds_quota=job.enqueued), rest
+
+    def is_atomic(self, job: Job) -> bool:
+        return self.gangs[job.name].is_gang
+
+    def in_relevant_order(self, jobs: Iterable[Job]) -> tuple[Job, ...]:
+        """The age of a gang that has all its pods matters only to the choice of victims."""
+        return tuple(jobs if self.may_evict else sorted(jobs, key=lambda job: "" if job.lacks else job.name))
+
+    def seen_cluster(self, jobs: Iterable[Job], pods: Iterable[RunningPod]) -> Cluster:
+        views = [self.view(job, place) for place, job in enumerate(jobs)]
+        statuses, left = tuple(status for status, _ in views), tuple(rest for _, rest in views if rest)
+        return replace(self.cluster, applications=left, running=tuple(pods), statuses=statuses, resource_quotas=())
+
+
+def minus(items: Iterable[str], taken: Iterable[str]) -> tuple[str, ...]:
+    left = sorted(items)
+    for each in taken:
+        if each in left:
+            left.remove(each)
+    return tuple(left)
 
 
 def below(pods: Iterable[RunningPod], queue: Queue) -> list[RunningPod]:
@@ -118,14 +469,16 @@ def amount(pods: Iterable[RunningPod], resource: str) -> int:
 def limits(cluster: Cluster, pods: Iterable[RunningPod], one: RunningPod) -> Iterator[tuple[list, Any, int | None]]:
     """Yield each limit on ``one``: the pods that count against it, the maximum, and the number of applications."""
     for queue in cluster.queues.path(one.queue):
-        yield below(pods, queue), queue.maximum, queue.max_applications
+        if queue.maximum or queue.max_applications:
+            yield below(pods, queue), queue.maximum, queue.max_applications
         for limit in queue.limits:
             if {"*", one.user.name} & set(limit.users):
                 yield [pod for pod in below(pods, queue) if pod.user == one.user], limit.resources, limit.applications
 
 
-def over_maximum(cluster: Cluster, pods: Iterable[RunningPod]) -> bool:
-    return any(amount(own, r) > most[r] for pod in pods for own, most, _ in limits(cluster, pods, pod) for r in most)
+def over_maximum(cluster: Cluster, pods: Collection[RunningPod]) -> bool:
+    firsts = {pod.application: pod for pod in pods}.values()
+    return any(amount(own, r) > most[r] for pod in firsts for own, most, _ in limits(cluster, pods, pod) for r in most)
 
 
 def over_promised(cluster: Cluster) -> bool:
@@ -134,278 +487,3 @@ def over_promised(cluster: Cluster) -> bool:
         sum(each.guaranteed.amount("vcore") for each in queue.walk()) > min(queue.maximum.get("vcore", nodes), nodes)
         for queue in cluster.queues
     )
-
-
-def whole(gang: Application, pods: Iterable[RunningPod]) -> bool:
-    counts = Counter(pod.task_group for pod in pods if pod.application == gang.name)
-    return all(counts[group.name] >= group.min_member for group in gang.task_groups)
-
-
-class Interleavings:
-    """YuniKorn: any gang may request its next pod at any time. A state is the sorted pods and the ended gangs."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster, self.found = cluster, set()
-        self.gangs = {each.name: each.definition for each in cluster.statuses}
-
-    def search(self) -> set[str]:
-        pods = tuple(sorted((pod.application, pod.task_group, pod.node) for pod in self.cluster.running))
-        rejected = set()
-        for name in self.gangs.keys() - {pod[0] for pod in pods}:
-            gang = self.gangs[name]
-            if not gang.placeholder_ask.fits_in_limit(self.cluster.queues.effective_maximum(gang.queue)):
-                rejected.add(name)
-            if name in rejected or not self.next_pods(gang, []):
-                self.found.add(START)
-        self.pod = {
-            (name, group.name, node.name): bound_pod(gang, group, 0, node.name)
-            for name, gang in self.gangs.items()
-            for group in gang.task_groups
-            for node in self.cluster.nodes
-        }
-        staying = {n for n in services(self.cluster) if whole(self.gangs[n], self.cluster.running)}
-        for name in self.gangs.keys() - rejected - {pod[0] for pod in pods}:  # also behind a deadlock of others
-            others = frozenset(self.gangs.keys() - staying - {name})
-            visit((tuple(pod for pod in pods if pod[0] in staying), others), self.successors)
-        self.found &= {START}
-        visit((pods, frozenset(rejected)), self.successors)
-        return self.found
-
-    def successors(self, state: tuple) -> Iterator[tuple]:
-        cells, ended = state
-        pods, holders = [self.pod[cell] for cell in cells], {cell[0] for cell in cells}
-        grows = {name: self.next_pods(gang, pods) for name, gang in self.gangs.items() if name not in ended}
-        complete = {name for name in holders if whole(self.gangs[name], pods)}
-        leaving = complete - services(self.cluster)
-        if not leaving and not any(grows[name] for name in holders) and not self.is_preempted(pods, holders - complete):
-            if holders == complete and not all(grows[name] for name in grows.keys() - holders):
-                self.found.add(START)
-            for name in holders - complete:
-                own = [pod for pod in pods if pod.application in {name, *complete}]
-                self.found.add(DEADLOCK if self.next_pods(self.gangs[name], own) else START)
-                if self.gangs[name].style is GangStyle.SOFT:
-                    self.found.add(MINIMUM)
-                else:
-                    leaving.add(name)
-        for name in leaving:
-            yield tuple(cell for cell in cells if cell[0] != name), ended | {name}
-        for options in grows.values():
-            yield from ((tuple(sorted((*cells, cell))), ended) for cell in options)
-
-    def is_preempted(self, pods: list[RunningPod], stuck: set[str]) -> bool:
-        """Return whether the core evicts a pod for one of the stuck gangs."""
-        if not stuck or not any(queue.guaranteed for queue in self.cluster.queues):
-            return False
-        running = tuple(replace(p, name=f"p{i}", is_placeholder=p.application in stuck) for i, p in enumerate(pods))
-        gangs = [self.gangs[name] for name in sorted(stuck)]
-        left = (remainder(g, Counter(p.task_group for p in pods if p.application == g.name), {}) for g in gangs)
-        statuses = tuple(GangStatus(gang, GangState.PARTLY_PLACED, gang.members) for gang in gangs)
-        run = start(replace(self.cluster, running=running, applications=tuple(left), statuses=statuses))
-        run.finish(timeouts=False)
-        return bool(run.evictions)
-
-    def next_pods(self, gang: Application, pods: list[RunningPod]) -> list[tuple[str, str, str]]:
-        found = []
-        for group in gang.task_groups:
-            count = sum((pod.application, pod.task_group) == (gang.name, group.name) for pod in pods)
-            if count < (group.max_pods if whole(gang, pods) else group.min_member) and self.allowed(gang, group, pods):
-                if ranked := [rank for node in self.cluster.nodes if (rank := self.rank(gang, group, node, pods))]:
-                    found.append((gang.name, group.name, min(ranked)[1]))
-        return found
-
-    def allowed(self, gang: Application, group: TaskGroup, pods: list[RunningPod]) -> bool:
-        new = bound_pod(gang, group, 0, "")
-        for own, maximum, applications in limits(self.cluster, pods, new):
-            started = {pod.application for pod in own}
-            if applications and gang.name not in started and len(started) >= applications:
-                return False
-            if any(amount([*own, new], resource) > most for resource, most in maximum.items()):
-                return False
-        return True
-
-    def rank(self, gang: Application, group: TaskGroup, node: Node, pods: list[RunningPod]) -> tuple | None:
-        here = [pod for pod in pods if pod.node == node.name]
-        free = {r: size - node.occupied.amount(r) - amount(here, r) for r, size in node.capacity.items()}
-        siblings = [pod.neighbours for pod in here if pod.application == gang.name]
-        if (
-            any(size > free[r] for r, size in group.pod_resource.items())
-            or any(node.labels[key] != value for key, value in group.constraints.node_selector)
-            or ({t.key for t in node.taints} - {t.key for t in group.constraints.tolerations})
-            or (group.neighbours.host_ports and any(pod.neighbours.host_ports for pod in here))
-            or any(each.anti_affinity or group.neighbours.anti_affinity for each in siblings)
-        ):
-            return None
-        usage = sum(1 - free[r] / node.capacity[r] for r in ("memory", "vcore")) / 2
-        return usage if self.cluster.node_sort_policy == "fair" else 1 - usage, node.name
-
-
-class Job(NamedTuple):
-    """A gang that has arrived. It ``runs`` while it has the pods that it needs."""
-
-    name: str
-    pods: tuple[RunningPod, ...]
-    enqueued: bool
-    runs: bool = False
-    has_started: bool = False
-    has_late_pods: bool = False
-
-
-class Sessions:
-    """A state is the jobs in order of arrival, and the gangs that are still to come."""
-
-    def __init__(self, cluster: Cluster, policy: str) -> None:
-        self.cluster, self.policy, self.found = cluster, get_policy(policy), set()
-        self.gangs = {each.name: each.definition for each in cluster.statuses}
-        self.statuses, self.labels = cluster.gangs(), {node.name: node.labels for node in cluster.nodes}
-        self.stuck: set[str] = set()
-        self.scheduled = functools.cache(self.run_scheduler)
-
-    def first_jobs(self) -> list[Job]:
-        pods = self.cluster.pods_by_gang()
-        return [self.noted(Job(s.name, tuple(pods.get(s.name, ())), s.holds_quota)) for s in self.cluster.statuses]
-
-    def search(self) -> set[str]:
-        jobs = self.first_jobs()
-        short = {job.name for job in jobs if job.pods and self.is_short(job) and not job.pods[0].is_placeholder}
-        if short & {
-            job.name for job in self.settle(tuple(jobs), set())[0] if self.is_short(job) and not job.has_started
-        }:
-            self.found.add(MINIMUM)
-        present = tuple(job for job in jobs if job.pods or job.enqueued)
-        visit((present, frozenset(jobs) - set(present)), self.successors)
-        if present != tuple(jobs[: len(present)]):  # the snapshot's own order
-            visit((tuple(jobs), frozenset()), self.successors)
-        return self.found
-
-    def own_order(self) -> set[str]:
-        """Return the gangs that stay pending in some order of the snapshot as it is."""
-        visit((self.settle(tuple(self.first_jobs()), set())[0], frozenset()), self.successors)
-        return self.stuck
-
-    def is_short(self, job: Job) -> bool:
-        return self.gangs[job.name].is_gang and not whole(self.gangs[job.name], job.pods)
-
-    def noted(self, job: Job) -> Job:
-        """Spark and Ray create their late pods once the others are bound, and need one of them."""
-        gang, late = self.gangs[job.name], late_group(self.gangs[job.name])
-        first = sum(group.max_pods for group in gang.task_groups if group.name != late)
-        is_due = sum(pod.task_group != late for pod in job.pods) == first
-        is_ready = whole(gang, job.pods) and (not late or any(pod.task_group == late for pod in job.pods))
-        has_started = job.has_started or is_ready
-        return job._replace(runs=is_ready, has_started=has_started, has_late_pods=job.has_late_pods or is_due)
-
-    def successors(self, state: tuple) -> Iterator[tuple]:
-        jobs, coming = state
-        yield from (((*jobs, job), coming - {job}) for job in coming)
-        for job in (job for job in jobs if job.runs and job.name not in services(self.cluster)):
-            others = tuple(each for each in jobs if each is not job)
-            yield from ((after, coming) for after in self.while_ending(others, job.pods))
-        singly = [job for job in jobs if not self.gangs[job.name].is_gang and not job.has_started]
-        yield from ((self.cycle(jobs, self.found, only=job.name)[0], coming) for job in singly if singly[1:])
-        if self.cluster.system == "kubernetes":  # any of the nodes with the best score
-            for job, node in itertools.product(singly, self.cluster.nodes[1:]):
-                yield self.cycle(jobs, self.found, only=job.name, winner=node.name)[0], coming
-        after, looping, _ = self.settle(jobs, self.found)
-        yield after, coming
-        if over_maximum(self.cluster, [pod for job in after for pod in job.pods]):
-            self.found.add(QUOTA)
-        if not any(job.runs and job.name not in {*services(self.cluster), *looping} for job in after):
-            stuck = {job.name for job in after if not job.has_started or job.name in looping}
-            stuck -= {job.name for job in self.first_jobs() if job.has_started}
-            self.stuck |= stuck
-            self.found |= {START} if stuck and not coming else set()  # a later arrival may evict what blocks it
-            holders = [job for job in after if job.pods and not job.runs]
-            for job in holders if holders[1:] else ():
-                staying = (j for j in after if j is job or (j.pods and j.name in services(self.cluster)))
-                if any(
-                    j.name == job.name and len(j.pods) > len(job.pods) for j in self.settle(tuple(staying), set())[0]
-                ):
-                    self.found.add(DEADLOCK)
-
-    def while_ending(self, jobs: tuple, pods: tuple) -> Iterator[tuple]:
-        """The scheduler may run after any of the pods has ended."""
-        yield jobs
-        for count in range(1, len(pods)):
-            after, _, left = self.settle(jobs, self.found, pods[count:])
-            yield from self.while_ending(after, left)
-
-    def settle(self, jobs: tuple, found: set[str], ending: tuple = ()) -> tuple[tuple[Job, ...], set[str], tuple]:
-        """Let evicted pods return until nothing changes. Return the jobs, those in a loop, and the ending pods."""
-        history: list[tuple[tuple, set[str]]] = []
-        while True:
-            after, victims, ending = self.cycle(jobs, found, ending)
-            if after == jobs and not victims:
-                return jobs, set(), ending
-            history.append((jobs, victims))
-            if after in (earlier := [each for each, _ in history]):
-                return after, set().union(*(each for _, each in history[earlier.index(after) :])), ending
-            jobs = after
-
-    def cycle(
-        self, jobs: tuple, found: set[str], ending: tuple = (), only: str = "", winner: str = ""
-    ) -> tuple[tuple, set[str], tuple]:
-        placement, enqueued = self.scheduled(jobs, ending, only, winner)
-        evicted, after, victims = {each.victim for each in placement.evictions}, [], set()
-        for job in jobs:
-            gang, pods = self.gangs[job.name], [pod for pod in job.pods if pod.name not in evicted]
-            has_lost = len(pods) < len(job.pods)
-            victims |= {job.name} if has_lost else set()
-            if any(pod.task_group == "driver" and pod.name in evicted for pod in job.pods):
-                found |= set() if job.has_started else {START}
-                continue  # Spark fails without its driver
-            for cell in sorted(c for c in (*placement.assignments, *placement.partial) if c.application == job.name):
-                group = next(each for each in gang.task_groups if each.name == cell.task_group)
-                for _ in range(cell.count):
-                    # Volcano orders victims by the number in their name, which counts from 0 in each role.
-                    made = (
-                        bound_pod(gang, group, i, cell.node)
-                        for i in itertools.count(sum(p.task_group == group.name for p in pods))
-                    )
-                    named = (replace(pod, name=pod.name.replace("-", "-new-", 1)) for pod in made)
-                    pods.append(next(pod for pod in named if all(pod.name != each.name for each in pods)))
-            new = job._replace(pods=tuple(pods), enqueued=job.enqueued or job.name in enqueued)
-            if any(pod.task_group != "submitter" for pod in pods) and new.pods != job.pods and self.is_short(new):
-                if whole(gang, job.pods) if has_lost else self.cluster.system != "yunikorn":
-                    found.add(MINIMUM)
-            if self.cluster.system != "yunikorn" or whole(gang, pods) or new.pods == job.pods:
-                after.append(self.noted(new))  # YuniKorn's policy runs past its timeouts, so a broken gang is dropped
-        ending = tuple(pod for pod in ending if pod.name not in evicted)
-        if ending and over_maximum(self.cluster, [*ending, *(pod for job in after for pod in job.pods)]):
-            found.add(QUOTA)
-        return tuple(after), victims, ending
-
-    def run_scheduler(self, jobs: tuple, ending: tuple, only: str, winner: str) -> tuple[Any, set[str]]:
-        statuses, left, settings = [], [], self.cluster.settings
-        for i, job in enumerate(jobs):
-            gang = replace(self.gangs[job.name], submitted=i)
-            if not job.has_late_pods:
-                gang = replace(gang, task_groups=tuple(g for g in gang.task_groups if g.name != late_group(gang)))
-            where = {pod.task_group: self.labels[pod.node] for pod in job.pods}
-            rest = remainder(gang, Counter(pod.task_group for pod in job.pods), where)
-            state = GangState.WAITING if not job.pods else GangState.PARTLY_PLACED if rest else GangState.RUNNING
-            statuses.append(GangStatus(gang, state, gang.members, holds_quota=job.enqueued))
-            if rest and job.name == only:
-                left.append(replace(rest, task_groups=(replace(rest.task_groups[0], min_member=1, size=None),)))
-            elif rest and not only:
-                left.append(rest)
-        pods = (*(pod for job in jobs for pod in job.pods), *ending)
-        if settings.kubernetes:
-            settings = replace(settings, kubernetes=with_units(settings.kubernetes, pods))
-        cluster = replace(
-            self.cluster, applications=tuple(left), running=pods, statuses=tuple(statuses), settings=settings
-        )
-        if winner:  # the reference scheduler breaks ties by name
-            names = {node.name: "0" * (node.name == winner) + node.name for node in cluster.nodes}
-            nodes = tuple(replace(node, name=names[node.name]) for node in cluster.nodes)
-            cluster = replace(cluster, nodes=nodes, running=tuple(replace(p, node=names[p.node]) for p in pods))
-            placement = self.policy.schedule(cluster).placement
-            cells = tuple(
-                replace(c, node=c.node.removeprefix("0")) for c in (*placement.assignments, *placement.partial)
-            )
-            return replace(placement, assignments=(), partial=cells), set()
-        result, is_volcano = self.policy.schedule(cluster), self.cluster.system == "volcano"
-        return result.placement, {step.job for step in result.log if is_volcano and step.kind.name == "ENQUEUE"}
-
-
-def late_group(gang: Application) -> str:
-    return next((group.name for group in gang.task_groups if group.name in ("executor", "submitter")), "")

@@ -1,21 +1,23 @@
-"""Small Kueue clusters, and a search of all their runs that shares no code with gangproof.
+"""Small Kueue clusters, and a search of all their runs that shares no code with the analysis.
 
 Pods ask for one CPU and some GPUs. kube-scheduler then prefers the nodes with the fewest pods, with ties at random.
 """
 
 from __future__ import annotations
 
+import json
+import tempfile
+from functools import cached_property
+from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from exhaustive_runs import DEADLOCK, MAX_STATES, MINIMUM, START, Findings, TooLargeError
+
 from bench.peers.kueue.clusters import config_map, kueue_object
+from reference.manifests import load
 
 GPU = "nvidia.com/gpu"
-MAX_STATES = 60_000
-
-
-class TooLargeError(Exception):
-    """The search has more than MAX_STATES states. Some clusters have millions."""
 
 
 class Job(NamedTuple):
@@ -33,6 +35,8 @@ class Admitted(NamedTuple):
     nodes: tuple[int, ...]
     waiting: int
     is_running: bool
+    uncreated: int = 0
+    """Those of the ``waiting`` pods that do not exist yet."""
 
 
 class State(NamedTuple):
@@ -44,7 +48,9 @@ class State(NamedTuple):
 
 
 class World:
-    def __init__(self, seed, is_oversold=False):
+    may_exceed_quota = False
+
+    def __init__(self, seed, is_oversold=False, has_resource_quota=False):
         """With ``is_oversold``, the quota is twice the nodes, so that Jobs can deadlock."""
         random = Random(seed)
         self.flavors = ["a", "b"] if random.random() < 0.25 else ["a"]
@@ -76,14 +82,32 @@ class World:
         if is_oversold:
             self.quota = [{f: 2 * n for f, n in total.items()} for _ in range(queues)]
             self.jobs = [job._replace(count=max(job.count, 2), size=2, is_indexed=True) for job in self.jobs[:3]]
+        self.hard = None
+        if has_resource_quota:
+            self.jobs = [job._replace(is_indexed=True) for job in self.jobs[:3]]
+            self.hard = self.service + max(
+                sum(job.count * job.size for job in self.jobs) * random.randint(2, 3) // 4, 3
+            )
         numbers = range(len(self.jobs))
         state = State(frozenset(), tuple(numbers), frozenset(numbers), (), frozenset())
         for i in numbers[: random.randint(0, len(self.jobs) - 1)]:
             if flavor := self.flavor_for(state, i):
                 state = self.admit(state, i, flavor)
-        while following := list(self.bindings(state)):
+        while following := [*self.creations(state), *self.bindings(state)]:
             state = random.choice(following)
         self.snapshot = state
+        self.started = {self.gang(i) for i in state.started}
+
+    @cached_property
+    def cluster(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (file := Path(folder, "cluster.json")).write_text(
+                json.dumps({"apiVersion": "v1", "kind": "List", "items": self.objects()})
+            )
+            return load([file]).cluster
+
+    def gang(self, i):
+        return f"default/{self.jobs[i].name}"
 
     def used(self, state, queue, flavor):
         own = (each for each in state.admitted if each.flavor == flavor and queue in (None, self.jobs[each.job].queue))
@@ -101,7 +125,7 @@ class World:
         return None
 
     def admit(self, state, i, flavor):
-        new = Admitted(i, flavor, (), self.jobs[i].count, False)
+        new = Admitted(i, flavor, (), self.jobs[i].count, False, self.jobs[i].count * bool(self.hard))
         return state._replace(queued=state.queued - {i}, admitted=(*state.admitted, new))
 
     def after_preemption(self, state, i):
@@ -154,6 +178,14 @@ class World:
                     yield after
                     break
 
+    def creations(self, state):
+        """The Jobs race for the ResourceQuota pod by pod, and one that is refused may back off for any time."""
+        used = sum((len(a.nodes) + a.waiting - a.uncreated) * self.jobs[a.job].size for a in state.admitted)
+        for each in (each for each in state.admitted if each.uncreated):
+            if self.service + used + self.jobs[each.job].size <= self.hard:
+                new = each._replace(uncreated=each.uncreated - 1)
+                yield state._replace(admitted=tuple(new if other == each else other for other in state.admitted))
+
     def bindings(self, state):
         free = [gpus - self.service * (n == 0) for n, (_, gpus) in enumerate(self.nodes)]
         pods = [int(self.service and n == 0) for n in range(len(self.nodes))]
@@ -161,7 +193,7 @@ class World:
             for n in each.nodes:
                 free[n] -= self.jobs[each.job].size
                 pods[n] += 1
-        for each in (each for each in state.admitted if each.waiting):
+        for each in (each for each in state.admitted if each.waiting > each.uncreated):
             job = self.jobs[each.job]
             fitting = [n for n, (flavor, _) in enumerate(self.nodes) if flavor == each.flavor and free[n] >= job.size]
             for n in (n for n in fitting if pods[n] == min(pods[m] for m in fitting)):
@@ -180,8 +212,14 @@ class World:
                     )
                 )
 
+    def as_observed(self):
+        return self.search(as_observed=True)
+
+    def in_any_order(self, *, is_free):
+        """The required runs already have every freedom."""
+        yield from () if is_free else [self.search(as_observed=False)]
+
     def search(self, *, as_observed):
-        """Return the final states, and whether an Indexed Job can be left with a part of its pods."""
         starts = [self.snapshot]
         if not as_observed:
             queued = self.snapshot.queued
@@ -194,7 +232,7 @@ class World:
         seen = set(stack)
         while stack:
             state, is_opening = stack.pop()
-            quick = [*self.admissions(state, as_observed), *self.bindings(state)]
+            quick = [*self.admissions(state, as_observed), *self.creations(state), *self.bindings(state)]
             is_opening &= bool(quick)
             is_partial |= not quick and any(each.nodes and not each.is_running for each in state.admitted)
             arrivals = (
@@ -208,11 +246,15 @@ class World:
             stack += new
             if len(seen) > MAX_STATES:
                 raise TooLargeError
-        return final, is_partial
+        starting = {self.gang(i) for state in final for i in state.started}
+        pending = {self.gang(i) for state in final for i in range(len(self.jobs)) if i not in state.started}
+        facts = {DEADLOCK: any(map(self.is_deadlock, final)), MINIMUM: is_partial, START: pending}
+        return Findings({question for question, is_violated in facts.items() if is_violated}, starting, pending)
 
     def is_deadlock(self, state):
-        holders = [each for each in state.admitted if each.nodes]
-        return len(holders) > 1 and any(any(self.bindings(state._replace(admitted=(each,)))) for each in holders)
+        holders = [each for each in state.admitted if each.nodes or 0 < each.uncreated < each.waiting]
+        alone = (state._replace(admitted=(each,)) for each in holders)
+        return len(holders) > 1 and any([*self.creations(each), *self.bindings(each)] for each in alone)
 
     def objects(self):
         settings = {"waitForPodsReady": {"timeout": "5m", "blockAdmission": True}} if self.blocks else {}
@@ -250,6 +292,9 @@ class World:
         if self.service:
             spec = _pod_spec(self.service) | {"restartPolicy": "Always", "nodeName": "n0"}
             found.append({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "service"}, "spec": spec})
+        if self.hard:
+            spec = {"hard": {f"requests.{GPU}": self.hard}}
+            found.append({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "team"}, "spec": spec})
         admitted = {each.job: each for each in self.snapshot.admitted}
         for i, job in enumerate(self.jobs):
             found += _job_objects(job, f"2026-01-01T00:0{i}:00Z", admitted.get(i))
@@ -284,7 +329,7 @@ def _job_objects(job, created, admitted):
         assignment = {"name": "main", "flavors": dict.fromkeys(("cpu", GPU), admitted.flavor)}
         assignment["resourceUsage"] = {"cpu": job.count, GPU: job.count * job.size}
         workload["status"] = {"admission": {"clusterQueue": f"q{job.queue}", "podSetAssignments": [assignment]}}
-        for k, node in enumerate((*admitted.nodes, *[None] * admitted.waiting)):
+        for k, node in enumerate((*admitted.nodes, *[None] * (admitted.waiting - admitted.uncreated))):
             own = _pod_spec(job.size) | {
                 "nodeSelector": {"pool": admitted.flavor},
                 "nodeName": None if node is None else f"n{node}",

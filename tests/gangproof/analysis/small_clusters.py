@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
+from random import Random
 from typing import Any
 
 from reference.cluster import (
@@ -20,11 +21,13 @@ from reference.cluster import (
     Node,
     Queue,
     QueueTree,
+    Reason,
+    ReasonCode,
     Resources,
     RunningPod,
     TaskGroup,
 )
-from reference.cluster.controller import Controller, Needs
+from reference.cluster.controller import Charge, Controller, Dependency, Needs, PodLoss, ResourceQuota
 from reference.cluster.gang import User
 from reference.cluster.neighbours import HostPort, PodAffinityTerm, SpreadConstraint
 from reference.cluster.node import Operator, Requirement, Taint, TaintEffect, Toleration
@@ -94,6 +97,165 @@ def evicting_snapshot(system: str, pick: Pick, *, operators: bool = False) -> Cl
     if (service := pick([None, None, gangs[0], gangs[2], gangs[-1]])) and not controller_of(service):
         cluster = _with_service(cluster, service.name)
     return replace(cluster, settings=_settings(cluster, gangs, pick))
+
+
+def controlled_snapshot(system: str, pick: Pick) -> Cluster:
+    """Controllers matter here: they react to lost pods, run stages, and race for a ResourceQuota."""
+    cluster = pick([snapshot, evicting_snapshot])(system, pick)
+    if system == "yunikorn" and pick([False, True]):
+        cluster = with_preemption(cluster)
+    for status in cluster.statuses:
+        if status.name not in services(cluster):
+            is_new = status.state is GangState.WAITING and not status.holds_quota
+            change = pick([_with_loss_policy, _with_loss_policy, _unchanged, *[_staged, _placed_singly] * is_new])
+            cluster = _with_status(cluster, change(system, status, pick))
+    return _with_resource_quota(cluster, pick) if pick([False, True]) else cluster
+
+
+def with_preemption(cluster: Cluster) -> Cluster:
+    """Guarantee YuniKorn's last gang a part of the nodes."""
+    guaranteed = Resources(vcore=min(node.capacity["vcore"] for node in cluster.nodes))
+
+    def changed(queue: Queue) -> Queue:
+        if queue.name == cluster.statuses[-1].definition.queue:
+            return replace(queue, guaranteed=guaranteed, maximum=NOTHING)
+        return replace(queue, children=tuple(map(changed, queue.children)))
+
+    settings = Settings(yunikorn=YuniKornSettings(preemption=True))
+    return replace(cluster, queues=QueueTree(changed(cluster.queues.root)), settings=settings)
+
+
+def _plain(system: str, seed: int) -> Cluster:
+    """A third of the clusters have Spark, Ray and training jobs. Half of YuniKorn's have a spare node."""
+    cluster = snapshot(system, Random(seed).choice, operators=seed % 3 == 2)
+    return with_spare_node(cluster) if system == "yunikorn" and seed % 2 else cluster
+
+
+def _evicting(system: str, seed: int) -> Cluster:
+    cluster = evicting_snapshot(system, Random(seed).choice, operators=seed % 3 == 2)
+    return with_preemption(cluster) if system == "yunikorn" else cluster
+
+
+# Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
+FAMILIES: dict[str, Callable[[str, int], Cluster]] = {
+    "plain": _plain,
+    "evictions": _evicting,
+    "controllers": lambda system, seed: controlled_snapshot(system, Random(f"controllers-{seed}").choice),
+}
+
+
+def _unchanged(system: str, status: GangStatus, pick: Pick) -> GangStatus:
+    return status
+
+
+def _with_loss_policy(system: str, status: GangStatus, pick: Pick) -> GangStatus:
+    """Make it a Job with a backoffLimit, or a job that restarts. A Job may have more pods than its minCount."""
+    if pick([False, True]):
+        controller = Controller(
+            on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit", tolerated_losses=pick([0, 0, 1, 3])
+        )
+        labels = {"job-name": status.name} if system == "kubernetes" and not status.definition.task_groups[1:] else {}
+    else:
+        reaction = pick([PodLoss.RESTART, PodLoss.RESTART, PodLoss.RESTART_POD])
+        controller = Controller(on_pod_loss=reaction, loss_rule="a policy", restarts_left=pick([None, 0, 1, 2]))
+        labels = {"volcano.sh/job-name": status.name} if system == "volcano" else {}
+    groups = [_labelled(group, labels) for group in status.definition.task_groups]
+    if "job-name" in labels and pick([False, True]):
+        groups = [replace(groups[0], size=groups[0].min_member + 1)]
+    return replace(status, definition=replace(status.definition, task_groups=tuple(groups)), controller=controller)
+
+
+def _staged(system: str, status: GangStatus, pick: Pick) -> GangStatus:
+    """Make it a JobSet whose second job depends on the completion of the first. It has no gang scheduling."""
+    gang = status.definition
+
+    def job(name: str) -> TaskGroup:
+        labels = {"jobset.sigs.k8s.io/jobset-name": gang.name, "jobset.sigs.k8s.io/replicatedjob-name": name}
+        request = Resources({**gang.task_groups[0].min_resource, "vcore": pick([1000, 1300, 2000])})
+        group = TaskGroup(name, 0, request, gang.task_groups[0].constraints, size=pick([1, 2, 2]))
+        return _labelled(group, {"app": gang.name, **labels})
+
+    controller = Controller(
+        may_need=Needs.ALL_PODS,
+        late=("second",),
+        depends_on=(Dependency("second", "first", is_completion=True),),
+        jobs=(("first", "first"), ("second", "second")),
+        job_set=gang.name,
+    )
+    changes = {"min_members": 1, "topology": (), "min_resources": None, "is_gang": system == "volcano"}
+    gang = replace(gang, task_groups=(job("first"), job("second")), **changes)
+    return replace(status, definition=gang, minimum=1, controller=controller)
+
+
+def _placed_singly(system: str, status: GangStatus, pick: Pick) -> GangStatus:
+    """Make it a training job, which needs all its pods. Only Volcano places them together."""
+    gang, first = status.definition, status.definition.task_groups[0]
+    group = TaskGroup("worker", max(first.min_member, 2), first.min_resource, first.constraints)
+    group = _labelled(group, {"app": gang.name, "training.kubeflow.org/job-name": gang.name})
+    gang = replace(gang, task_groups=(group,), topology=(), min_resources=None, is_gang=system == "volcano")
+    return replace(status, definition=gang, minimum=gang.members, controller=controller_of(gang))
+
+
+def _labelled(group: TaskGroup, labels: dict[str, str]) -> TaskGroup:
+    labels = tuple(sorted({**group.neighbours.label_map, **labels}.items()))
+    return replace(group, neighbours=replace(group.neighbours, labels=labels))
+
+
+def _with_status(cluster: Cluster, status: GangStatus) -> Cluster:
+    """Replace a gang, and bring its pods and its settings into line."""
+    gang, groups = status.definition, {group.name: group for group in status.definition.task_groups}
+    running = [
+        replace(pod, neighbours=groups[pod.task_group].neighbours) if pod.application == gang.name else pod
+        for pod in cluster.running
+    ]
+    rest = remainder(gang, Counter(pod.task_group for pod in running if pod.application == gang.name), {})
+    status = replace(status, state=GangState.PARTLY_PLACED) if rest and status.state is GangState.RUNNING else status
+    left = [app for app in cluster.applications if app.name != gang.name] + [rest] * bool(rest and not status.hold)
+    settings = cluster.settings
+    if volcano := settings.volcano:
+        minima = tuple((name, group.min_member) for name, group in groups.items())
+        own = (replace(each, min_task_member=minima) if each.name == gang.name else each for each in volcano.pod_groups)
+        settings = replace(settings, volcano=replace(volcano, pod_groups=tuple(own)))
+    if (kubernetes := settings.kubernetes) and not gang.is_gang:
+        others = tuple(each for each in kubernetes.disruption_groups if each.gang != gang.name)
+        settings = replace(settings, kubernetes=replace(kubernetes, disruption_groups=others))
+    return replace(
+        cluster,
+        applications=tuple(sorted(left, key=lambda app: app.name)),
+        running=tuple(running),
+        statuses=tuple(status if each.name == gang.name else each for each in cluster.statuses),
+        settings=settings,
+    )
+
+
+def _with_resource_quota(cluster: Cluster, pick: Pick) -> Cluster:
+    """Add a quota that has room for the pods that exist, and for some of those of the waiting gangs.
+
+    It leaves out YuniKorn's gangs. What a quota does to their placeholders is not modelled, and gives UNKNOWN.
+    """
+    key, charges = pick(["requests.cpu", "pods"]), []
+    for status in cluster.statuses:
+        gang, is_new = status.definition, status.state is GangState.WAITING
+        if (cluster.system == "yunikorn" and gang.is_gang) or pick([False] * 5 + [True]):
+            continue
+        for group in gang.task_groups:
+            bound = sum((pod.application, pod.task_group) == (gang.name, group.name) for pod in cluster.running)
+            size = Resources({key: 1 if key == "pods" else group.pod_resource["vcore"]})
+            missing = group.max_pods - bound
+            charges.append((Charge(gang.name, group.name, size, missing * is_new, missing * (not is_new)), bound))
+    used = sum(each.amounts[key] * (bound + each.pending) for each, bound in charges)
+    if not (wanted := sum(each.amounts[key] * each.uncreated for each, _ in charges)):
+        return cluster
+    room = wanted * pick([0, 1, 2, 2, 3, 3]) // 4
+    quota = ResourceQuota("team", Resources({key: used + room}), Resources({key: used}), tuple(c for c, _ in charges))
+    for status in cluster.statuses:  # as the reader does, it gives the room to the oldest workloads
+        room -= (
+            needed := sum(each.amounts[key] * each.uncreated for each in quota.charges if each.gang == status.name)
+        )
+        if needed and room < 0:
+            hold = Reason("ResourceQuota team refuses its pods", ReasonCode.QUOTA, quota="team", resource=key)
+            cluster = _with_status(cluster, replace(status, hold=hold))
+    return replace(cluster, resource_quotas=(quota,))
 
 
 def _queues(system: str, pick: Pick) -> QueueTree:
@@ -179,6 +341,11 @@ def controller_of(gang: Application) -> Controller | None:
     return Controller(Needs.MINIMUM, Needs.ALL_PODS) if "worker" in names else None
 
 
+def late_group(gang: Application) -> str:
+    """Return the task group whose pods are created after the others, if there is one."""
+    return next((group.name for group in gang.task_groups if group.name in ("executor", "submitter", "second")), "")
+
+
 def _with_gang(cluster: Cluster, gang: Application, kind: str, pick: Pick) -> Cluster:
     """Add a gang that waits, runs (r) or is partly placed (p), as far as the nodes have room."""
     wanted = [group for group in gang.task_groups for _ in range(group.min_member)]
@@ -223,7 +390,6 @@ def bound_pod(gang: Application, group: TaskGroup, index: int, node: str) -> Run
 
 def _settings(cluster: Cluster, gangs: Sequence[Application], pick: Pick) -> Settings:
     if cluster.system == "yunikorn":
-        # The exhaustive search of placeholders has no preemption, which alone can remove a service.
         return Settings(yunikorn=YuniKornSettings(preemption=pick([True, False]) and not services(cluster)))
     if cluster.system == "kubernetes":
         whole = [gang for gang in gangs if pick([False, False, True])]

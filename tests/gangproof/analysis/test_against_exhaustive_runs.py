@@ -1,4 +1,4 @@
-"""Compare every verdict with an exhaustive search that shares no code with the verifier."""
+"""Compare every verdict and outlook with an exhaustive search that shares no code with the analysis."""
 
 from __future__ import annotations
 
@@ -7,73 +7,58 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from exhaustive_runs import Sessions, own_order, violated
-from small_clusters import evicting_snapshot, snapshot, with_spare_node
+from false_answers import SEARCHES, checked, compare
+from small_clusters import snapshot, with_spare_node
 
-from gangproof.analysis.diagnosis import Outlook, diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
-from reference.cluster import Cluster
-
-SYSTEMS = ("yunikorn", "volcano", "kubernetes")
 
 
 def check(system: str, seed: int, operators: bool = False, spare: bool = False) -> tuple[Verdict, ...]:
     """Return the verdicts of one cluster, after checking them and the outlooks."""
-    # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
     cluster = snapshot(system, Random(seed).choice, operators=operators)
-    return checked(with_spare_node(cluster) if spare else cluster, seed)
+    found = compare(SEARCHES[system](with_spare_node(cluster) if spare else cluster))
+    assert (found.false, found.unchecked) == ([], [])
+    return tuple(found.verdicts.values())
 
 
-def checked(cluster: Cluster, seed: int) -> tuple[Verdict, ...]:
-    system = cluster.system
-    verified, (expected, possible) = verify(cluster, time_limit=200), violated(cluster)
-    for each in verified.results:
-        if each.question.value in expected:
-            assert each.verdict is not Verdict.HOLDS, (seed, each)
-        elif each.question.value not in possible:
-            assert each.verdict is not Verdict.VIOLATED, (seed, each)
-    outlooks = {each.gang: each for each in diagnose(cluster, verified.policy, time_limit=200)}
-    if system != "yunikorn":
-        stuck = Sessions(cluster, system).own_order()
-    else:
-        stuck = set() if Question.BELOW_MINIMUM.value in possible else set().union(*own_order(cluster))
-    assert not [name for name in stuck & outlooks.keys() if outlooks[name].outlook is Outlook.WAIT], seed
-    return tuple(each.verdict for each in verified.results)
-
-
-def compare(system: str, examples: int) -> list[tuple[Verdict, ...]]:
-    """A third of the clusters have Spark, Ray and training jobs. Half of YuniKorn's have a spare node."""
-    return [check(system, seed, seed % 3 == 2, system == "yunikorn" and seed % 2 == 1) for seed in range(examples)]
-
-
-@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("system", SEARCHES)
 def test_a_sample(system: str) -> None:
-    assert {verdict for each in compare(system, 25) for verdict in each} >= {Verdict.HOLDS, Verdict.VIOLATED}
+    found = checked(system, range(25), "plain")
+    assert {verdict for each in found for verdict in each.verdicts.values()} >= {Verdict.HOLDS, Verdict.VIOLATED}
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("count", [200, pytest.param(1000, id="thousand")])
-@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("system", SEARCHES)
 def test_many_clusters(system: str, count: int) -> None:
-    found = compare(system, count)
+    compared = checked(system, range(count), "plain")
+    found = [tuple(each.verdicts.values()) for each in compared if each.verdicts]
     holding = sum(set(each) == {Verdict.HOLDS} for each in found)
     broken, unknown = (sum(verdict in each for each in found) for verdict in (Verdict.VIOLATED, Verdict.UNKNOWN))
     print(f"\n{system}: all hold {holding}, some violated {broken}, some unknown {unknown}")
     for question, verdicts in zip(Question, zip(*found, strict=True), strict=True):
         print(question.value, dict(Counter(each.value for each in verdicts)))
         assert {Verdict.HOLDS, Verdict.VIOLATED} <= set(verdicts)
-    assert len(found) == count
+    assert sum(bool(each.unchecked) for each in compared) <= count // 100
     assert min(holding, broken) >= count // 10
     assert unknown <= count // 50
 
 
 @pytest.mark.slow
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize("system", ["volcano", "kubernetes"])
-def test_clusters_with_evictions(system: str) -> None:
-    clusters = ((evicting_snapshot(system, Random(i).choice, operators=i % 3 == 2), i) for i in range(100))
-    assert {checked(*each)[0] for each in clusters} >= {Verdict.HOLDS, Verdict.VIOLATED}
+@pytest.mark.parametrize("family", ["evictions", "controllers"])
+@pytest.mark.parametrize("system", SEARCHES)
+def test_clusters_of_a_family(system: str, family: str) -> None:
+    found = checked(system, range(100), family)
+    assert {each.verdicts.get(Question.DEADLOCK) for each in found} >= {Verdict.HOLDS, Verdict.VIOLATED}
+    assert sum(bool(each.unchecked) for each in found) <= 5
+
+
+@pytest.mark.parametrize("seed", [26, 50, 53])
+def test_a_deadlock_that_only_a_timeout_ends_violates_the_start(seed: int) -> None:
+    (found,) = checked("yunikorn", [seed], "plain")
+    assert found.verdicts[Question.DEADLOCK] is found.verdicts[Question.NEVER_STARTS] is Verdict.VIOLATED
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,8 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from exhaustive_runs import DEADLOCK, START, violated
+from exhaustive_runs import DEADLOCK, START
+from false_answers import SEARCHES, Oracle
 from provers import prover_of
 from small_clusters import snapshot, with_spare_node
 
@@ -19,7 +20,9 @@ def proved(system: str, seed: int) -> set[str]:
     prover, budget = prover_of(cluster), Budget(600, 0)
     doubts = {START: prover.may_wait(budget, solve=cluster.gangs()), DEADLOCK: prover.may_deadlock(budget, solve=True)}
     found = {question for question, names in doubts.items() if not names}
-    assert not found or found.isdisjoint(violated(cluster)[0]), seed
+    if found:
+        oracle = Oracle(SEARCHES[system](cluster))
+        assert not [question for question in found if oracle.is_required("violated", question)], seed
     return found
 
 
