@@ -30,6 +30,7 @@ class Rules:
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory
         self._holdings: dict[str, tuple[set[Hashable], set[str]]] = {}
+        self._priorities: dict[str, list[int]] = {}
 
     def evicts(self) -> bool:
         """Return whether the configuration lets an eviction take a gang below its minimum."""
@@ -191,7 +192,7 @@ class Rules:
     def _chains(self) -> tuple[set[str], list[tuple[str, Application]]]:
         """Return ``at_risk``, and the work that may evict because of other evictions, with the gang that starts it."""
         now, found, seen = self.inventory, set[str](), set[Hashable]()
-        todo = deque((name, app) for name, app in now.left.items() if self.evicts() and name in self.contended)
+        todo = deque((name, app) for name, app in (now.left.items() if self.evicts() else ()) if name in self.contended)
         others = [*{*now.pods, *now.left}, *(now.outside if self.evicts_outside_queues else ())] if todo else []
         calm, returning = sorted(now.left.keys() - self.contended) if todo else [], []
         near: dict[Hashable, list[str]] = {}  # whom a preemptor meets does not depend on its size or priority
@@ -246,9 +247,11 @@ class Rules:
 
     def priorities(self, name: str) -> list[int]:
         """Return the priorities of a gang and of its pods."""
-        app = self.inventory.definition(name)
-        own = (group.priority for group in app.task_groups if group.priority is not None)
-        return [app.priority, *own, *(pod.priority for pod in self.inventory.pods_of(name))]
+        if name not in self._priorities:
+            app = self.inventory.definition(name)
+            own = (group.priority for group in app.task_groups if group.priority is not None)
+            self._priorities[name] = [app.priority, *own, *(pod.priority for pod in self.inventory.pods_of(name))]
+        return self._priorities[name]
 
 
 def full_size(app: Application) -> Resources:

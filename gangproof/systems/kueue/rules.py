@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
-from functools import cached_property
+from functools import cache, cached_property
 
 from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.budget import Budget
@@ -60,7 +60,7 @@ class KueueRules(Rules):
         return False
 
     def threatens(self, preemptor: Application, victim: str) -> bool:
-        return preemptor.can_preempt and max(self._pod_priorities(preemptor.name)) > min(self._pod_priorities(victim))
+        return preemptor.can_preempt and self._range(preemptor.name)[1] > self._range(victim)[0]
 
     def fragmenting(self, gangs: Collection[str], budget: Budget) -> Iterator[tuple[str, Collection[str]]]:
         """Work of a lower pod priority makes way, which breaks a gang only if that work is one."""
@@ -185,6 +185,11 @@ class KueueRules(Rules):
     def _all_pinned(self) -> bool:
         """Any other pod could take a node between an admission and the binding."""
         return all(each.is_pinned for each in self.contest.entries.values())
+
+    @cached_property
+    def _range(self) -> Callable[[str], tuple[int, int]]:
+        """The lowest and the highest pod priority of each owner."""
+        return cache(lambda name: (min(self._pod_priorities(name)), max(self._pod_priorities(name))))
 
     def _pod_priorities(self, name: str) -> list[int]:
         workload = self.contest.workloads.get(name)
