@@ -6,10 +6,13 @@ import itertools
 import math
 import random
 from collections import Counter
+from pathlib import Path
 
 import pytest
+from simulation_log import instants
 
 import gangproof
+from gangproof.api.simulate import OVER_TIME
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.cards import Cards, cards_of, occupied_by
 from reference.framework import get_policy, policy_names
@@ -18,6 +21,7 @@ from reference.schedulers.gpu_sharing import Fleet, GpuRule, take_devices
 from reference.simulation import Workload, make, simulate
 from reference.simulation.workload import Job, NodeChange
 from reference.validate import validate
+from reference.validate.gangs import shares_fit
 from solver_placement import solve
 from solver_placement.explain import Status, explain_pending
 
@@ -157,6 +161,27 @@ def test_over_time_a_share_does_not_change_cards(policy: str) -> None:
     """Whichever cards the first four take, the two that remain are on different ones."""
     jobs = (0, 9, 600), (1, 9, 550), (2, 48, 400), (3, 49, 400), (20, 9, 1000)
     assert starts(policy, waiting(), *jobs)[4] == 50
+
+
+@pytest.mark.parametrize("policy", [*BUNDLED, *OVER_TIME])
+def test_no_policy_overfills_a_card_in_an_openb_trace(policy: str, tmp_path: Path) -> None:
+    chance, count = random.Random(2), 8 if policy == "optimal" else 30
+    sizes = {f"p{i}": chance.choice((300, 450, 600, 700, 1000)) for i in range(count)}
+    rows = (
+        f"{name},1000,1024,1,{size},{i},{i + chance.randint(5, 30)}\n" for i, (name, size) in enumerate(sizes.items())
+    )
+    nodes, pods = tmp_path / "nodes.csv", tmp_path / "pods.csv"
+    nodes.write_text("sn,cpu_milli,memory_mib,gpu\na,96000,786432,2\nb,96000,786432,2\n")
+    pods.write_text("name,cpu_milli,memory_mib,num_gpu,gpu_milli,creation_time,deletion_time\n" + "".join(rows))
+    found = gangproof.simulate_cluster(nodes, policy, trace=pods)
+    assert (found.run.metrics.finished, found.caveats) == (count, ())
+    most = 0
+    for _, world in instants([entry.to_json() for entry in found.run.log]):
+        for name in "ab":
+            held = [sizes[pod.application] for pod in world.pods.values() if pod.node == name]
+            assert shares_fit(held, 2, 1000)
+            most = max(most, len(held))
+    assert most > 2
 
 
 @pytest.mark.parametrize("policy", ["fgd", "gpu-best-fit", "gpu-dot-product", "gpu-random"])
