@@ -118,7 +118,9 @@ class Outlooks:
         if names and not analysis.opening.is_complete(self._budget):
             staged.update(names)
         self._overtaken = analysis.opening.overtaken(names) if names else {}
-        return staged | self._overtaken.keys()
+        states = (present, *analysis.opening.ends)
+        evicted = {n for n in names for state in states if n in state.gangs and state.gangs[n].losses}  # it may loop
+        return staged | evicted | self._overtaken.keys()
 
     def _placement(self, admitted: Collection[str]) -> Placement:
         cells: Counter[tuple[str, str, str]] = Counter()
