@@ -28,6 +28,8 @@ _MAX_NODES: Final = 500
 _MAX_PROVED_SHAPES: Final = 24
 _MAX_COPIES: Final = 12
 _MAX_STATES: Final = 2_000
+_LIKELY_STATES: Final = 400
+"""Enough for the likely runs, which find nearly all violations."""
 
 
 def lasting(cluster: Cluster, results: Iterable[Result], *, time_limit: float = 5.0) -> tuple[Result, ...]:
@@ -59,7 +61,7 @@ class _Prover:
         if proof := self._proof(question):
             return Result(question, Verdict.HOLDS, proof)
         for copies in self._candidates(question):
-            if (found := self._verified(question, copies)).verdict is Verdict.VIOLATED:
+            if (found := self._verified(question, copies, _LIKELY_STATES)).verdict is Verdict.VIOLATED:
                 like = sample([f"{count} like {name}" for name, count in copies.items()])
                 first = replace(found.violations[0], in_snapshot=False)
                 text = f"when new gangs arrive ({like}), {first.summary}"
@@ -93,7 +95,7 @@ class _Prover:
         return f"each shape starts on the idle cluster, and {reason}; by induction, all gangs start"
 
     def _no_deadlock(self, lone_gangs_too: bool) -> str:
-        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs).by_design:
+        if not self._may_be_partial and self._verified(Question.DEADLOCK, self._pairs, _LIKELY_STATES).by_design:
             return "no gang is ever partly placed"
         if not lone_gangs_too and self._arrivals.admits_one_at_a_time():
             return "no gang is admitted while another lacks pods"
@@ -128,11 +130,11 @@ class _Prover:
         rules: Rules = pkgutil.resolve_name(self._profile.rules)(Inventory(copies))
         return rules.copies_may_run_in_part()
 
-    def _verified(self, question: Question, copies: Mapping[str, int]) -> Result:
+    def _verified(self, question: Question, copies: Mapping[str, int], states: int = _MAX_STATES) -> Result:
         key = question, tuple(copies.items())
-        if key not in self._answers:
+        if key not in self._answers or (self._answers[key].verdict is Verdict.UNKNOWN and states > _LIKELY_STATES):
             cluster = self._arrivals.with_copies(copies)
-            found = verify(cluster, questions=[question], time_limit=self._seconds, max_states=_MAX_STATES)
+            found = verify(cluster, questions=[question], time_limit=self._seconds, max_states=states)
             self._answers[key] = found[question]
         return self._answers[key]
 

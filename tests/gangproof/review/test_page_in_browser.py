@@ -97,8 +97,9 @@ def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Revie
         assert sorted(check.locator(".gantt div.now").all_inner_texts()) == sorted(str(v) for _, v in changed.values())
 
 
-def test_keyboard_and_mouse_move_one_cursor(visit: Visit, plain: Review) -> None:
-    page, last = visit("plain"), len(plain.checks[0].result.violations[0].steps)
+def test_keyboard_and_mouse_move_one_cursor(visit: Visit) -> None:
+    page = visit("long trace")
+    last = int(page.inner_text("#check-1 output").split()[-1])
     assert last >= 3
     for focus in ("#check-1 input", "#check-1 .run"):
         page.focus(focus)
