@@ -139,6 +139,7 @@ class VerdictJson(SpecJson, TraceJson):
     budget: str | None
     actions: dict[str, int]
     never_fired: list[str]
+    never_entered: list[str]
     coverage: CoverageJson | None
     vacuity: VacuityJson | None
     seconds: float

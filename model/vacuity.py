@@ -23,7 +23,8 @@ class Vacuity:
     ``unbroken`` properties survive every mutant. ``undecided`` ones had survived when ``budget`` ran out, overall or
     for some mutant. ``not_asked`` ones fail without any mutation. ``unchanged`` mutants have the same states and step
     counts as the machine, so the mutated part seems to be redundant. ``tried`` of ``mutants`` were explored; the rest
-    were unnecessary or invalid.
+    were unnecessary or invalid. ``accepted`` properties need no mutant: the built-in ones, and those that are marked
+    as intended.
     """
 
     mutants: int
@@ -35,6 +36,7 @@ class Vacuity:
     unchanged: tuple[str, ...]
     budget: str | None
     seconds: float
+    accepted: tuple[str, ...] = ()
 
     def to_json(self) -> VacuityJson:
         """The ``vacuity`` object of ``gangproof check --json``."""

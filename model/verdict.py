@@ -14,6 +14,7 @@ from model.trace import Trace
 
 if TYPE_CHECKING:
     from model.coverage import Unseen
+    from model.language import Location
     from model.vacuity import Vacuity
 
 
@@ -33,6 +34,9 @@ class Outcome(enum.Enum):
 
 AS_WRITTEN = "holds as written, but see"
 """How the reason of a `doubted` verdict begins."""
+
+CHECKS_NOTHING = "checks nothing: "
+"""How the reason begins if a property holds whatever the actions do."""
 
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
@@ -132,7 +136,8 @@ class Verdict(Displayed):
     """The result for one machine. ``parameters`` are the spec function's, as JSON values.
 
     ``unseen`` and ``vacuity`` have the coverage findings and the mutation analysis, if requested. With ``strict``, a
-    value that is never taken or a step that changes nothing makes the verdict VACUOUS.
+    value that is never taken or a step that changes nothing makes the verdict VACUOUS. So does each ``when``
+    block in ``never_entered``, which is None if time ran out before they were known.
     """
 
     spec: str
@@ -143,6 +148,7 @@ class Verdict(Displayed):
     unseen: Unseen | None = None
     vacuity: Vacuity | None = None
     strict: bool = False
+    never_entered: tuple[Location, ...] | None = field(default=(), kw_only=True)
 
     @property
     def never_fired(self) -> tuple[str, ...]:
@@ -162,9 +168,10 @@ class Verdict(Displayed):
     def outcome(self) -> Outcome:
         """The worst of all: violated, unknown, vacuous, holds."""
         found = {p.outcome for p in self.properties}
-        if not self.coverage.complete or (self.vacuity is not None and self.vacuity.undecided):
+        undecided = self.vacuity and set(self.vacuity.undecided) - set(self.vacuity.accepted)
+        if not self.coverage.complete or undecided or self.never_entered is None:
             found.add(Outcome.UNKNOWN)
-        if self.coverage.complete and (self.never_fired or self.loose_ends):
+        if self.coverage.complete and (self.never_fired or self.never_entered or self.loose_ends):
             found.add(Outcome.VACUOUS)
         if self.strict and self.unseen is not None and self.unseen.unfinished is not None:
             found.add(Outcome.UNKNOWN)
@@ -211,6 +218,7 @@ class Verdict(Displayed):
             "budget": self.coverage.budget,
             "actions": dict(self.coverage.actions),
             "never_fired": list(self.never_fired) if self.coverage.complete else [],
+            "never_entered": list(map(str, self.never_entered or ())),
             "coverage": None if self.unseen is None else self.unseen.to_json(),
             "vacuity": None if self.vacuity is None else self.vacuity.to_json(),
             "seconds": round(self.coverage.seconds, 3),

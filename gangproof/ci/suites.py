@@ -44,6 +44,7 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
 
     rest = replace(verdict, properties=())
     idle = [Place(a.at.file, a.at.line) for a in machine.actions if a.name in verdict.never_fired]
+    idle += [Place(at.file, at.line) for at in verdict.never_entered or ()]
     whole = Case(
         "state-space",
         "state-space",

@@ -72,7 +72,11 @@ def vacuity_text(vacuity: Vacuity) -> list[str]:
         rows = [(b.property, b.mutant) for b in vacuity.broken]
         parts += ["", table(["property", "violated by"], rows)]
     for title, names in (
-        ("No mutant violates", vacuity.unbroken),
+        ("No mutant violates", [name for name in vacuity.unbroken if name not in vacuity.accepted]),
+        (
+            "Built in or intended, and no mutant violates",
+            [name for name in vacuity.unbroken if name in vacuity.accepted],
+        ),
         (f"Undecided ({vacuity.budget})", vacuity.undecided),
         ("Skipped because they do not hold", vacuity.not_asked),
     ):

@@ -8,7 +8,7 @@ from gangproof.render.coverage import unseen_text, vacuity_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
-from model.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict, typed
+from model.verdict import AS_WRITTEN, CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict, typed
 from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
@@ -85,9 +85,12 @@ def reason_of(verdict: Verdict) -> str:
         reason = verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
     elif outcome is Outcome.VACUOUS:
         vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
-        unreached = [p.name for p in vacuous if p.kind == "sometimes"]
-        silent = [p.name for p in vacuous if p.kind != "sometimes"]
+        trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
+        unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
+        silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
         words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
+        words += [f"never entered: the when block at {at}" for at in verdict.never_entered or ()]
+        words += [CHECKS_NOTHING + ", ".join(trivial)] if trivial else []
         words += [f"never reached: {', '.join(unreached)}"] if unreached else []
         words += verdict.loose_ends
         words += [f"not exercised: {', '.join(silent)}"] if silent else []

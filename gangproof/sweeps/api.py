@@ -19,7 +19,7 @@ from model.language import Machine
 @with_checked_limits
 def sweep(
     spec: str | Callable[..., Machine],
-    grid: Mapping[str, object] | Sequence[str],
+    grid: Mapping[str, object] | Sequence[str] = (),
     /,
     *,
     backend: str = "loky",
@@ -33,15 +33,19 @@ def sweep(
     csv: StrPath | None = None,
     plot: StrPath | None = None,
     progress: Callable[[int, int], None] = lambda done, points: None,
+    **parameters: object,
 ) -> run.Sweep:
     """Check a spec with every combination of parameter values.
 
-    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. A spec that is
-    given as a function is checked in this process.
+    ``grid`` is like ``{"apps": range(1, 4), "quota": [2, 4]}`` or ``["apps=1..3", "quota=2,4"]``. Parameters can
+    also be keywords, as in ``sweep("gang", apps=[2, 3])``, unless an option has their name. A spec that is given as a
+    function is checked in this process.
     """
     if isinstance(spec, Machine):
         raise UsageError("a machine has no parameters to sweep; give the function that builds it")
     check_spec(spec)
+    if isinstance(grid, str) or not isinstance(grid, Mapping | Sequence):
+        raise UsageError(f'`grid` must be like {{"apps": [2, 3]}} or ["apps=2,3"], not {grid!r}')
     if not isinstance(spec, str) and (backend != "loky" or address is not None):
         raise UsageError("other machines cannot load a function; save the spec to a file, and give FILE.py:FUNCTION")
     check_choice("backend", backend, ("loky", "ray", "dask"))
@@ -55,7 +59,7 @@ def sweep(
         taken.append(file)
     found = run.sweep(
         spec,
-        assignments_of(grid) if isinstance(grid, Mapping) else grid,
+        [*(assignments_of(grid) if isinstance(grid, Mapping) else grid), *assignments_of(parameters)],
         backend=backend,
         workers=workers,
         address=address,

@@ -10,14 +10,17 @@ from typing import Final
 from gangproof.render.verdict import reason_of
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.source import Source
-from model.explore import explore
+from model.explore import Exploration, explore
+from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
 from model.language.digest import accepted_digests
+from model.lowering.trivial import is_audited
 from model.verdict import Outcome
 from specs._support.loading import SpecLoadError
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
+_SAMPLED_STATES: Final = 100_000
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,7 +59,22 @@ class Point:
 
 def digests_of(machine: Machine, options: Options) -> Iterator[str]:
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
-    return accepted_digests(machine, f"{version('gangproof')} {options.symmetry} ")
+    return accepted_digests(machine, f"{version('gangproof')} {options.symmetry} {_audited(machine)}")
+
+
+def _audited(machine: Machine) -> str:
+    """Return which parts must check something. The mark ``# intended`` changes this, but not the machine."""
+    flags = [*map(is_audited, machine.properties), *(b.is_audited for a in machine.actions for b in a.blocks)]
+    return f"{flags} " if any(flags) else ""
+
+
+def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
+    """Return the stored answer for ``machine``. One that predates the audit needs a short search to confirm it."""
+    if digest := next(filter(by_digest.__contains__, digests_of(machine, options)), None):
+        return by_digest[digest]
+    digests = accepted_digests(machine, f"{version('gangproof')} {options.symmetry} ")
+    point = next((by_digest[each] for each in digests if each in by_digest), None)
+    return point if point and passes_audit(Exploration(machine, max_states=_SAMPLED_STATES, threads=1).search) else None
 
 
 def check_point(source: Source, parameters: Mapping[str, str], options: Options) -> Point:
@@ -84,6 +102,6 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         covered.transitions,
         covered.depth,
         round(covered.seconds + covered.compile_seconds, 3),
-        covered.complete and "unknown" not in properties.values(),
+        covered.complete and "unknown" not in properties.values() and verdict.never_entered is not None,
         next(digests_of(machine, options)),
     )

@@ -17,7 +17,7 @@ from gangproof.sweeps.backends import workers_of
 from gangproof.sweeps.grid import Grid, assignments_of, read_grid
 from gangproof.sweeps.journal import open_journal
 from gangproof.sweeps.plot import plot
-from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, digests_of
+from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, stored_point
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
@@ -108,8 +108,8 @@ def _reusable(
     for parameters in wanted:
         if by_digest := known.get(_key(parameters)):
             try:
-                digests = digests_of(source.machine(assignments_of(parameters)), options)
+                stored = stored_point(source.machine(assignments_of(parameters)), options, by_digest)
             except SpecLoadError:
                 continue  # a worker will report it as invalid
-            if digest := next(filter(by_digest.__contains__, digests), None):
-                yield replace(by_digest[digest], parameters=parameters)
+            if stored is not None:
+                yield replace(stored, parameters=parameters)

@@ -69,10 +69,11 @@ def difference(
     )
     runs = _Runs({"old": before, "new": after}, observed, mapping is not None, check)
     generated = {each.name for each in old.properties if each.is_generated}
-    olds, news = ({each.name: each for each in side.verdict.properties} for side in (before, after))
+    old_verdict, new_verdict = before.audited, after.audited
+    olds, news = ({each.name: each for each in side.properties} for side in (old_verdict, new_verdict))
     own = {each.name for each in new.properties}
     restated = {name: news.pop(former(name)) for name in doubtful if former(name) in news.keys() - own}
-    verdict = replace(after.verdict, properties=tuple(news.values()))
+    verdict = replace(new_verdict, properties=tuple(news.values()))
     for name, each in restated.items():
         if news[name].outcome is not Outcome.VIOLATED and each.outcome is not Outcome.HOLDS:
             news[name] = replace(each, name=name, how=f"as the old spec states it: {each.how}")
@@ -86,7 +87,7 @@ def difference(
         )
         for name in olds | news
     )
-    warnings = [*dict.fromkeys((*before.verdict.warnings, *after.verdict.warnings)), *_other_parameters(old, new)]
+    warnings = [*dict.fromkeys((*old_verdict.warnings, *new_verdict.warnings)), *_other_parameters(old, new)]
     if after.verdict.coverage.complete:
         warnings += [
             f"{name} never fires in the new spec"
@@ -96,7 +97,7 @@ def difference(
     only_old = runs.inclusion("old", "new") if mapping is None else None
     only_new = runs.inclusion("new", "old")
     return Difference(
-        before.verdict,
+        old_verdict,
         verdict,
         properties,
         tuple(edits),

@@ -41,7 +41,9 @@ def with_old_statements(old: Machine, new: Machine, names: Collection[str]) -> M
     relinker = Relinker(new, variables, frozenset(each.name for each in old.actions))
     extended = copy.copy(new)
     try:
-        extended.properties = [*new.properties, *(replace(relinker.property(p), name=former(p.name)) for p in claims)]
+        # An old statement that checks nothing is no fault of the new spec.
+        restated = [replace(relinker.property(p), name=former(p.name), is_intended=True) for p in claims]
+        extended.properties = [*new.properties, *restated]
     except SpecError:  # it refers to an action whose parameters have changed
         return new
     return extended

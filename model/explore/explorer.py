@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 
 from model.coverage import Unseen
 from model.explore.codegen.native import Native
+from model.explore.coverage.audit import audited
 from model.explore.coverage.unseen import unseen
 from model.explore.liveness.liveness import Liveness
 from model.explore.packing import PackedProgram, pack
@@ -67,7 +68,7 @@ def explore(
         resume=resume,
         spill=spill,
     )
-    return exploration.with_coverage() if coverage else exploration.verdict
+    return exploration.with_coverage() if coverage else exploration.audited
 
 
 class Exploration:
@@ -169,10 +170,15 @@ class Exploration:
         """The coverage report: blocked actions, values never taken, and steps that change nothing."""
         return unseen(self.search, self._recovery, self._budget)
 
+    @functools.cached_property
+    def audited(self) -> Verdict:
+        """The verdict, in which a property or a ``when`` block that checks or does nothing is VACUOUS."""
+        return audited(self.search, self._budget, self.verdict)
+
     def with_coverage(self) -> Verdict:
         """The verdict with the coverage report. `deadlock_free` also counts the states that have only idle steps."""
         started = time.perf_counter()
-        found, verdict = self.unseen, self.verdict
+        verdict, found = self.audited, self.unseen
         seconds = verdict.coverage.seconds + time.perf_counter() - started
         properties = verdict.properties
         if found.stuck is not None:

@@ -22,7 +22,7 @@ from model.language import Const, Expr, Machine, Property, PropertyKind, Read, S
 from model.language.generic_mutants import GenericMutant, generic_mutants, paired_guards
 from model.language.walking import walk
 from model.vacuity import Broken, Vacuity
-from model.verdict import Outcome, Verdict
+from model.verdict import CHECKS_NOTHING, Outcome, Verdict
 
 _DEADLOCK = "deadlock_free"
 _TIMES, _MORE = 4, 50_000
@@ -61,10 +61,13 @@ class _Bounds:
 
 
 def with_vacuity(verdict: Verdict, found: Vacuity) -> Verdict:
-    """Add the vacuity report to ``verdict``. A property that no mutant violates becomes VACUOUS."""
+    """Add the vacuity report to ``verdict``. A declared property that no mutant violates becomes VACUOUS."""
     suffix = f"; none of {found.tried:,} mutants breaks it"
+    unbroken = set(found.unbroken) - set(found.accepted)
     properties = tuple(
-        replace(p, outcome=Outcome.VACUOUS, how=p.how + suffix) if p.name in found.unbroken else p
+        replace(p, outcome=Outcome.VACUOUS, how=p.how + suffix)
+        if p.name in unbroken and p.outcome is Outcome.HOLDS
+        else p
         for p in verdict.properties
     )
     return replace(verdict, properties=properties, vacuity=found)
@@ -139,16 +142,18 @@ def vacuity(
         # The overall limit may have cut the last mutants short.
         budget = bounds.over() or _cut_short(max(inconclusive[name] for name in undecided))
     names = [p.name for p in verdict.properties if p.name in variables]
+    trivial = [p.name for p in verdict.properties if p.how.startswith(CHECKS_NOTHING)]
     return Vacuity(
         mutants,
         tried,
         tuple(broken[name] for name in candidates if name in broken),
-        tuple(name for name in left if name not in undecided),
+        (*trivial, *(name for name in left if name not in undecided)),
         tuple(undecided),
-        tuple(name for name in names if name not in candidates),
+        tuple(name for name in names if name not in (*candidates, *trivial)),
         tuple(unchanged),
         budget,
         time.perf_counter() - started,
+        (_DEADLOCK, *(p.name for p in machine.properties if p.is_intended)),
     )
 
 

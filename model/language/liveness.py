@@ -11,6 +11,7 @@ from model.language import checks, partial
 from model.language.errors import SpecError, where
 from model.language.expressions import Quantified
 from model.language.fairness import check_fairness
+from model.language.marks import is_property_marked
 from model.language.properties import Property, PropertyKind
 from model.language.tracing import Kind, record
 
@@ -49,7 +50,10 @@ def declaration(machine: Machine, kind: PropertyKind, misplaced: object, fairnes
         expr = checks.claim(machine, name, result, bound, at)
         premises = () if trigger is None else (Quantified("any", parameters, trigger) if parameters else trigger,)
         doc = inspect.cleandoc(function.__doc__ or "")
-        machine.properties.append(Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed))
+        is_intended = is_property_marked(function.__code__, expr.at)
+        machine.properties.append(
+            Property(name, doc, kind, expr, premises, at, parameters, trigger, assumed, is_intended=is_intended)
+        )
         partial.check_property(machine, machine.properties[-1])
 
     return declare

@@ -17,11 +17,12 @@ from model.language.data.declarations import DataDeclarations
 from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Expr, Symbol
 from model.language.fairness import Fairness
+from model.language.marks import is_property_marked
 from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
 from model.language.slips import Audit
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import Guard, Kind, Recording, Update, closed, record
+from model.language.tracing import Block, Guard, Kind, Recording, Update, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
@@ -62,6 +63,7 @@ class Action:
     guards: tuple[Guard, ...]
     updates: tuple[Update, ...]
     at: Location
+    blocks: tuple[Block, ...] = ()
 
     @property
     def symbols(self) -> tuple[Symbol, ...]:
@@ -323,7 +325,8 @@ class Machine(DataDeclarations, Displayed):
         if not recorded.updates:
             raise SpecError(f"action {name} writes nothing", at)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
-        action = Action(name, doc, parameters, choices, tuple(recorded.guards), tuple(recorded.updates), at)
+        guards, updates = tuple(recorded.guards), tuple(recorded.updates)
+        action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks))
         self._put_action(action)
         body.__gangproof_action__ = action  # type: ignore[attr-defined]
         return action
@@ -348,7 +351,11 @@ class Machine(DataDeclarations, Displayed):
         _, result = record(name, reads_after, function, (), self)
         expr = checks.claim(self, name, result, frozenset(), at)
         doc = inspect.cleandoc(function.__doc__ or "")
-        into.append(Property(name, doc, kind, expr, premises(expr) if kind.is_universal else (), at))
+        assumed, is_intended = (
+            premises(expr) if kind.is_universal else (),
+            is_property_marked(function.__code__, expr.at),
+        )
+        into.append(Property(name, doc, kind, expr, assumed, at, is_intended=is_intended))
         partial.check_property(self, into[-1])
 
     def always(self, body: F) -> F:

@@ -108,7 +108,8 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
         if result is not None or not (more.guards or more.updates):
             raise SpecError(f"{body.__name__} must call require() or write a variable, and return nothing", at)
         guards, updates = (*old.guards, *more.guards), (*old.updates, *more.updates)
-        return replace(old, choices=(*old.choices, *more.choices), guards=guards, updates=updates)
+        choices, blocks = (*old.choices, *more.choices), (*old.blocks, *more.blocks)
+        return replace(old, choices=choices, guards=guards, updates=updates, blocks=blocks)
 
     return Edit(action, f"{action} extended by {body.__name__}", change)
 

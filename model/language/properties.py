@@ -64,6 +64,8 @@ class Property:
     """Whether the language added it, to check that an index is never none."""
     is_auxiliary: bool = False
     """Whether it is only a lemma for proofs; see `Machine.auxiliary`."""
+    is_intended: bool = False
+    """Whether its author accepts that it may check nothing; see `marks`."""
 
 
 class AllCases(Op):

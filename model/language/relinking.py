@@ -59,7 +59,13 @@ class Relinker:
                 )
                 for each in old.updates
             )
-            self._done[name] = _with(self._done[name], updates=_same(updates, old.updates))
+            blocks = tuple(
+                _with(each, conditions=_same(tuple(map(self._expr, each.conditions)), each.conditions))
+                for each in old.blocks
+            )
+            self._done[name] = _with(
+                self._done[name], updates=_same(updates, old.updates), blocks=_same(blocks, old.blocks)
+            )
         return self._done[name]
 
     def property(self, old: Property) -> Property:

@@ -5,18 +5,20 @@ from __future__ import annotations
 import enum
 import itertools
 import sys
-from types import TracebackType
+from types import CodeType, TracebackType
 from typing import Any, TypeVar, overload
 
 from model.language import bytecode
 from model.language.blocks import Names
 from model.language.errors import SpecError, line_of, user_frame, where
-from model.language.expressions import After, Expr, Operand, Symbol, boolean, lift
+from model.language.expressions import After, Const, Expr, Operand, Symbol, boolean, lift
 from model.language.leaving import skips_code, way_out_of_block
+from model.language.marks import is_bundled, is_header_marked
 from model.language.origins import current_site
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import OPEN, Guard, Kind, record, recording
+from model.language.tracing import OPEN, Block, Guard, Kind, record, recording
 from model.language.types import check_value_domain
+from model.language.walking import operands
 
 S = TypeVar("S", bound=Sort)
 
@@ -50,6 +52,18 @@ class when:
         if (way_out := way_out_of_block(frame)) is not None:
             raise self._left_early(f"'{way_out}'")
         self._names = Names(frame, record.__code__)
+        self._open_block(frame.f_code)
+
+    def _open_block(self, code: CodeType) -> None:
+        current = self._recording
+        outer = current.open_blocks[-1] if current.open_blocks else None
+        conditions = tuple(current.conditions)
+        # A literal False is a parameter that has switched the block off.
+        is_off = any(isinstance(each, Const) and not each.raw for c in conditions for each in operands(c, "&"))
+        is_audited = not (is_off or is_bundled(self._at) or is_header_marked(code, self._at.line))
+        block = Block(conditions, tuple(current.loops), self._at, outer.at if outer else None, is_audited)
+        current.blocks.append(block)
+        current.open_blocks.append(block)
 
     def _left_early(self, how: str) -> SpecError:
         return SpecError(
@@ -60,6 +74,7 @@ class when:
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> None:
         self._recording.conditions.pop()
+        self._recording.open_blocks.pop()
         if error is None and sys._getframe(1) is self._names.frame and skips_code(self._names.frame, self._entered):
             raise self._left_early("'return', 'break' or 'continue'")
         name = self._names.changed(new_ones=True) if error is None else None

@@ -67,6 +67,18 @@ class Update:
     origin: Site | None = field(default=None, repr=False, compare=False)
 
 
+@dataclass(frozen=True, slots=True)
+class Block:
+    """A ``when`` block. ``conditions`` include those of the block at ``outer``, and ``binders`` are the open loops."""
+
+    conditions: tuple[Expr, ...]
+    binders: tuple[Symbol, ...]
+    at: Location
+    outer: Location | None
+    is_audited: bool
+    """Whether the verdict is VACUOUS if no step enters it."""
+
+
 @dataclass(slots=True)
 class Quantifier:
     """A quantifier that is consuming its generator: the generator's frame, and the symbols of its open loops."""
@@ -102,6 +114,8 @@ class Recording:
     unwritten: dict[int, tuple[Expr, SpecError]] = field(default_factory=dict)
     """Results of ``+=`` that no write has consumed."""
     machine: Machine | None = None
+    blocks: list[Block] = field(default_factory=list)
+    open_blocks: list[Block] = field(default_factory=list)
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:
         """Remember a read of a variable that this body wrote before; ``+=`` takes its own read back."""

@@ -16,6 +16,7 @@ from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN
 from model.limits import LENGTH, MAX_K, SAMPLES
 from model.lowering.lower import Event, EventKind, Program, lower
+from model.lowering.trivial import unless_trivial
 from model.proof import Blocked, Claimed, Lemma, Method, Proof
 from model.prove.bounded import Search
 from model.prove.claims import Claim, claims, premises
@@ -159,10 +160,11 @@ class _Prover:
             self._why = str(out)
         for claim in list(self._open.values()):
             self._answers[claim.name] = self._unknown(claim)
+        answers = (self._limits.apply_limits(self._with_premises(self._answers[c.name])) for c in self._claims)
         return Proof(
             self._machine.name,
             dict(self._machine.parameters),
-            tuple(self._limits.apply_limits(self._with_premises(self._answers[c.name])) for c in self._claims),
+            tuple(map(self._unless_trivial, answers)),
             self._left_out,
             self._length,
             self._deadline.spent,
@@ -329,6 +331,11 @@ class _Prover:
                 how = f"{verdict.how}; premise not seen to be true in {self._looked}: {premise!r}"
                 return replace(claimed, verdict=replace(verdict, how=how))
         return claimed
+
+    def _unless_trivial(self, claimed: Claimed) -> Claimed:
+        trace = claimed.verdict.trace
+        at_start = trace is not None and not trace.steps
+        return replace(claimed, verdict=unless_trivial(self._machine, claimed.verdict, is_met_initially=at_start))
 
     def _named(self, step: BlockedStep) -> Blocked:
         return Blocked(step.k, step.state, self._semantics.call(self._semantics.instances[step.instance]))

@@ -32,9 +32,10 @@ from model.language.data.base import (
     write,
 )
 from model.language.errors import SpecError, where
-from model.language.expressions import Const, Expr, Symbol, compare
+from model.language.expressions import Const, Expr, Op, Symbol, compare
 from model.language.indexing import ComputedElement, Selection, element_of
 from model.language.sorts import Sort
+from model.language.types import BOOL
 from model.language.variables import Initial, OneOf, VariableBase
 from model.language.walking import conjunction
 
@@ -43,6 +44,12 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", bound=Sort)
 I = TypeVar("I")  # noqa: E741
+
+
+class AtMostOne(Op):
+    """The representation invariant of an element variable."""
+
+    __slots__ = ()
 
 
 class ElementValue(ComputedElement[S], ReadOnly):
@@ -62,7 +69,7 @@ class ElementValue(ComputedElement[S], ReadOnly):
     def consistent(self) -> Expr:
         """The invariant that it holds at most one element, for use in proofs."""
         (symbol,) = fresh((self._sort,))
-        return compare("<=", quantified("count", (symbol,), self._holds(symbol)), 1)
+        return AtMostOne("<=", BOOL, quantified("count", (symbol,), self._holds(symbol)), Const(1))
 
     def _holds(self, symbol: Symbol) -> Expr:
         return self._selection.read(before(self._variable, (*self._over, symbol)))

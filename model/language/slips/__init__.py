@@ -10,28 +10,21 @@ The comment ``# intended`` accepts a line. Certain mistakes are errors instead, 
 
 from __future__ import annotations
 
-import os
-import re
 from collections import ChainMap
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
-from pathlib import Path
 from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING
 
 from model.language.bytecode import line_at
-from model.language.errors import LANGUAGE, Location, SpecError
+from model.language.errors import Location, SpecError
+from model.language.marks import BUNDLED, HOW_TO_MARK, INTENDED
 from model.language.origins import Site
 from model.language.source import remember, source_of
 
 if TYPE_CHECKING:
     from model.language.machine import Machine
     from model.language.tracing import Recording
-
-BUNDLED = tuple(f"{Path(LANGUAGE).parents[1] / name}{os.sep}" for name in ("model", "specs"))
-"""The project's tests check the specs in these folders, which spares every run the time."""
-
-_INTENDED = re.compile(r"#\s*intended\b", re.IGNORECASE)
 
 
 @dataclass
@@ -107,9 +100,9 @@ class Audit:
         lines = {code.co_filename: remember(code) for code in codes}
         found: dict[Location, str] = {}
         for at, problem in self._findings(machine):
-            is_marked = _INTENDED.search("".join(lines.get(at.file, ())[at.line - 1 : at.line]))
+            is_marked = INTENDED.search("".join(lines.get(at.file, ())[at.line - 1 : at.line]))
             if not is_marked and not at.file.startswith(BUNDLED):
-                found.setdefault(at, f"{at}: {problem}. If this is deliberate, end the line with '# intended'.")
+                found.setdefault(at, f"{at}: {problem}. {HOW_TO_MARK}.")
         return tuple(found[at] for at in sorted(found, key=lambda at: (at.file, at.line)))
 
     def _findings(self, machine: Machine) -> Iterator[tuple[Location, str]]:

@@ -1,0 +1,117 @@
+"""Finds the parts of a spec that check or do nothing: trivial properties, and ``when`` blocks that no step enters.
+
+Their conditions are evaluated after the search. As events of the search, they would change its checkpoints.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+import numpy as np
+from numpy.typing import NDArray
+
+from model.explore.codegen.native import Predicates
+from model.explore.search.budget import Budget, OutOfTime
+from model.explore.search.search import Search
+from model.language import Action, Location, Property, PropertyKind
+from model.language.marks import HOW_TO_MARK
+from model.lowering.ground import Node
+from model.lowering.grounding import Grounder
+from model.lowering.trivial import is_audited, unless_trivial
+from model.semantics import Semantics
+from model.verdict import Outcome, PropertyVerdict, Verdict
+
+_WORD = 64
+
+
+def audited(search: Search, budget: Budget, verdict: Verdict) -> Verdict:
+    """Make the trivial properties of ``verdict`` VACUOUS, and add the blocks that are never entered."""
+    properties = tuple(_unless_trivial(search, each) for each in verdict.properties)
+    fired = [action for action, count in zip(search.program.machine.actions, search.fired, strict=True) if count]
+    try:
+        dead = _never_entered(search, budget, fired) if search.complete else ()
+    except OutOfTime as out:
+        warnings = (*verdict.warnings, f"{out} before a step was found for each when block")
+        return replace(verdict, properties=properties, warnings=warnings, never_entered=None)
+    found = (f"{at}: this when block is never entered, so its writes never happen. {HOW_TO_MARK}." for at in dead)
+    return replace(verdict, properties=properties, warnings=(*verdict.warnings, *found), never_entered=dead)
+
+
+def passes_audit(search: Search) -> bool:
+    """Return whether the states of an unfinished ``search`` already show that `audited` would find nothing."""
+    machine = search.program.machine
+    holding = (PropertyVerdict(each.name, each.kind.value, Outcome.HOLDS, "") for each in machine.properties)
+    return (
+        search.complete_depth >= 0
+        and all(_unless_trivial(search, each) is each for each in holding)
+        and not _never_entered(search, Budget(search), machine.actions)
+    )
+
+
+def _unless_trivial(search: Search, verdict: PropertyVerdict) -> PropertyVerdict:
+    machine = search.program.machine
+    goals = (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY)
+    goal = next((each for each in machine.properties if each.name == verdict.name and each.kind in goals), None)
+    is_met = goal and verdict.outcome is Outcome.HOLDS and is_audited(goal) and _is_met_initially(search, goal)
+    return unless_trivial(machine, verdict, is_met_initially=bool(is_met))
+
+
+def _is_met_initially(search: Search, goal: Property) -> bool:
+    """One initial state is enough for `sometimes`, while `eventually` needs all."""
+    grounder = Grounder(search.program.machine, search.program.graph)
+    cases = [grounder.ground(goal.condition, env) for env in grounder.bindings(goal.parameters, {})]
+    evaluate = search.native.predicates_of([grounder.graph.both(cases)])
+    initial = (shard.states[:end] for shard, end in zip(search.shards, search.level_end(0), strict=True))
+    met = np.concatenate([_words(evaluate, states) for states in initial])
+    return bool(met.any() if goal.kind is PropertyKind.SOMETIMES else met.all())
+
+
+def _words(evaluate: Predicates, states: NDArray[np.uint64]) -> NDArray[np.uint64]:
+    words = np.zeros(len(states), np.uint64)
+    if len(states):
+        evaluate(states.ctypes.data, len(states), words.ctypes.data)
+    return words
+
+
+def _never_entered(search: Search, budget: Budget, actions: Sequence[Action]) -> tuple[Location, ...]:
+    """Return the lines of the outermost such blocks in ``actions``. Raises OutOfTime.
+
+    A line that several actions or loop passes share counts as entered if any of them enters it.
+    """
+    blocks = [block for action in actions for block in action.blocks if block.is_audited]
+    if not blocks:
+        return ()
+    conditions = list(_conditions(search, {each.at for each in blocks}).items())
+    groups = (dict(conditions[first : first + _WORD]) for first in range(0, len(conditions), _WORD))
+    dead = {at for group in groups for at in _never_true(search, group, budget)}
+    return tuple(dict.fromkeys(each.at for each in blocks if each.at in dead and each.outer not in dead))
+
+
+def _conditions(search: Search, lines: set[Location]) -> dict[Location, Node]:
+    """Return for each line the condition under which some step enters it."""
+    program, graph = search.program, search.program.graph
+    grounder, instances = Grounder(program.machine, graph), Semantics(program.machine).instances
+    cases: dict[Location, list[Node]] = {at: [] for at in lines}
+    for lowered in program.instances:
+        instance = instances[lowered.number]
+        for block in instance.action.blocks:
+            if block.at in lines:
+                entered = [
+                    graph.both([grounder.ground(each, env) for each in block.conditions])
+                    for env in grounder.bindings(block.binders, instance.environment())
+                ]
+                cases[block.at].append(graph.both([*lowered.conjuncts, graph.either(entered)]))
+    return {at: graph.either(each) for at, each in cases.items()}
+
+
+def _never_true(search: Search, conditions: dict[Location, Node], budget: Budget) -> Iterator[Location]:
+    evaluate, missing = search.native.predicates_of(list(conditions.values())), (1 << len(conditions)) - 1
+    for shard in range(len(search.shards)):
+        for first, states in search.parts(shard):
+            if first:  # a small search is always decided
+                budget.check_time()
+            missing &= ~int(np.bitwise_or.reduce(_words(evaluate, states)))
+            if not missing:
+                return
+    yield from (at for bit, at in enumerate(conditions) if missing >> bit & 1)

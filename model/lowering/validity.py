@@ -1,0 +1,99 @@
+"""Decides whether a ground condition is true for all values of the cells, reachable or not.
+
+Random values refute most conditions at once, so z3 is loaded only for the others.
+"""
+
+from __future__ import annotations
+
+import functools
+import operator
+from collections.abc import Callable, Mapping
+from typing import Any, Final
+
+import numpy as np
+
+from model.lowering.ground import Node, parts
+
+_SAMPLES: Final = 256
+_WORK: Final = 20_000_000  # in z3's resource units, which do not depend on the clock
+
+_SHARED: Final[Mapping[str, Callable[..., Any]]] = {
+    "+": operator.add,
+    "-": operator.sub,
+    "*": operator.mul,
+    "==": operator.eq,
+    "same": operator.eq,
+    "<": operator.lt,
+    "%": operator.mod,
+}
+
+
+def is_valid(condition: Node) -> bool | None:
+    """Return whether ``condition`` is true for all values before and after a step, or None if z3 gives up."""
+    if condition.op == "const":
+        return bool(condition.value)
+    nodes = parts([condition])
+    return _holds_in_samples(nodes) and _is_proved(nodes)
+
+
+def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping[str, Callable[..., Any]]) -> Any:
+    """Return the value of the last of ``nodes``, in which operands come first."""
+    values: dict[int, Any] = {}
+    for node in nodes:
+        operands = [values[each.number] for each in node.args] + [node.value] * (node.op in ("//", "%"))
+        values[node.number] = (_SHARED.get(node.op) or operators[node.op])(*operands) if node.args else leaf(node)
+    return values[nodes[-1].number]
+
+
+def _holds_in_samples(nodes: list[Node]) -> bool:
+    random = np.random.default_rng(0)
+    # Each sample leans towards the low or the high ends, because sums of uniform values stay near their mean.
+    lean = np.linspace(-1, 1, _SAMPLES)
+
+    def leaf(node: Node) -> Any:
+        values = random.integers(node.low, node.high, _SAMPLES, endpoint=True)
+        values = np.where(random.random(_SAMPLES) < abs(lean), np.where(lean < 0, node.low, node.high), values)
+        return values != 0 if node.boolean else values
+
+    operators: dict[str, Callable[..., Any]] = {
+        "//": operator.floordiv,
+        "min": np.minimum,
+        "max": np.maximum,
+        "int": lambda x: x.astype(np.int64),
+        "and": lambda *x: functools.reduce(operator.and_, x),
+        "or": lambda *x: functools.reduce(operator.or_, x),
+        "not": np.logical_not,
+        "ite": np.where,
+    }
+    return bool(_evaluate(nodes, leaf, operators).all())
+
+
+def _is_proved(nodes: list[Node]) -> bool | None:
+    import z3
+
+    context = z3.Context()
+    solver = z3.Solver(ctx=context)
+    solver.set("rlimit", _WORK, "ctrl_c", False)
+
+    def leaf(node: Node) -> Any:
+        if node.op == "const":
+            return z3.BoolVal(bool(node.value), context) if node.boolean else z3.IntVal(node.value, context)
+        if node.boolean:
+            return z3.Bool(repr(node), context)
+        unknown = z3.Int(repr(node), context)
+        solver.add(node.low <= unknown, unknown <= node.high)
+        return unknown
+
+    operators: dict[str, Callable[..., Any]] = {
+        "//": operator.truediv,  # z3 rounds down if the divisor is positive
+        "min": lambda a, b: z3.If(a <= b, a, b),
+        "max": lambda a, b: z3.If(a >= b, a, b),
+        "int": lambda x: z3.If(x, 1, 0),
+        "and": z3.And,
+        "or": z3.Or,
+        "not": z3.Not,
+        "ite": z3.If,
+    }
+    solver.add(z3.Not(_evaluate(nodes, leaf, operators)))
+    answer = solver.check()
+    return None if answer == z3.unknown else bool(answer == z3.unsat)
