@@ -9,7 +9,7 @@ from gangproof.render.verdict import also_violated, instance_text, properties_te
 from model.language import Machine, PropertyKind
 from model.proof import Claimed, Proof, assumptions
 from model.trace import in_steps
-from model.verdict import Outcome, typed
+from model.verdict import CHECKS_NOTHING, Outcome, typed
 
 _MAX_LEMMAS = 20
 _MAX_CELLS = 30
@@ -52,8 +52,11 @@ def _headline(proof: Proof) -> str:
             assert first.trace is not None
             what = f"{first.name}, shortest trace {in_steps(len(first.trace))}"
         case Outcome.VACUOUS:
-            vacuous = [c.verdict.name for c in proof.claimed if c.verdict.outcome is Outcome.VACUOUS]
-            what = f"nothing is violated, but the premise of {', '.join(vacuous)} is never true"
+            trivial = [p.name for p in proof.properties if p.how.startswith(CHECKS_NOTHING)]
+            vacuous = [p.name for p in proof.properties if p.outcome is Outcome.VACUOUS and p.name not in trivial]
+            reasons = [f"the premise of {', '.join(vacuous)} is never true"] if vacuous else []
+            reasons += [f"{name} checks nothing" for name in trivial]
+            what = f"nothing is violated, but {', and '.join(reasons)}"
         case _:
             holding += sum(c.verdict.outcome is Outcome.VACUOUS for c in proof.claimed)
             what = f"{len(proof.claimed) - holding} of {len(proof.claimed)} properties could not be proved"

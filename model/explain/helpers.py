@@ -7,9 +7,10 @@ import enum
 import itertools
 from collections.abc import Iterator, Mapping
 
-from model.explain.wording import ATOM, Wording
-from model.language import Const, Expr, Machine, Op, Symbol, Table, VariableBase
+from model.explain.wording import ATOM, COMPARISON, Wording
+from model.language import Const, Expr, Lookup, Machine, Op, Symbol, Table, VariableBase
 from model.language.data.base import Derived
+from model.language.data.mappings import MappingTable
 from model.language.enabling import Enabled
 from model.language.origins import Call, Site
 from model.language.source import source_of
@@ -68,7 +69,10 @@ class HelperWording(Wording):
             return construct_text(node, expr.origin), ATOM if isinstance(
                 node, ast.Call | ast.Subscript | ast.Attribute
             ) else 0
-        match expr:  # what a parameter has switched off leaves a neutral operand
+        match expr:
+            case Op(op="==", args=(Lookup(table=MappingTable(name=name), indices=(source, target)), Const(raw=1))):
+                return f"{name}[{self.text(source, env)}] == {self.text(target, env)}", COMPARISON
+            # What a parameter has switched off leaves a neutral operand.
             case Op(op=op, args=(left, Const(raw=raw))) if _NEUTRAL.get(op) == raw:
                 return self._text(left, env)
             case Op(op=op, args=(Const(raw=raw), right)) if _NEUTRAL.get(op) == raw and op != "-":

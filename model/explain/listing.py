@@ -15,6 +15,7 @@ from model.explain.helpers import HelperWording, construct_text, source_node
 from model.explain.wording import Wording
 from model.language import Action, Const, Expr, Location, Machine, Op, Property, Symbol, Update, VariableBase
 from model.language.data.base import View
+from model.language.data.mappings import MappingTable
 from model.language.origins import Site
 from model.language.types import describe_domain
 from model.language.walking import conjunction, free_symbols
@@ -103,10 +104,13 @@ def declarations(machine: Machine) -> Iterator[Part]:
                 "enum", domain.__name__, f"enum {domain.__name__} = {{{', '.join(each.name for each in domain)}}}"
             )
     for table in machine.tables:
-        values = ", ".join(str(value) for _, value in sorted(table.values.items()))
-        yield Part("constant", table.name, f"constant {_indexed(table.name, table.sorts)} = {values}")
+        sorts, values = table.sorts, [str(value) for _, value in sorted(table.values.items())]
+        if isinstance(table, MappingTable):
+            names = machine.sorts[sorts[1]].names
+            sorts, values = sorts[:1], [names[target] for (_, target), is_it in sorted(table.values.items()) if is_it]
+        yield Part("constant", table.name, f"constant {_indexed(table.name, sorts)} = {', '.join(values)}")
     views = {id(view.variables[0]): view for view in machine.views if len(view.variables) == 1}
-    for variable in machine.variables:
+    for variable in (each for each in machine.variables if not each.is_generated):
         yield Part("variable", variable.name, _variable(machine, variable, views.get(id(variable))), at=variable.at)
 
 
@@ -115,6 +119,8 @@ def _variable(machine: Machine, variable: VariableBase, view: View | None) -> st
     sorts, domain, initial = variable.sorts, describe_domain(variable.domain), _initial(machine, variable)
     if view is not None and view.is_element and initial == "false":
         sorts, domain, initial = sorts[:-1], f"{sorts[-1].__name__} or none", "none"
+    elif view is not None and view.is_queue:
+        sorts, domain, initial = sorts[:-2], f"queue of {sorts[-1].__name__}", "[]"
     elif view is not None and view.holder is not None and initial in ("true", "false"):
         sorts, members = sorts[: len(view.holder.over)], sorts[len(view.holder.over) :]
         domain, initial = (
@@ -176,10 +182,19 @@ def _body(action: Action, wording: Wording) -> Iterator[str]:
             continue
         if not (as_source and _statement(guard.origin) and any(each.origin is guard.origin for each in action.updates)):
             yield f"require {f'{guard.name}: ' if guard.name and as_source else ''}{wording.text(guard.condition, {})}"
+    for stage, updates in action.stages:
+        lines = _writes([each for each in updates if not each.variable.is_generated], wording)
+        if stage is not None:
+            yield f"for {_typed(stage.symbols)}, in order:" if stage.symbols else "then:"
+        yield from (_INDENT * (stage is not None) + line for line in lines)
+
+
+def _writes(updates: list[Update], wording: Wording) -> Iterator[str]:
+    as_source = isinstance(wording, HelperWording)
     shown: set[Site] = set()
     opened: list[str] = []
     # A channel records its writes at the end of the body.
-    for update in sorted(action.updates, key=lambda each: each.origin.number if each.origin else 0):
+    for update in sorted(updates, key=lambda each: each.origin.number if each.origin else 0):
         site, loops, condition = update.origin, update.binders, update.condition
         text = _statement(site) if as_source else None
         if text is not None and site is not None:

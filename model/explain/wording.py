@@ -21,7 +21,7 @@ _STRENGTH = {
     **dict.fromkeys(("*", "//", "%"), 6),
 }
 _WORDS = {"|": "or", "&": "and"}
-_COMPARISON = 4
+COMPARISON = 4
 ATOM = 8
 
 
@@ -62,11 +62,11 @@ class Wording:
             case Op(op="=>", args=args):
                 return f"implies({', '.join(self.text(x, env) for x in args)})", ATOM
             case Op(op="~", args=(arg,)):
-                return f"not {self._within(arg, env, _COMPARISON)}", _STRENGTH["~"]
+                return f"not {self._within(arg, env, COMPARISON)}", _STRENGTH["~"]
             case Op(op=op, args=(left, right)):
                 strength = _STRENGTH[op]
                 # A comparison of a comparison would read as a chain.
-                first = self._within(left, env, strength + (strength == _COMPARISON))
+                first = self._within(left, env, strength + (strength == COMPARISON))
                 return f"{first} {_WORDS.get(op, op)} {self._within(right, env, strength + 1)}", strength
             case Quantified(kind=kind, symbols=symbols, body=body):
                 outer, self._bound = self._bound, dict(self._bound)

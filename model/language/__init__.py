@@ -32,7 +32,10 @@ from model.language.machine import Action, Cell, Machine, SortDeclaration, descr
 from model.language.order import predecessor, successor
 from model.language.properties import Property, PropertyKind
 from model.language.quantifiers import all_, any_, count_, first, max_, min_, sum_
+from model.language.ranking import argmax, argmin, is_argmax, is_argmin
+from model.language.shares import Share, dominant, share
 from model.language.sorts import Sort
+from model.language.stages import in_order
 from model.language.statements import after, choose, require, when
 from model.language.tracing import Guard, Update
 from model.language.variables import Scalar, Table, Variable, VariableBase, one_of
@@ -62,6 +65,7 @@ __all__ = [
     "Record",
     "RecordType",
     "Scalar",
+    "Share",
     "Sort",
     "SortDeclaration",
     "SpecError",
@@ -75,13 +79,19 @@ __all__ = [
     "all_",
     "among",
     "any_",
+    "argmax",
+    "argmin",
     "choose",
     "choose_subset",
     "count_",
     "describe_domain",
+    "dominant",
     "each",
     "first",
     "implies",
+    "in_order",
+    "is_argmax",
+    "is_argmin",
     "ite",
     "max_",
     "min_",
@@ -89,6 +99,7 @@ __all__ = [
     "predecessor",
     "record",
     "require",
+    "share",
     "strong",
     "successor",
     "sum_",

@@ -123,7 +123,7 @@ def check_action(machine: Machine, action: Action) -> None:
             _check_sort(machine, action.name, symbol, update.at)
         if not machine._owns(update.variable):
             raise SpecError(f"{action.name}: {update.variable.name} belongs to another machine", update.at)
-        inside = bound | {s.uid for s in update.binders}
+        inside = bound | {s.uid for s in (*update.binders, *(update.stage.symbols if update.stage else ()))}
         for expr in (update.value, update.condition, *update.indices):
             check_expression(machine, action.name, expr, inside, update.at)
     _check_conflicts(machine, action)
@@ -142,8 +142,10 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
                 update.at,
             )
     for first, second in itertools.combinations(plain, 2):
-        same = first.variable is second.variable and all(
-            x is y for x, y in zip(first.indices, second.indices, strict=True)
+        same = (
+            first.variable is second.variable
+            and first.stage is second.stage
+            and all(x is y for x, y in zip(first.indices, second.indices, strict=True))
         )
         if same and not (first.adds and second.adds):
             raise SpecError(

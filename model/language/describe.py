@@ -23,6 +23,9 @@ Names = dict[int, str]
 """The Python names in scope: of symbols by uid, and of hoisted reads by ``id``."""
 
 _INDENT = "    "
+# Digests hash this text, so words that later releases added must not change it for a spec that does not use them.
+_LATER_WORDS = ("Share", "argmax", "argmin", "dominant", "in_order", "is_argmax", "is_argmin", "share")
+_WORDS = tuple(each for each in language.__all__ if each not in _LATER_WORDS)
 
 
 def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
@@ -38,7 +41,8 @@ def describe_expression(machine: Machine, expr: Expr) -> str:
 class _Writer:
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
         self.machine, self.docs = machine, docs
-        taken = {*language.__all__, "Enum", "Machine", "m", *keyword.kwlist}
+        self.words = _WORDS + ("in_order",) * any(each.is_staged for each in machine.actions)
+        taken = {*self.words, "Enum", "Machine", "m", *keyword.kwlist}
         taken |= {a.name for a in machine.actions} | {p.name for p in self._properties()}
         taken |= {s.name for e in self._expressions() for s in _symbols(e)}
         taken |= {s.name for a in machine.actions for s in a.symbols}
@@ -73,7 +77,7 @@ class _Writer:
     def module(self) -> Iterator[str]:
         machine = self.machine
         body = [line for part in (self.declarations(), self.steps(), self.claims()) for line in part]
-        used = [n for n in language.__all__ if any(f"{n}(" in line for line in body)]
+        used = [n for n in self.words if any(f"{n}(" in line for line in body)]
         used += ["Expr"] if self._properties() else []
         used += [n for n in ("Machine", "Sort") if n not in used]
         if self._enums():
@@ -148,7 +152,19 @@ class _Writer:
             yield f"{names[choice.uid]} = choose({self.domain(choice.domain)}, {choice.name!r})"
         if action.guards:
             yield f"require({', '.join(self.bare(g.condition, names) for g in action.guards)})"
-        yield from self.updates(list(action.updates), _early(action.updates), 0, names)
+        follows_loop = False
+        for stage, updates in action.stages:
+            inner, symbols = dict(names), stage.symbols if stage else ()
+            for symbol in symbols:
+                inner[symbol.uid] = self._bind(symbol, inner)
+            if symbols:
+                targets, domains = (inner[s.uid] for s in symbols), (self.domain(s.domain) for s in symbols)
+                yield f"for {', '.join(targets)} in in_order({', '.join(domains)}):"
+            elif stage is not None and not follows_loop:  # the loop before it has no writes
+                yield from ("for _ in in_order(range(1)):", f"{_INDENT}pass")
+            follows_loop = bool(symbols)
+            lines = self.updates(list(updates), _early(updates), 0, inner)
+            yield from (_INDENT * bool(symbols) + line for line in lines)
 
     def _variables(self) -> set[str]:
         return {v.name for v in self.machine.variables} | set(self.handles.values())
@@ -220,7 +236,7 @@ class _Writer:
     # ---- expressions
 
     def _bind(self, symbol: Symbol, names: Names) -> str:
-        others = {*names.values(), *self._variables(), *language.__all__}
+        others = {*names.values(), *self._variables(), *self.words}
         return _fresh(symbol.name, others)
 
     def bare(self, expr: Expr, names: Names) -> str:

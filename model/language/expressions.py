@@ -75,16 +75,16 @@ class Expr(NoPythonValue):
         return arithmetic("-", 0, self)
 
     def __lt__(self, other: Operand) -> Expr:
-        return compare("<", self, other)
+        return NotImplemented if _is_share(other) else compare("<", self, other)
 
     def __le__(self, other: Operand) -> Expr:
-        return compare("<=", self, other)
+        return NotImplemented if _is_share(other) else compare("<=", self, other)
 
     def __gt__(self, other: Operand) -> Expr:
-        return compare(">", self, other)
+        return NotImplemented if _is_share(other) else compare(">", self, other)
 
     def __ge__(self, other: Operand) -> Expr:
-        return compare(">=", self, other)
+        return NotImplemented if _is_share(other) else compare(">=", self, other)
 
     def __eq__(self, other: object) -> Expr:  # type: ignore[override]
         if isinstance(other, NoPythonValue) and other._compares_with_symbols:
@@ -110,6 +110,10 @@ class Expr(NoPythonValue):
 
     def __invert__(self) -> Expr:
         return logic("~", self)
+
+
+def _is_share(value: object) -> bool:
+    return isinstance(value, NoPythonValue) and value._compares_with_integers
 
 
 class Const(Expr):

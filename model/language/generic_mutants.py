@@ -92,13 +92,14 @@ def _of(action: Action) -> Iterator[GenericMutant]:
     for place, part in _conjuncts_of(action):
         what = f"{action.name} without the guard {in_text(part)} ({part.at})"
         yield GenericMutant(Edit(action.name, what, _without_conjuncts(frozenset((place,)))), Fault.GUARD, writes)
-    for number, update in enumerate(action.updates):
+    updates = [(number, each) for number, each in enumerate(action.updates) if not each.variable.is_generated]
+    for number, update in updates:
         what = f"{action.name} does not write {update.variable.name} ({update.at})"
         yield GenericMutant(
             Edit(action.name, what, _without_update(number)), Fault.UPDATE, frozenset({update.variable.name})
         )
     yield GenericMutant(disabled(action.name), Fault.NEVER, writes)
-    for number, update in enumerate(action.updates):
+    for number, update in updates:
         touched = frozenset({update.variable.name})
         if not isinstance(update.condition, Const):
             what = f"{action.name} writes {update.variable.name} regardless of its when block ({update.at})"

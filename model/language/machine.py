@@ -22,7 +22,7 @@ from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
 from model.language.slips import Audit
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import Block, Guard, Kind, Recording, Update, closed, record
+from model.language.tracing import Block, Guard, Kind, Recording, Stage, Update, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
@@ -74,6 +74,16 @@ class Action:
     def guard(self) -> Expr:
         """All conjuncts together."""
         return conjunction(tuple(g.condition for g in self.guards))
+
+    @property
+    def stages(self) -> list[tuple[Stage | None, tuple[Update, ...]]]:
+        """The writes in the order in which they take effect. Without ``in_order``, they are one group."""
+        return [(stage, tuple(group)) for stage, group in itertools.groupby(self.updates, lambda each: each.stage)]
+
+    @property
+    def is_staged(self) -> bool:
+        """Whether it has an ``in_order`` loop."""
+        return any(each.stage is not None for each in self.updates)
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -325,7 +335,7 @@ class Machine(DataDeclarations, Displayed):
         if not recorded.updates:
             raise SpecError(f"action {name} writes nothing", at)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
-        guards, updates = tuple(recorded.guards), tuple(recorded.updates)
+        guards, updates = tuple(recorded.guards), partial.with_checks(self, name, recorded.updates)
         action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks))
         self._put_action(action)
         body.__gangproof_action__ = action  # type: ignore[attr-defined]

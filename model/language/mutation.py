@@ -20,11 +20,12 @@ from types import FunctionType
 from typing import TYPE_CHECKING
 
 from model.language.errors import SpecError, definition, where
-from model.language.expressions import Const, Expr, Operand, boolean, lift
+from model.language.expressions import Const, Expr, Operand, Read, boolean, lift
 from model.language.guards import split_at
 from model.language.per_element import ActionState
 from model.language.tracing import Guard, Kind, Recording, Update, record
 from model.language.types import domain_type
+from model.language.walking import walk
 
 if TYPE_CHECKING:
     from model.language.machine import Action, Machine
@@ -107,11 +108,25 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
         python_state.check()
         if result is not None or not (more.guards or more.updates):
             raise SpecError(f"{body.__name__} must call require() or write a variable, and return nothing", at)
-        guards, updates = (*old.guards, *more.guards), (*old.updates, *more.updates)
+        guards, updates = (*old.guards, *more.guards), _merged(old, more.updates)
         choices, blocks = (*old.choices, *more.choices), (*old.blocks, *more.blocks)
         return replace(old, choices=choices, guards=guards, updates=updates, blocks=blocks)
 
     return Edit(action, f"{action} extended by {body.__name__}", change)
+
+
+def _merged(old: Action, more: list[Update]) -> tuple[Update, ...]:
+    """Add writes that read the state before the step. They must not change what an ``in_order`` loop does."""
+    staged = [each for each in old.updates if each.stage is not None]
+    parts = (part for each in staged for expr in (each.condition, each.value) for part in walk(expr))
+    used = {each.variable.name for each in (*staged, *parts) if isinstance(each, Update | Read)}
+    for each in more:
+        if each.stage is not None or each.variable.name in used:
+            raise SpecError(
+                f"an extension cannot add an in_order loop, or write a variable that one uses; declare {old.name} anew",
+                each.at,
+            )
+    return (*old.updates[: len(old.updates) - len(staged)], *more, *staged)
 
 
 def _condition(action: Action, function: Callable[..., Operand], machine: Machine | None, **more: Expr) -> Guard:

@@ -5,6 +5,7 @@ The checks for slips use this to find expressions that are lost, and listings us
 
 from __future__ import annotations
 
+import contextlib
 import itertools
 import os
 import sys
@@ -19,7 +20,8 @@ from model.language.source import remember
 if TYPE_CHECKING:
     from model.language.expressions import Expr, Symbol
 
-_CONSTRUCTS = tuple(LANGUAGE + name for name in (f"data{os.sep}", "indexing.py", "order.py"))
+_CONSTRUCTS = tuple(LANGUAGE + name for name in (f"data{os.sep}", "indexing.py", "order.py", "ranking.py", "shares.py"))
+_INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
 _numbers = itertools.count()
 
 
@@ -95,7 +97,7 @@ class Origins:
         """Return the running site, or None if the language itself declares the body."""
         entry = sys._getframe(1)
         frame = entry.f_back
-        while frame is not None and frame is not self._top and frame.f_code.co_filename.startswith(LANGUAGE):
+        while frame is not None and frame is not self._top and frame.f_code.co_filename.startswith(_INSIDE):
             entry, frame = frame, frame.f_back
         if frame is None or frame is self._top:
             return None

@@ -8,16 +8,20 @@ from __future__ import annotations
 
 import itertools
 import operator
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from model.language.errors import Location, SpecError, standing_at
-from model.language.expressions import After, Expr, Ite, Op, Quantified, Symbol
+from model.language.expressions import After, Const, Expr, Ite, Op, Quantified, Read, Symbol
 from model.language.properties import Property, PropertyKind
+from model.language.tracing import Update
 from model.language.walking import children, conjunction
 
 if TYPE_CHECKING:
     from model.language.machine import Action, Machine
+    from model.language.variables import VariableBase
+
+_FLAG = "_used_none"
 
 
 class Partial(Ite):
@@ -26,13 +30,38 @@ class Partial(Ite):
     __slots__ = ()
 
 
+def with_checks(machine: Machine, name: str, updates: Sequence[Update]) -> tuple[Update, ...]:
+    """Add a write to each stage that may be undefined. It sets a flag, because no property sees the stage's state."""
+    found: list[Update] = []
+    for stage, group in itertools.groupby(updates, lambda each: each.stage):
+        own = list(group)
+        found += own
+        if stage is not None:
+            with standing_at(stage.at):
+                if (defined := _are_defined(own)) is not None:
+                    flag = _flag(machine, name) or machine.scalar(f"{name}{_FLAG}", bool, False)
+                    flag.is_generated = True
+                    found.append(Update(flag, (), False, Const(True), (), ~defined, stage.at, stage=stage))
+    return tuple(found)
+
+
+def _flag(machine: Machine, action: str) -> VariableBase | None:
+    return next((each for each in machine.variables if each.is_generated and each.name == action + _FLAG), None)
+
+
+def _are_defined(updates: Iterable[Update]) -> Expr | None:
+    of = _Definedness().of
+    return _all(*(_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in updates))
+
+
 def check_action(machine: Machine, action: Action) -> None:
     """Add the property that the guard is defined, and that the writes are wherever they happen."""
     of = _Definedness().of
     with standing_at(action.at):
-        writes = [_for_all(u.binders, _all(of(u.condition), _if(u.condition, of(u.value)))) for u in action.updates]
-        guard = action.guard
-        defined = _for_all(action.symbols, _all(of(guard), _if(guard, _all(*writes))))
+        guard, writes = action.guard, _are_defined(each for each in action.updates if each.stage is None)
+        defined = _for_all(action.symbols, _all(of(guard), _if(guard, writes)))
+        if (flag := _flag(machine, action.name)) is not None:
+            defined = _all(defined, ~Read(flag, ()))
     _declare(machine, action.name, PropertyKind.ALWAYS, defined, action.at)
 
 

@@ -58,12 +58,13 @@ def _of_one_generator(quantifier: F) -> F:
     return checked  # type: ignore[return-value]
 
 
-def _close(kind: str, generator: object, check: Callable[[object, str], Expr]) -> Expr:
+def cases_of(word: str, generator: object) -> list[tuple[tuple[Symbol, ...], object]]:
+    """Return the values of a generator or a list, each with the symbols that it ranges over."""
     at = where()
     if isinstance(generator, list | tuple):
         generator = (each for each in generator)
     if not isinstance(generator, GeneratorType) or generator.gi_frame is None:
-        raise SpecError(f"{kind}_ takes one generator over sorts, as in {kind}_(x[a] for a in App)", at)
+        raise SpecError(f"{word} takes one generator over sorts, as in {word}(x[a] for a in App)", at)
     quantifier = Quantifier(generator.gi_frame)
     OPEN.quantifiers.append(quantifier)
     try:
@@ -72,11 +73,16 @@ def _close(kind: str, generator: object, check: Callable[[object, str], Expr]) -
     finally:
         del OPEN.quantifiers[-1:]
     if len(bodies) > MAX_CASES:
-        raise SpecError(f"{kind}_ ranges over more than {MAX_CASES:,} Python values", at)
+        raise SpecError(f"{word} ranges over more than {MAX_CASES:,} Python values", at)
+    if not bodies and quantifier.has_sort:  # most likely a Python filter that was meant for each element
+        raise SpecError(f"{word}: this generator over a sort gives 0 values; filter with implies() or ite()", at)
+    return bodies
+
+
+def _close(kind: str, generator: object, check: Callable[[object, str], Expr]) -> Expr:
+    at, bodies = where(), cases_of(f"{kind}_", generator)
     cases = tuple(_case(kind, symbols, check(body, f"{kind}_")) for symbols, body in bodies)
     if not cases:
-        if quantifier.has_sort:  # most likely a Python filter that was meant for each element
-            raise SpecError(f"{kind}_: this generator over a sort gives 0 values; filter with implies() or ite()", at)
         if kind not in _OF_NOTHING:
             raise SpecError(f"{kind}_ needs at least one value, but the generator is empty", at)
         return Const(_OF_NOTHING[kind])

@@ -41,6 +41,8 @@ class NoPythonValue:
 
     _compares_with_symbols = False
     """Whether ``a == self`` is left to this object's own ``==``."""
+    _compares_with_integers = False
+    """The same for ``<``, ``<=``, ``>`` and ``>=``."""
 
     def __bool__(self) -> bool:
         name = _compared_by(user_frame(sys._getframe(1)))
@@ -64,7 +66,8 @@ class NoPythonValue:
     if not TYPE_CHECKING:
 
         def _no_operator(self, *_: object) -> NoReturn:
-            raise SpecError("integers have + - * and, by a positive constant, // and %; booleans have & | ~", where())
+            operators = "integers have + - * and, by a positive constant, // and %; booleans have & | ~"
+            raise SpecError(f"{operators}; for a ratio, use share(a, b)", where())
 
         __truediv__ = __rtruediv__ = __rfloordiv__ = __rmod__ = __pow__ = __rpow__ = _no_operator
         __xor__ = __rxor__ = __lshift__ = __rshift__ = __divmod__ = __abs__ = __pos__ = _no_operator

@@ -61,7 +61,9 @@ class when:
         # A literal False is a parameter that has switched the block off.
         is_off = any(isinstance(each, Const) and not each.raw for c in conditions for each in operands(c, "&"))
         is_audited = not (is_off or is_bundled(self._at) or is_header_marked(code, self._at.line))
-        block = Block(conditions, tuple(current.loops), self._at, outer.at if outer else None, is_audited)
+        block = Block(
+            conditions, tuple(current.loops), self._at, outer.at if outer else None, is_audited, current.stage
+        )
         current.blocks.append(block)
         current.open_blocks.append(block)
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import ast
 import enum
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field, replace
 from types import FrameType
 from typing import TYPE_CHECKING, Any, Protocol
@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from model.language.bytecode import line_at
 from model.language.discarded import check_statements
 from model.language.errors import ERRORS, Location, SpecError, explained, raised_at, where
-from model.language.expressions import Expr, Symbol
+from model.language.expressions import Expr, Read, Symbol
 from model.language.origins import ORIGINS, Origins, Site, current_site
 from model.language.walking import conjunction, walk
 
@@ -52,10 +52,21 @@ class Guard:
     """Its source, if it is one operand of such an argument."""
 
 
+@dataclass(frozen=True, slots=True, eq=False)
+class Stage:
+    """An ``in_order`` loop over ``symbols`` or, without any, the statements after one.
+
+    Its writes happen once for each value of the symbols, and read the state that the writes before them have made.
+    """
+
+    symbols: tuple[Symbol, ...]
+    at: Location
+
+
 @dataclass(frozen=True, slots=True)
 class Update:
     """A write: ``variable[indices] = value`` or, with ``adds``, ``+= value``; for all values of ``binders``; where
-    ``condition`` (of the open ``when`` blocks) holds."""
+    ``condition`` (of the open ``when`` blocks) holds. Without a ``stage``, it reads the state before the step."""
 
     variable: VariableBase
     indices: tuple[Expr, ...]
@@ -65,6 +76,7 @@ class Update:
     condition: Expr
     at: Location
     origin: Site | None = field(default=None, repr=False, compare=False)
+    stage: Stage | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +89,7 @@ class Block:
     outer: Location | None
     is_audited: bool
     """Whether the verdict is VACUOUS if no step enters it."""
+    stage: Stage | None = None
 
 
 @dataclass(slots=True)
@@ -116,14 +129,23 @@ class Recording:
     machine: Machine | None = None
     blocks: list[Block] = field(default_factory=list)
     open_blocks: list[Block] = field(default_factory=list)
+    stage: Stage | None = None
+    written_later: dict[str, Location] = field(default_factory=dict)
+    """The variables that ``pending`` will write in this stage."""
+    carried: list[tuple[VariableBase, Location]] = field(default_factory=list)
+    """The variables whose values this stage takes from Python names of an earlier one."""
+    _first_update: int = 0
+    _first_site: int = 0
+    _fixed: tuple[int, int] = (0, 0)
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:
         """Remember a read of a variable that this body wrote before; ``+=`` takes its own read back."""
-        written = next((u for u in self.updates if u.variable is variable), None)
+        writes = (u.at for u in self.updates[self._first_update :] if u.variable is variable)
+        written = next(writes, None) or self.written_later.get(variable.name)
         if written is not None:
             how = "" if variable.sorts else f" (old = {variable.name}.now)"
             message = (
-                f"{variable.name} is read after it was written at line {written.at.line}; reads see the state before "
+                f"{variable.name} is read after it was written at line {written.line}; reads see the state before "
                 f"the step, so read it first{how}, or write it with +="
             )
             self.late_reads[id(read)] = (read, SpecError(message, where()))
@@ -159,10 +181,50 @@ class Recording:
             self.guards = [replace(g, origin=g.origin or by_line.get((g.at.file, g.at.line))) for g in self.guards]
             self.updates = [replace(u, origin=u.origin or by_line.get((u.at.file, u.at.line))) for u in self.updates]
 
-    def finish(self) -> None:
-        """Settle the pending writes, and raise the errors that show only at the end of the body."""
+    def begin(self, stage: Stage) -> None:
+        """End the current stage, and begin ``stage``."""
+        self._end_stage()
+        site = current_site()
+        self.stage, self._first_update, self._first_site = stage, len(self.updates), site.number if site else 0
+        self._fixed = len(self.guards), len(self.choices)
+
+    def _end_stage(self) -> None:
         for each in self.pending.values():
             each.settle(self)
+        self.pending, self.written_later = {}, {}
+        if self.stage is None:
+            return
+        late = [each.at for each in self.guards[self._fixed[0] :]] + [
+            each.at for each in self.choices[self._fixed[1] :]
+        ]
+        if late:
+            raise SpecError(
+                f"{self.name}: guards and choices, including those of channels and timers, come before the "
+                f"in_order loop at line {self.stage.at.line}; inside it, use when()",
+                late[0],
+            )
+        earlier, own = self.updates[: self._first_update], self.updates[self._first_update :]
+        self._check_carried(own, {u.variable.name for u in (self.updates if self.stage.symbols else earlier)})
+        self.updates = [*earlier, *(replace(u, stage=self.stage) for u in own)]
+
+    def _check_carried(self, updates: list[Update], changed: set[str]) -> None:
+        """An expression is evaluated where it is used, so a Python name would not keep its old value."""
+        for update in updates:
+            for each in (*walk(update.condition), *walk(update.value)):
+                if isinstance(each, Read) and each.origin is not None and each.origin.number < self._first_site:
+                    self.carried.append((each.variable, update.at))
+        for variable, at in self.carried:
+            if variable.name in changed:
+                raise SpecError(
+                    f"{self.name}: this uses a value of {variable.name} from the other side of an in_order loop, but "
+                    f"{variable.name} changes; read it again here, or keep the value in a variable or a choice",
+                    at,
+                )
+        self.carried = []
+
+    def finish(self) -> None:
+        """Settle the pending writes, and raise the errors that show only at the end of the body."""
+        self._end_stage()
         if self.left_early is not None:
             raise SpecError(f"{self.name}: a for statement over a sort was left early (break, return)", self.left_early)
         for _, at in self.unentered.values():
@@ -212,6 +274,17 @@ def record(
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result
+
+
+def current_stage() -> tuple[Recording, Stage | None] | None:
+    """Return the open body and its stage, for `note_use`."""
+    return None if OPEN.recording is None else (OPEN.recording, OPEN.recording.stage)
+
+
+def note_use(made_in: tuple[Recording, Stage | None] | None, variables: Iterable[VariableBase]) -> None:
+    """Record the use of an element that was computed from ``variables`` in the stage ``made_in``."""
+    if made_in is not None and made_in[0] is OPEN.recording and made_in[1] is not made_in[0].stage:
+        made_in[0].carried += [(each, where()) for each in variables]
 
 
 def closed(use: str) -> None:

@@ -145,6 +145,7 @@ class VariableBase:
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], domain: Domain, initial: Initial) -> None:
         self.name = name
         self.label = name
+        self.is_generated = False
         self.sorts = sorts
         self.domain = check_value_domain(domain, name)
         self.initial = _frozen(initial)

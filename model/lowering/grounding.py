@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import itertools
 from collections.abc import Iterator, Mapping
 
@@ -25,6 +26,13 @@ class Grounder:
         # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}
+        self._written: Mapping[int, Node] = {}
+
+    def reading(self, written: Mapping[int, Node]) -> Grounder:
+        """A grounder for the middle of a step, where these cells have new values."""
+        other = copy.copy(self)
+        other._written, other._done = dict(written), {}
+        return other
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
         """Ground ``expr`` with the raw values of ``env``, keyed by symbol uid. ``after`` reads the next state."""
@@ -55,6 +63,8 @@ class Grounder:
 
     def read(self, cell: int, after: bool = False) -> Node:
         """The value of cell number ``cell``."""
+        if cell in self._written:
+            return self._written[cell]
         variable = self.cells[cell].variable
         return self.graph.cell(cell, self._values[variable.name], variable.domain is bool, after)
 

@@ -10,8 +10,9 @@ import enum
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-from model.language import Action, Machine, Property, PropertyKind, SpecError, Update
+from model.language import Action, Machine, Property, PropertyKind, SpecError
 from model.language.properties import BUILT_IN
+from model.lowering.effects import Effect
 from model.lowering.ground import Graph, Node, fixed_cells
 from model.lowering.grounding import Environment, Grounder
 from model.lowering.intervals import Facts
@@ -221,74 +222,33 @@ class _Lowering:
             return None
         conjuncts = guard.args if guard.op == "and" else () if guard is graph.true else (guard,)
         facts = Facts(conjuncts)
-        by_cell: dict[int, list[tuple[Node, bool, Node]]] = {}
-        for update in action.updates:
-            self._ground_update(update, env, by_cell)
-        writes: list[Write] = []
-        write_faults: list[Node] = []
-        range_faults: list[Node] = []
-        for cell in sorted(by_cell):
-            graph.at = action.at
-            write_faults.append(self._write_fault(by_cell[cell]))
-            write, leaves = self._write(cell, by_cell[cell], facts)
-            range_faults.append(leaves)
-            writes.append(write)
+        effect = Effect(self.grounder, action, env)
+        writes = [Write(cell, *effect.values[cell]) for cell in sorted(effect.values)]
+        range_faults = [self._range_fault(each, facts) for each in writes]
         after = {w.cell: w.value for w in writes}
         return Instance(
             number,
             self.machine.actions.index(action),
             conjuncts,
             tuple(writes),
-            graph.either(write_faults),
+            graph.either(effect.clashes),
             graph.either(range_faults),
             tuple(self._step_events(step_events, conjuncts, after)),
         )
 
-    def _ground_update(
-        self, update: Update, env: Environment, by_cell: dict[int, list[tuple[Node, bool, Node]]]
-    ) -> None:
-        """Append (condition, adds, value) to the cells that ``update`` may write."""
-        for inner in self.grounder.bindings(update.binders, env):
-            condition = self.grounder.ground(update.condition, inner)
-            if condition is not self.graph.false:
-                position = self.grounder.position(update.indices, inner)
-                cell = self.grounder.index[update.variable.name, position]
-                value = self.grounder.ground(update.value, inner)
-                by_cell.setdefault(cell, []).append((condition, update.adds, value))
-
-    def _write_fault(self, writes: list[tuple[Node, bool, Node]]) -> Node:
-        """The condition under which an assignment conflicts with another write to the same cell."""
-        graph = self.graph
-        clashes = [
-            graph.both([condition, other])
-            for i, (condition, adds, _) in enumerate(writes)
-            for other, other_adds, _ in writes[i + 1 :]
-            if not (adds and other_adds)
-        ]
-        return graph.either(clashes)
-
-    def _write(self, cell: int, writes: list[tuple[Node, bool, Node]], facts: Facts) -> tuple[Write, Node]:
-        """The cell's new value, assuming no conflict, and the condition under which it leaves the domain."""
-        graph = self.graph
-        old = self.grounder.read(cell)
-        values = self.machine.values(self.grounder.cells[cell].variable.domain)
-        zero = graph.const(0)
-        amounts = [graph.ite(condition, amount, zero) for condition, adds, amount in writes if adds]
-        delta = graph.fold(graph.add, amounts) if amounts else None
-        assigned = [(condition, value) for condition, adds, value in writes if not adds]
-        value = old if delta is None else graph.add(old, delta)
-        for condition, new in reversed(assigned):
-            value = graph.ite(condition, new, value)
-        # A boolean cannot leave its domain.
+    def _range_fault(self, write: Write, facts: Facts) -> Node:
+        """The condition under which the new value leaves the cell's domain."""
+        graph, value = self.graph, write.value
         if value.boolean:
-            return Write(cell, value, None), graph.false
+            return graph.false
+        values = self.machine.values(self.grounder.cells[write.cell].variable.domain)
         low, high = facts.interval(value)
         leaves = []
         if low < values.start:
             leaves.append(graph.less(value, graph.const(values.start)))
         if high >= values.stop:
             leaves.append(graph.less(graph.const(values.stop - 1), value))
-        return Write(cell, value, delta if not assigned else None), graph.either(leaves)
+        return graph.either(leaves)
 
     # ---- step properties
 

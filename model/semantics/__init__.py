@@ -3,6 +3,7 @@
 A state is a tuple of integers, one per cell, in the order of ``machine.cells()``. A step reads only the state before
 it. A cell's new value is the value assigned, or its old value plus all increments. Assigning a cell twice, assigning
 and incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
+An ``in_order`` loop applies these rules to each pass in turn, and checks the domains once, after the last.
 
 A step that changes nothing counts for ``deadlock_free``, but not for fairness.
 """
@@ -15,7 +16,7 @@ from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from model.language import Action, Const, Expr, Location, Machine, PropertyKind, SpecError, describe_domain
+from model.language import Action, Const, Expr, Location, Machine, PropertyKind, SpecError, Update, describe_domain
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
 from model.trace import NamedState, Step, Trace, named_state
@@ -63,6 +64,7 @@ class Semantics:
         self.index = {(c.variable.name, c.indices): i for i, c in enumerate(self.cells)}
         self._meanings = Meanings(machine)
         self._domains = [machine.values(c.variable.domain) for c in self.cells]
+        self._stages = {each: each.stages for each in machine.actions}
         self.instances = [
             Instance(action, values)
             for action in machine.actions
@@ -102,11 +104,28 @@ class Semantics:
 
     def fire(self, instance: Instance, state: State) -> State | Fault:
         """The state after the step, or the fault. The instance must be enabled."""
+        written: dict[int, Location] = {}
+        for stage, updates in self._stages[instance.action]:
+            for turn in self._meanings.bindings(stage.symbols if stage else ()):
+                result = self._write(updates, instance._environment | turn, state, written)
+                if isinstance(result, Fault):
+                    return result
+                state = result
+        for cell in sorted(written):
+            if state[cell] not in self._domains[cell]:
+                name, domain = self.machine.show_cell(self.cells[cell]), self.cells[cell].variable.domain
+                message = f"{name} becomes {state[cell]}, outside {describe_domain(domain)}"
+                return Fault(FaultKind.RANGE, message, written[cell])
+        return state
+
+    def _write(
+        self, updates: Iterable[Update], values: Environment, state: State, written: dict[int, Location]
+    ) -> State | Fault:
+        """Make ``updates`` at once, and add the line of each to ``written``."""
         assigned: dict[int, tuple[int, Location]] = {}
         added: dict[int, int] = {}
         touched: dict[int, Location] = {}
-        values = instance.environment()
-        for update in instance.action.updates:
+        for update in updates:
             for inner in self._meanings.bindings(update.binders):
                 env = {**values, **inner}
                 if not self.evaluate(update.condition, state, env):
@@ -128,11 +147,7 @@ class Semantics:
             new[cell] = value
         for cell, amount in added.items():
             new[cell] += amount
-        for cell in sorted(touched):
-            if new[cell] not in self._domains[cell]:
-                name, domain = self.machine.show_cell(self.cells[cell]), self.cells[cell].variable.domain
-                message = f"{name} becomes {new[cell]}, outside {describe_domain(domain)}"
-                return Fault(FaultKind.RANGE, message, touched[cell])
+        written.update(touched)
         return tuple(new)
 
     def is_terminal(self, state: State) -> bool:

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from model.explore import explore
 from model.json_types import TrialJson
 from model.language import PropertyKind
-from model.verdict import Outcome, PropertyVerdict, Verdict
+from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict
 from specs._support.own_mutants import load_mutants
 from specs.mutant import Mutant
 
@@ -111,7 +111,7 @@ def _broken(verdict: Verdict) -> set[str]:
     return {
         p.name
         for p in verdict.properties
-        if p.outcome is Outcome.VIOLATED or (p.kind == sometimes and p.outcome is Outcome.VACUOUS)
+        if p.outcome is Outcome.VIOLATED or (p.kind == sometimes and p.outcome is Outcome.VACUOUS and p.trace is None)
     }
 
 
@@ -122,7 +122,8 @@ def _undecided(verdict: Verdict) -> set[str]:
 def _classify(mutant: Mutant, base: Verdict, verdict: Verdict) -> tuple[Fate, str]:
     """Classify a mutant. An exhausted budget neither counts as a catch nor hides a survivor."""
     name = mutant.violated
-    if base[name].outcome not in (Outcome.HOLDS, Outcome.UNKNOWN):
+    # A mutant that changes a parameter may violate a property that is trivial without it.
+    if base[name].outcome not in (Outcome.HOLDS, Outcome.UNKNOWN) and not base[name].how.startswith(CHECKS_NOTHING):
         return Fate.SURVIVES, f"{name} is {base[name].outcome.value} even without the fault"
     others = [p.name for p in base.properties if p.outcome is Outcome.VIOLATED]
     if mutant.report and others:

@@ -108,7 +108,7 @@ def test_check_with_mutants(capsys: pytest.CaptureFixture[str], toy: str) -> Non
     assert (status, parsed["verdict"], parsed["vacuity"]["unbroken"]) == (4, "vacuous", ["slots_suffice"])
     assert run(["check", toy, "slots=2", "--vacuity"]) == 4
     text = capsys.readouterr().out
-    assert "VACUOUS: not exercised: slots_suffice." in text
+    assert "VACUOUS: checks nothing: slots_suffice." in text
     assert "No mutant violates: slots_suffice." in text
     assert max(len(line) for line in text.splitlines() if "/" not in line) <= 80
     status, parsed, _ = answer(capsys, "check", toy, "--vacuity", "--time-limit", "0.000001")
@@ -310,7 +310,7 @@ def loose(top: int = 3, idle: bool = False):
     if idle:
         @m.action
         def rest():
-            with when(x > 3):
+            with when(x > 3):  # intended
                 x.next = 0
     @m.terminal
     def at_the_top():

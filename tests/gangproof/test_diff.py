@@ -99,7 +99,7 @@ def test_a_redefined_property_is_also_checked_as_it_was():
 
     @new.always
     def quota_never_exceeded():
-        return new.state.total() <= 99
+        return new.state.total() <= 4
 
     assert (gangproof.diff(new).outcome, gangproof.diff(new)["quota_never_exceeded"].is_redefined) == (
         Outcome.HOLDS,

@@ -28,7 +28,7 @@ def counter() -> Machine:
         x.next = x + 1
 
     @m.always
-    def small() -> Expr:
+    def small() -> Expr:  # intended
         return x < 3
 
     return m

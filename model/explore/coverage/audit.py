@@ -16,6 +16,7 @@ from model.explore.search.budget import Budget, OutOfTime
 from model.explore.search.search import Search
 from model.language import Action, Location, Property, PropertyKind
 from model.language.marks import HOW_TO_MARK
+from model.lowering.effects import Effect
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
 from model.lowering.trivial import is_audited, unless_trivial
@@ -95,13 +96,18 @@ def _conditions(search: Search, lines: set[Location]) -> dict[Location, Node]:
     cases: dict[Location, list[Node]] = {at: [] for at in lines}
     for lowered in program.instances:
         instance = instances[lowered.number]
-        for block in instance.action.blocks:
+        action, env = instance.action, instance.environment()
+        passes = Effect(grounder, action, env).passes if action.is_staged else {}
+        passes[None] = [(grounder, env)]
+        for block in action.blocks:
             if block.at in lines:
                 entered = [
-                    graph.both([grounder.ground(each, env) for each in block.conditions])
-                    for env in grounder.bindings(block.binders, instance.environment())
+                    graph.both([now.ground(each, inner) for each in block.conditions])
+                    for now, turn in passes.get(block.stage, ())
+                    for inner in now.bindings(block.binders, turn)
                 ]
-                cases[block.at].append(graph.both([*lowered.conjuncts, graph.either(entered)]))
+                # A stage without writes has no passes, and its blocks lose nothing.
+                cases[block.at].append(graph.both([*lowered.conjuncts, graph.either(entered or [graph.true])]))
     return {at: graph.either(each) for at, each in cases.items()}
 
 

@@ -69,7 +69,8 @@ class Values:
         fields: dict[str, list[Field]] = {}
         for cell, field in zip(self._machine.cells(), self._layout.fields, strict=True):
             fields.setdefault(cell.variable.name, []).append(field)
-        return tuple(self._taken(variable, fields[variable.name]) for variable in self._machine.variables)
+        declared = (each for each in self._machine.variables if not each.is_generated)
+        return tuple(self._taken(variable, fields[variable.name]) for variable in declared)
 
     def _raw_values(self, field: Field) -> NDArray[np.int64]:
         """The values of a field that has flags, possibly repeated."""

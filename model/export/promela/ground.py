@@ -5,6 +5,7 @@ It shares no code with the explorer's lowering, so that Spin can expose a fault 
 
 from __future__ import annotations
 
+import copy
 import functools
 import itertools
 from collections.abc import Iterator, Mapping
@@ -108,12 +109,13 @@ class Grounder:
 
     def _read_after(self, expr: Expr, env: Environment, new: Mapping[int, Term]) -> Term:
         """All of ``expr`` in the state after the step."""
-        before, known = self.cells, self._known
-        self.cells, self._known = [new.get(n, each) for n, each in enumerate(before)], {}
-        try:
-            return self._build(without_after(expr), env, None)
-        finally:
-            self.cells, self._known = before, known
+        return self.reading(new)._build(without_after(expr), env, None)
+
+    def reading(self, new: Mapping[int, Term]) -> Grounder:
+        """A grounder in which these cells have new values."""
+        other = copy.copy(self)
+        other.cells, other._known = [new.get(n, each) for n, each in enumerate(self.cells)], {}
+        return other
 
     def value(self, kind: object, raw: int) -> Term:
         """A constant, by name where it has one."""

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from model.export.promela import terms
 from model.export.promela.ground import Environment, Grounder
 from model.export.promela.terms import Term
-from model.language import Action, Machine, Property
+from model.language import Action, Machine, Property, Update
 
 
 @dataclass(slots=True)
@@ -59,32 +59,29 @@ class Steps:
         guard = terms.both([self.grounder.ground(g.condition, env) for g in action.guards])
         if guard.constant == 0:
             return None
-        written = self._written(action, env)
-        clash = terms.either([w.clashes() for w in written.values()])
-        values = {n: w.value(self.grounder.cells[n]) for n, w in written.items()}
-        lines = [guard.text]
-        if clash.constant != 0:
-            lines += self._assert(self.flags.write, terms.negation(clash))
-        lines += self._changes({n: v for n, v in values.items() if v.text != self.grounder.cells[n].text}, env)
+        lines, values, named = [guard.text], dict[int, Term](), 0
+        for stage, updates in action.stages:
+            for turn in self.grounder.bindings(stage.symbols if stage else (), env):
+                # A later pass reads the earlier results from hidden variables, which keeps the terms small.
+                for cell, value in values.items():
+                    if value.constant is None and not value.text.removeprefix(self.temporary).isdigit():
+                        lines.append(f"{self.temporary}{named} = {value.text}")
+                        values[cell] = terms.variable(f"{self.temporary}{named}", value.low, value.high)
+                        named += 1
+                grounder = self.grounder.reading(values) if values else self.grounder
+                written = _written(grounder, updates, turn)
+                clash = terms.either([w.clashes() for w in written.values()])
+                if clash.constant != 0:
+                    lines += self._assert(self.flags.write, terms.negation(clash))
+                values |= {n: w.value(grounder.cells[n]) for n, w in written.items()}
+        self.most = max(self.most, named)
+        lines += self._changes({n: v for n, v in values.items() if v.text != self.grounder.cells[n].text}, named)
         return lines
 
-    def _written(self, action: Action, env: Environment) -> dict[int, Written]:
-        found: dict[int, Written] = {}
-        for update in action.updates:
-            for inner in self.grounder.bindings(update.binders, env):
-                condition = self.grounder.ground(update.condition, inner)
-                if condition.constant != 0:
-                    position = self.grounder.position(update.indices, inner)
-                    cell = found.setdefault(self.grounder.index[update.variable.name, position], Written())
-                    value = self.grounder.ground(update.value, inner)
-                    (cell.added if update.adds else cell.assigned).append((condition, value))
-        return dict(sorted(found.items()))
-
-    def _changes(self, values: Mapping[int, Term], env: Environment) -> Iterator[str]:
-        """Compute new values into hidden variables if they cannot be stored at once."""
+    def _changes(self, values: Mapping[int, Term], named: int) -> Iterator[str]:
+        """Compute new values into hidden variables, from number ``named`` on, if they cannot be stored at once."""
         new: dict[int, Term] = {}
         checks: list[str] = []
-        named = 0
         claimed = list(self._claims(values))
         # A single write without step properties can be direct. Several must all read the old values.
         needs_names = bool(claimed) or len(values) > 1
@@ -125,6 +122,19 @@ class Steps:
     def _assert(self, flag: str, holds: Term) -> list[str]:
         self.used.add(flag)
         return [f"{flag} = {holds.text}", f"assert({flag})"]
+
+
+def _written(grounder: Grounder, updates: Sequence[Update], env: Environment) -> dict[int, Written]:
+    found: dict[int, Written] = {}
+    for update in updates:
+        for inner in grounder.bindings(update.binders, env):
+            condition = grounder.ground(update.condition, inner)
+            if condition.constant != 0:
+                position = grounder.position(update.indices, inner)
+                cell = found.setdefault(grounder.index[update.variable.name, position], Written())
+                value = grounder.ground(update.value, inner)
+                (cell.added if update.adds else cell.assigned).append((condition, value))
+    return dict(sorted(found.items()))
 
 
 __all__ = ["Flags", "Steps"]

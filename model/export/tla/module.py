@@ -14,6 +14,7 @@ from model.export.tla.claims import Claims
 from model.export.tla.derived import Derived, expressions
 from model.export.tla.expressions import MOST, WIDTH, Writer, comment, hanging, indented
 from model.export.tla.names import Names, Naming, integer, is_identifier, quoted
+from model.export.tla.stages import Passes
 from model.export.tla.updates import Updates
 from model.language import Action, Const, Machine, Sort, SpecError, Table, VariableBase
 from model.language.walking import operands, walk
@@ -54,7 +55,11 @@ class _Module:
 
     def module(self) -> Module:
         """The whole."""
-        clashes = {id(a): Updates(self.writer, a, self._names(a)).clashes() for a in self.machine.actions}
+        self.passes = {id(a): Passes(self.writer, a, self._names(a)) for a in self.machine.actions if a.is_staged}
+        clashes = {
+            id(a): self.passes[id(a)].clashes if a.is_staged else Updates(self.writer, a, self._names(a)).clashes()
+            for a in self.machine.actions
+        }
         self.tells_faults = any(clashes.values())
         actions = [line for a in self.machine.actions for line in ("", *self.action(a, clashes[id(a)]))]
         claims = Claims(self.machine, self.writer, self.vars, self.next, self.calls)
@@ -202,7 +207,11 @@ class _Module:
         updates = Updates(self.writer, action, names)
         room = WIDTH - 7
         parts = [self.writer.block(each, names, room) for g in action.guards for each in operands(g.condition, "&")]
-        parts += [updates.lines(v) for v in updates.variables]
+        guards, passes = len(parts), self.passes.get(id(action))
+        if passes is None:
+            parts += [updates.lines(v) for v in updates.variables]
+        else:
+            parts += [[f"{self.naming.of(v)}' = {last}"] for v, last in passes.final.items()]
         written = {id(v) for v in updates.variables}
         rest = [self.naming.of(v) for v in self.machine.variables if id(v) not in written]
         if clashes:
@@ -211,6 +220,8 @@ class _Module:
             rest.append(self.faulty)
         if rest:
             parts.append(_wrapped("UNCHANGED <<", rest, ">>", room))
+        if passes is not None:
+            parts[guards:] = [[*passes.bindings, *(x for part in parts[guards:] for x in hanging("  /\\ ", part))]]
         body = [line for part in parts for line in hanging("/\\ ", part)]
         if action.choices:
             body = [f"\\E {self.writer.bounds(action.choices, names)} :", *indented(body)]

@@ -45,6 +45,13 @@ class Updates:
 
     def lines(self, variable: VariableBase) -> list[str]:
         """``variable' = ...``."""
+        name, lines = self.writer.naming.of(variable), self.value(variable)
+        if len(lines) > 1 and max(map(len, lines)) > WIDTH - len(name) - 5:
+            return [f"{name}' =", *indented(lines)]
+        return hanging(f"{name}' = ", lines)
+
+    def value(self, variable: VariableBase) -> list[str]:
+        """The new value of ``variable``."""
         updates = [u for u in self.action.updates if u.variable is variable]
         name = self.writer.naming.of(variable)
         room = WIDTH - len(name) - 5
@@ -57,9 +64,7 @@ class Updates:
             lines = self._function(variable, updates, name, room)
         else:
             lines = self._except(updates, name, room)
-        if len(lines) > 1 and max(map(len, lines)) > room:
-            return [f"{name}' =", *indented(lines)]
-        return hanging(f"{name}' = ", lines)
+        return lines
 
     def _except(self, updates: Sequence[Update], name: str, room: int) -> list[str]:
         """``[x EXCEPT ![a] = ...]``: cells that the parameters name. Each change sees those before it as ``@``."""

@@ -46,7 +46,7 @@ class View:
     """Shows the cells of ``variables`` as compound values, with the names and values that ``show`` returns.
 
     ``words`` overrides the labels of variables. ``holder`` is the set or channel that they represent. With
-    ``is_element``, the one variable holds an element of its last sort.
+    ``is_element``, the one variable holds an element of its last sort, and with ``is_queue`` a queue of them.
     """
 
     variables: tuple[VariableBase, ...]
@@ -54,6 +54,7 @@ class View:
     words: Mapping[str, str] = field(default_factory=dict)
     holder: Holder | None = None
     is_element: bool = False
+    is_queue: bool = False
 
 
 class ReadOnly:

@@ -1,14 +1,16 @@
-"""The methods of `Machine` that declare sets, elements, records, channels, timers and clocks."""
+"""The methods of `Machine` that declare sets, elements, maps, queues, records, channels, timers and clocks."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, TypeVar, cast, overload
 
 from model.language.data.base import View
 from model.language.data.channels import Channel, ChannelFamily, Order, declare_channel
 from model.language.data.elements import ElementArray, ElementScalar, declare_element
+from model.language.data.mappings import FixedMapping
+from model.language.data.queues import ElementQueue, QueueFamily, declare_queue
 from model.language.data.records import Record, RecordType, record_type
 from model.language.data.sets import BoundedSet, SetFamily, declare_set
 from model.language.data.timers import Timer, declare_clock
@@ -67,6 +69,23 @@ class DataDeclarations:
         so write ``require(~holder.is_none(), load[holder] < 3)``.
         """
         return declare_element(self._machine, name, sort, over, init=init)
+
+    def mapping(self, name: str, index: type[T], sort: type[S], values: Sequence[int | str]) -> FixedMapping[T, S]:
+        """A fixed element of ``sort`` for each element of ``index``, given by its name or its position from 0.
+
+            queue_of = m.mapping("queue_of", Job, Queue, [0, 0, 1])
+
+        Compare a value, as in ``queue_of[j] == q``, or index with it, as in ``used[queue_of[j]] += 1``.
+        """
+        return FixedMapping(self._machine, name, index, sort, values)
+
+    @overload
+    def queue(self, name: str, of: type[S], over: None = None) -> ElementQueue[S]: ...
+    @overload
+    def queue(self, name: str, of: type[S], over: type[T]) -> QueueFamily[T, S]: ...
+    def queue(self, name: str, of: Any, over: Any = None) -> Any:
+        """A queue of distinct elements of ``of``, or one for each element of ``over``. It starts empty."""
+        return declare_queue(self._machine, name, of, over)
 
     def record(self, name: str, index: Any, fields: RecordType, init: Mapping[str, Any]) -> Record:
         """A group of variables over ``index`` (a sort, several, or None), one for each of the ``fields``.

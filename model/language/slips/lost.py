@@ -27,6 +27,8 @@ def unused_sites(sites: Sequence[Site], used: Iterable[Expr]) -> list[Site]:
     taken = set(map(id, used))
     for site in sites:
         inside = (child for each in site.built if isinstance(each, Expr) for child in children(each))
+        # A share or an argmin() copies its operands where it is used.
+        taken.update(id(part) for each in site.built for part in getattr(each, "_operands", ()))
         taken.update(id(child) for child in inside if getattr(child, "origin", None) is not site)
     return [
         site

@@ -74,7 +74,7 @@ def lamps(count: int) -> Machine:
         return all_(implies(lit[i], lit[i]) for i in Item)  # intended
 
     @m.sometimes
-    def dark() -> Expr:
+    def dark() -> Expr:  # intended
         return all_(~lit[i] for i in Item)
 
     @m.sometimes

@@ -36,7 +36,7 @@ def graph_machine(size: int, edges: dict[int, list[int]], goals: list[list[int]]
         m.action(step)
     for number, goal in enumerate(goals):
 
-        def possible() -> Expr:
+        def possible() -> Expr:  # intended
             return among(x, -1, *goal)
 
         possible.__name__ = f"goal{number}"

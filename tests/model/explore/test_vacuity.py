@@ -33,6 +33,7 @@ def jobs(*, ends: bool = False) -> Machine:
     m.sort(Job, 2)
     held = m.variable("held", Job, range(3), init=0)
     done = m.variable("done", Job, bool, init=False)
+    unused = m.scalar("unused", bool, init=False)
 
     @m.action
     def take(j: Job) -> None:
@@ -51,7 +52,7 @@ def jobs(*, ends: bool = False) -> Machine:
 
     @m.always
     def always_true() -> Expr:
-        return all_(implies(held[j] == 2, held[j] >= 0) for j in Job)
+        return all_(implies(held[j] == 2, ~unused) for j in Job)
 
     @m.sometimes
     def all_done() -> Expr:
@@ -155,6 +156,7 @@ def far(size: int = 300_000) -> Machine:
     """Has far more states without its guard."""
     m = Machine("far")
     x = m.scalar("x", range(size), init=0)
+    unused = m.scalar("unused", range(-1, 1), init=0)
 
     @m.action
     def up() -> None:
@@ -167,7 +169,7 @@ def far(size: int = 300_000) -> Machine:
 
     @m.always
     def not_negative() -> Expr:
-        return x >= 0
+        return x + unused >= 0
 
     @m.terminal
     def full() -> Expr:

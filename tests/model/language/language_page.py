@@ -25,7 +25,7 @@ ENGINES: Final = frozenset(
 
 PARTS: Final = frozenset(
     """Action After Cell Const Expr Fairness Guard Ite Location Lookup Message Op Operand Property PropertyKind
-    Quantified Read Record RecordType Scalar SortDeclaration SpecError Symbol Table Update Variable VariableBase
+    Quantified Read Record RecordType Scalar Share SortDeclaration SpecError Symbol Table Update Variable VariableBase
     Variation    describe_domain Machine""".split()
 )
 """What a spec is made of when it has been read: types that a spec may name, but does not make."""
@@ -53,7 +53,7 @@ CHAPTERS: Final = (
     Chapter(
         "Variables and constants",
         "A domain is `bool`, an enum, or a `range` of integers.",
-        ("variable", "scalar", "constant", "initially"),
+        ("variable", "scalar", "constant", "mapping", "initially"),
         Machine,
         "m.",
     ),
@@ -65,7 +65,7 @@ CHAPTERS: Final = (
         Machine,
         "m.",
     ),
-    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset")),
+    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset", "in_order")),
     Chapter(
         "Expressions",
         "`+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, `& | ~`; and these.",
@@ -76,6 +76,11 @@ CHAPTERS: Final = (
         "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`. A generator may also take up to 1,000\n"
         "values of a range, an enum or a list. A list of expressions works too: `max_([a, b])`.",
         ("all_", "any_", "sum_", "count_", "min_", "max_"),
+    ),
+    Chapter(
+        "Orders and shares",
+        "See [Volcano's order of queues and jobs](../../examples/volcano-order/README.md) for a complete spec.",
+        ("is_argmin", "is_argmax", "argmin", "argmax", "share", "dominant"),
     ),
     Chapter(
         "Properties",
@@ -98,7 +103,7 @@ CHAPTERS: Final = (
     Chapter(
         "Data",
         "These are built from plain variables, and a trace shows each as one value.",
-        ("set", "element", "record", "channel", "timer", "clock"),
+        ("set", "element", "queue", "record", "channel", "timer", "clock"),
         Machine,
         "m.",
     ),
@@ -107,6 +112,13 @@ CHAPTERS: Final = (
         "Set methods", "", ("add", "discard", "assign", "clear", "contains", "is_empty", "size"), BoundedSet, "waiting."
     ),
     Chapter("Element methods", "", ("is_", "is_none"), ElementScalar, "holder."),
+    Chapter(
+        "Queue methods",
+        "Several changes in one action apply in the order of the code.",
+        ("append", "remove", "contains", "position", "head", "length", "is_empty"),
+        data_words.ElementQueue,
+        "pending.",
+    ),
     Chapter("Record methods", "", ("assign",), Record, "pod."),
     Chapter(
         "Channel methods",

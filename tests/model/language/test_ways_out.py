@@ -178,7 +178,7 @@ def test_a_value_that_is_used_again_and_again_is_looked_at_once() -> None:
         cells[0].next = 1 - cells[0]
 
     @m.always
-    def largest() -> Expr:
+    def largest() -> Expr:  # intended
         best = cells[0] + 0
         for x in cells[1:]:
             best = ite(x > best, x, best)

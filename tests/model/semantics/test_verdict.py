@@ -94,6 +94,7 @@ def test_json() -> None:
         "budget": None,
         "actions": {"submit": 1, "allocate": 3},
         "never_fired": [],
+        "never_entered": [],
         "coverage": None,
         "vacuity": None,
         "seconds": 0.123,

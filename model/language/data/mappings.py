@@ -1,0 +1,73 @@
+"""A fixed map from the elements of one sort to those of another, such as the queue of a job.
+
+It is a constant table that has a 1 for each pair, so symmetry reduction exchanges only elements that map alike.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from model.language.data.base import Derived, elements_of, sorts_of
+from model.language.errors import SpecError, where
+from model.language.expressions import Expr, Lookup, Symbol
+from model.language.indexing import ComputedElement, Selection
+from model.language.sorts import Sort
+from model.language.tracing import closed
+from model.language.variables import Table
+
+if TYPE_CHECKING:
+    from model.language.machine import Machine
+
+S = TypeVar("S", bound=Sort)
+I = TypeVar("I")  # noqa: E741
+
+
+class MappingTable(Table[Any]):
+    """The table of a fixed map."""
+
+
+class FixedMapping(Derived, Generic[I, S]):
+    """``queue_of[j]`` is an element: compare it, assign it, or index with it."""
+
+    _hint = "; it is a fixed map, so index it to get an element"
+
+    def __init__(self, machine: Machine, name: str, index: object, sort: object, values: object) -> None:
+        closed("a map")
+        super().__init__(machine, name)
+        sorts = (*sorts_of(machine, name, index, 1), *sorts_of(machine, name, sort, 1))
+        if len(sorts) != 2:
+            raise SpecError(f"{name} maps one sort to another, found {index!r} and {sort!r}", where())
+        machine._declare(name, sorts)
+        count, names = machine.sorts[sorts[0]].size, machine.sorts[sorts[1]].names
+        if not isinstance(values, list | tuple) or len(values) != count:
+            raise SpecError(f"{name}: expected {count} values, one per {sorts[0].__name__}, found {values!r}", where())
+        targets = [_position(name, each, names) for each in values]
+        pairs: dict[tuple[int, ...], int] = {
+            (i, j): int(j == target) for i, target in enumerate(targets) for j in range(len(names))
+        }
+        self.table = MappingTable(name, sorts, pairs)
+        machine.tables.append(self.table)
+
+    def __getitem__(self, index: I | ComputedElement[I]) -> ComputedElement[S]:
+        return _Image(self.table, Selection(index))
+
+
+def _position(name: str, value: object, names: tuple[str, ...]) -> int:
+    if isinstance(value, str) and value in names:
+        return names.index(value)
+    if type(value) is int and 0 <= value < len(names):
+        return value
+    wanted = f"a position from 0 to {len(names) - 1}, or one of {', '.join(names)}"
+    raise SpecError(f"{name}: expected {wanted}, found {value!r}", where())
+
+
+class _Image(ComputedElement[Any]):
+    _may_be_none = False
+
+    def __init__(self, table: MappingTable, selection: Selection) -> None:
+        self._table, self._selection, self._sort = table, selection, table.sorts[1]
+        (self._source,) = elements_of(f"{table.name}[...]", table.sorts[:1], selection.indices)
+        self._name = f"{table.name}[{selection.given[0]!r}]"
+
+    def _holds(self, symbol: Symbol) -> Expr:
+        return self._selection.read(Lookup(self._table, (self._source, symbol)) == 1)

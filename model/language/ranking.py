@@ -1,0 +1,108 @@
+"""The element with the least or the greatest key."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, TypeAlias, TypeVar
+
+from model.language import errors
+from model.language.errors import SpecError
+from model.language.expressions import Const, Expr, Operand, Quantified, Read, Symbol, boolean, ite, lift
+from model.language.indexing import ComputedElement, bound_symbol
+from model.language.origins import note_built
+from model.language.shares import Share
+from model.language.sorts import Sort, is_sort
+from model.language.tracing import OPEN, current_stage, note_use
+from model.language.types import BOOL, EnumType
+from model.language.walking import substitute, walk
+
+S = TypeVar("S", bound=Sort)
+Key: TypeAlias = "Operand | Share | tuple[Operand | Share, ...]"
+
+
+def is_argmin(element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
+    """Whether ``element`` has the least ``key`` among those for which ``where`` holds. Ties are true for each.
+
+        require(is_argmin(q, lambda r: share(used[r], weight[r]), where=has_work))
+
+    A key is an integer, a condition (false comes first), a `share`, an element of an ordered sort, or a tuple of them,
+    in which each later one breaks ties. ``-priority[j]`` puts the highest priority first.
+    """
+    return _is_best("is_argmin", element, key, where, is_least=True)
+
+
+def is_argmax(element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
+    """Like `is_argmin`, for the greatest ``key``."""
+    return _is_best("is_argmax", element, key, where, is_least=False)
+
+
+def argmin(
+    sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
+) -> ComputedElement[S]:
+    """The first element of an ordered sort for which `is_argmin` holds, or none if ``where`` holds for no element.
+
+    Use it like the value of ``m.element``: compare it, assign it, or index with it, as in ``free[node] -= 1``.
+    """
+    return _Best("argmin", sort, key, where, is_least=True)
+
+
+def argmax(
+    sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
+) -> ComputedElement[S]:
+    """Like `argmin`, for the greatest ``key``."""
+    return _Best("argmax", sort, key, where, is_least=False)
+
+
+class _Best(ComputedElement[S]):
+    def __init__(self, word: str, sort: Any, key: Any, where: Any, *, is_least: bool) -> None:
+        machine = OPEN.recording.machine if OPEN.recording else None
+        if not is_sort(sort):
+            raise SpecError(
+                f"{word}() takes a sort, found {sort!r}; to test an element, use is_{word}()", errors.where()
+            )
+        if machine is not None and sort in machine.sorts and not machine.sorts[sort].ordered:
+            raise SpecError(
+                f"{word}() breaks ties by order, but {sort.__name__} is not declared ordered=True; to allow any of "
+                f"the ties, use is_{word}()",
+                errors.where(),
+            )
+        self._name, self._sort, self._may_be_none = f"{word}({sort.__name__})", sort, where is not None
+        self._symbol, self._stage = bound_symbol(sort), current_stage()
+        self._condition = _is_best(word, self._symbol, key, where, is_least=is_least, breaks_ties=True)
+        self._operands = (self._condition,)
+        self._variables = [each.variable for each in walk(self._condition) if isinstance(each, Read)]
+        note_built(self)
+
+    def _holds(self, symbol: Symbol) -> Expr:
+        note_use(self._stage, self._variables)
+        return substitute(self._condition, {self._symbol.uid: symbol})
+
+
+def _is_best(word: str, element: object, key: Any, where: Any, *, is_least: bool, breaks_ties: bool = False) -> Expr:
+    if not isinstance(element, Sort):
+        raise SpecError(f"{word}() takes an element, such as a parameter, found {element!r}", errors.where())
+    if not callable(key) or not (where is None or callable(where)):
+        raise SpecError(f"{word}(): key and where are functions of an element, as in lambda j: size[j]", errors.where())
+    rival = type(element)("other")
+    mine, theirs = _parts(word, key(element)), _parts(word, key(rival))
+    pairs = list(zip(mine, theirs, strict=True) if is_least else zip(theirs, mine, strict=True))
+    *earlier, (left, right) = pairs + [(element, rival)] * breaks_ties
+    is_no_worse: Expr = left <= right
+    for left, right in reversed(earlier):
+        is_no_worse = (left < right) | ((left <= right) & is_no_worse)
+    if where is None:
+        return Quantified("all", (rival,), is_no_worse)
+    is_candidate, is_rival = (boolean(where(each), f"{word}()'s where") for each in (element, rival))
+    return is_candidate & Quantified("all", (rival,), ~is_rival | is_no_worse)
+
+
+def _parts(word: str, key: object) -> list[Any]:
+    """Return the parts of a key as values that ``<`` compares."""
+    if isinstance(key, tuple) and key:
+        return [part for each in key for part in _parts(word, each)]
+    if isinstance(key, Share):
+        return [key]
+    value = lift(key)
+    if isinstance(value.type, EnumType):
+        raise SpecError(f"{word}(): {value!r} is an enum, which has no order; compare it with a member", errors.where())
+    return [ite(value, Const(1), Const(0)) if value.type == BOOL else value]
