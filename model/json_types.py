@@ -30,11 +30,37 @@ class StepJson(_Fault):
     state: StateJson
 
 
+class ReasonJson(TypedDict):
+    """A fact with its values. It explains the nearest one before it that has a smaller depth."""
+
+    depth: int
+    text: str
+
+
+class QuantityJson(TypedDict):
+    """An integer and its bound in each state of the trace. The violation has: text relation bound."""
+
+    text: str
+    values: list[int]
+    relation: str
+    bound: str
+    bounds: list[int]
+
+
+class EvidenceJson(TypedDict):
+    """Why the trace violates its property."""
+
+    heading: str
+    reasons: list[ReasonJson]
+    quantities: list[QuantityJson]
+
+
 class TraceJson(TypedDict):
     """The trace of trace_property. It is empty if there is none."""
 
     trace_property: str | None
     trace: list[StepJson]
+    evidence: EvidenceJson | None
 
 
 class PropertyJson(TypedDict):

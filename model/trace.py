@@ -5,10 +5,10 @@ from __future__ import annotations
 import itertools
 import textwrap
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, TypeAlias
 
-from model.json_types import StepJson
+from model.json_types import EvidenceJson, StepJson
 from model.notebook import Displayed
 
 if TYPE_CHECKING:  # the review of a cluster has traces, but needs no spec language
@@ -65,16 +65,77 @@ class Step:
 
 
 @dataclass(frozen=True, slots=True)
+class Reason:
+    """A fact such as ``total() = 5 > 4``. It explains the nearest one above it that has a smaller ``depth``."""
+
+    depth: int
+    text: str
+
+
+@dataclass(frozen=True, slots=True)
+class Quantity:
+    """An integer and its ``bound`` in each state of a run. The violation has ``text relation bound``."""
+
+    text: str
+    values: tuple[int, ...]
+    relation: str
+    bound: str
+    bounds: tuple[int, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Evidence:
+    """Why a run violates a property. ``claim`` is the property's description."""
+
+    claim: str
+    heading: str
+    reasons: tuple[Reason, ...]
+    quantities: tuple[Quantity, ...] = ()
+
+    def text(self, width: int = 80) -> str:
+        """The heading and the reasons, within ``width`` columns."""
+        lines = [(0, self.heading + (":" if self.reasons else ".")), *((r.depth + 1, r.text) for r in self.reasons)]
+        return "\n".join(
+            textwrap.fill(
+                text,
+                width,
+                initial_indent="  " * depth,
+                subsequent_indent="  " * (depth + 2 * bool(depth)),
+                break_on_hyphens=False,
+            )
+            for depth, text in lines
+        )
+
+    def to_json(self) -> EvidenceJson:
+        """The same as JSON."""
+        return {
+            "heading": self.heading,
+            "reasons": [{"depth": each.depth, "text": each.text} for each in self.reasons],
+            "quantities": [
+                {
+                    "text": q.text,
+                    "values": list(q.values),
+                    "relation": q.relation,
+                    "bound": q.bound,
+                    "bounds": list(q.bounds),
+                }
+                for q in self.quantities
+            ],
+        }
+
+
+@dataclass(frozen=True, slots=True)
 class Trace(Displayed):
     """A run from an initial state. Its length is its number of steps.
 
     With ``loop_start`` it is a lasso: the last state equals the one after step ``loop_start`` (0 is the initial state).
-    If that is the last step, the run stutters forever.
+    If that is the last step, the run stutters forever. A counterexample may have ``evidence``.
     """
 
     initial: NamedState
     steps: tuple[Step, ...]
     loop_start: int | None = None
+    evidence: Evidence | None = field(default=None, compare=False, repr=False, kw_only=True)
 
     def __len__(self) -> int:
         return len(self.steps)
@@ -83,7 +144,11 @@ class Trace(Displayed):
         return True  # a trace without steps is a trace: the initial state is the evidence
 
     def _repr_pretty_(self, printer: Any, cycle: bool) -> None:
-        printer.text(self.table())
+        printer.text(self.explained())
+
+    def explained(self, width: int = 80) -> str:
+        """The table, followed by the evidence."""
+        return self.table(width) + (f"\n\n{self.evidence.text(width)}" if self.evidence else "")
 
     @property
     def last(self) -> NamedState:
@@ -93,7 +158,7 @@ class Trace(Displayed):
     def sound(self) -> Trace:
         """The run without its last step if that is a faulty one."""
         faulty = bool(self.steps) and self.steps[-1].fault is not None
-        return replace(self, steps=self.steps[:-1]) if faulty else self
+        return replace(self, steps=self.steps[:-1], evidence=None) if faulty else self
 
     def changes(self) -> list[dict[str, tuple[Value, Value]]]:
         """For each step the cells that changed, with the value before and after."""

@@ -106,8 +106,9 @@ def typed(value: object) -> str:
 def trace_json(told: PropertyVerdict | None) -> TraceJson:
     """``trace_property`` and its ``trace``: null and empty where there is none."""
     if told is None or told.trace is None:
-        return {"trace_property": None, "trace": []}
-    return {"trace_property": told.name, "trace": told.trace.to_json()}
+        return {"trace_property": None, "trace": [], "evidence": None}
+    evidence = told.trace.evidence and told.trace.evidence.to_json()
+    return {"trace_property": told.name, "trace": told.trace.to_json(), "evidence": evidence}
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,12 +9,14 @@ from pathlib import Path
 import model.explore
 from gangproof._notebook import short_repr
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
-from gangproof.api.specs import Spec, machine, takes_parameters
+from gangproof.api.specs import Spec, machine, source_files, takes_parameters
 from gangproof.errors import UsageError
+from gangproof.files import check_file, write_text
 from model.explore import Progress, Saving
 from model.explore.search.checkpoint import check_target
+from model.language import Machine
 from model.simulation import Simulation
-from model.verdict import Outcome, Verdict, is_true_with_warning
+from model.verdict import Outcome, PropertyVerdict, Verdict, is_true_with_warning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -47,6 +49,7 @@ def check(
     checkpoint_every: float | None = None,
     resume: StrPath | None = None,
     spill: StrPath | None = None,
+    html: StrPath | None = None,
     threads: int | None = None,
     coverage: bool = True,
     saving: Saving | None = None,
@@ -59,11 +62,13 @@ def check(
     """Check the properties of a spec in every reachable state.
 
     ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
-    ``warn`` receives failures to write one.
+    ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
     built, memory = machine(spec, **parameters), bytes_of(max_memory)
+    if html is not None:
+        check_file(Path(html), [*source_files(built), *(Path(each) for each in (checkpoint, resume) if each)])
     if checkpoint is not None or checkpoint_every is not None:
         if (target := checkpoint or resume) is None:
             raise UsageError("`checkpoint_every` needs `checkpoint`")
@@ -100,7 +105,20 @@ def check(
         )
         verdict = with_vacuity(verdict, found)
     written = saving.path if saving and saving.written is not None else None
-    return Checked(**fields_of(replace(verdict, strict=strict)), checkpoint=written)
+    verdict = replace(verdict, strict=strict, properties=_explained(built, verdict.properties))
+    if html is not None:
+        from gangproof.views.page import check_page
+
+        write_text(Path(html), check_page(built, verdict))
+    return Checked(**fields_of(verdict), checkpoint=written)
+
+
+def _explained(built: Machine, verdicts: tuple[PropertyVerdict, ...]) -> tuple[PropertyVerdict, ...]:
+    if all(each.outcome is not Outcome.VIOLATED for each in verdicts):
+        return verdicts
+    from model.explain.evidence import with_evidence
+
+    return with_evidence(built, verdicts)
 
 
 @takes_parameters
@@ -120,6 +138,7 @@ def simulate(
     built = machine(spec, **parameters)
     if steps < 1 or seed < 0:
         raise UsageError("`steps` must be positive, and `seed` must not be negative")
-    return model.explore.simulate(
+    found = model.explore.simulate(
         built, walks=walks, steps=steps, seed=seed, time_limit=time_limit, threads=threads, progress=progress
     )
+    return replace(found, properties=_explained(built, found.properties))

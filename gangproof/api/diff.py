@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Mapping
+from pathlib import Path
 
-from gangproof.api.arguments import bytes_of, check_limits
-from gangproof.api.specs import Instance, Spec, check_spec, machine
+from gangproof.api.arguments import StrPath, bytes_of, check_limits
+from gangproof.api.specs import Instance, Spec, check_spec, machine, source_files
 from gangproof.errors import UsageError
+from gangproof.files import check_file, write_text
 from model.difference import Difference, difference
 from model.difference.observing import RefinementMapping
 from model.explore import Progress
@@ -27,6 +29,7 @@ def diff(
     max_states: int | None = None,
     max_memory: int | str | None = None,
     time_limit: float | None = None,
+    html: StrPath | None = None,
     progress: Callable[[Progress], None] | None = None,
     stop: Callable[[], bool] | None = None,
     **parameters: object,
@@ -38,7 +41,7 @@ def diff(
 
     With ``refines`` or a ``mapping``, check that ``new`` refines ``old``. The mapping gives variables of ``old`` in
     terms of ``new``, as in ``{"busy[j]": "phase[j] == RUNNING"}`` or ``{"busy": lambda j: ...}``. The others map to
-    those of the same name.
+    those of the same name. ``html`` is a file for a page that steps through the runs.
     """
     check_limits(max_states=max_states, time_limit=time_limit)
     if new is None and (old_parameters or new_parameters):
@@ -57,7 +60,9 @@ def diff(
         if not isinstance(built[0], Variation):
             raise UsageError(f"{built[0].name} is not a variation of another spec, so give both specs")
         built.insert(0, built[0].base)
-    return difference(
+    if html is not None:
+        check_file(Path(html), [file for each in built for file in source_files(each)])
+    found = difference(
         built[0],
         built[1],
         {} if refines and mapping is None else mapping,
@@ -67,6 +72,11 @@ def diff(
         progress=progress,
         stop=stop,
     )
+    if html is not None:
+        from gangproof.views.page import diff_page
+
+        write_text(Path(html), diff_page(found))
+    return found
 
 
 def _parameter_names(spec: Spec) -> list[str]:

@@ -29,8 +29,8 @@ def run(
     """Step through a spec, from its initial state or from ``step`` of a ``trace``, by default its end.
 
     The trace may be a counterexample of another version of the spec. The condition ``start`` selects one of several
-    initial states. A run has the methods ``do``, ``at``, ``enabled``, ``why_not``, ``value`` and ``expect``, and the
-    attributes ``state``, ``trace`` and ``violated``.
+    initial states. A run has the methods ``do``, ``at``, ``enabled``, ``why_not``, ``value``, ``expect`` and
+    ``explore``, and the attributes ``state``, ``trace`` and ``violated``.
     """
     built = machine(spec, **parameters)
     if isinstance(trace, PropertyVerdict):

@@ -133,7 +133,7 @@ def _property(machine: Machine, p: PropertyVerdict) -> Case:
     case = Case(p.name, p.name, about, _STATUS[p.outcome.value], message, (place,))
     if p.trace is None or case.status is Status.PASSED:
         return case
-    return replace(case, details=p.trace.table(), steps=tuple(_steps(machine, p.trace)))
+    return replace(case, details=p.trace.explained(), steps=tuple(_steps(machine, p.trace)))
 
 
 def _declared(machine: Machine, name: str) -> tuple[Place, str]:

@@ -50,6 +50,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
     metavar="DIR",
     help="Spill states to temporary files in DIR when memory runs out.",
 )
+@click.option("--html", type=_FILE, help="Write a page that steps through each counterexample.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
@@ -81,7 +82,9 @@ def command(
         raise click.UsageError("--json already includes the trace; to use --trace-format, add --trace FILE")
     checkpoint, resume = options["checkpoint"], options["resume"]
     if trace_file is not None:
-        check_file(trace_file, [*filter(None, (checkpoint, resume)), Path(spec.rpartition(":")[0] or spec)])
+        check_file(
+            trace_file, [*filter(None, (checkpoint, resume, options["html"])), Path(spec.rpartition(":")[0] or spec)]
+        )
     instance = Instance.parse(spec, parameters)
     machine = instance.machine
     check_properties(machine, [shown])

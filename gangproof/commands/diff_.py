@@ -5,6 +5,7 @@ from __future__ import annotations
 import inspect
 import re
 from collections.abc import Sequence
+from pathlib import Path
 from typing import Any
 
 import click
@@ -35,6 +36,11 @@ from gangproof.commands.terminal import Bar, Interrupts, print_answer
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states of either spec.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
+@click.option(
+    "--html",
+    type=click.Path(dir_okay=False, path_type=Path),
+    help="Write a page that steps through each counterexample.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from gangproof.render.text import paragraph, table
 from gangproof.render.verdict import instance_text, trace_text
+from model.explain.evidence import with_evidence
 from specs._support.design_rules import cited_rules
 from specs._support.parameters import shown
 from specs._support.trials import Fate, Trial
@@ -54,7 +55,10 @@ def trial_text(mutant: Mutant, trial: Trial) -> str:
     ]
     lines += [paragraph(f"{trial.because}.", indent="  ")] if trial.because else []
     lines += [paragraph(f"It also violates {', '.join(trial.also)}.", indent="  ")] if trial.also else []
-    return "\n".join([*lines, "", *trace_text(mutant.make(), trial.told)] if trial.told.trace is not None else lines)
+    if trial.told.trace is None:
+        return "\n".join(lines)
+    machine = mutant.make()
+    return "\n".join([*lines, "", *trace_text(machine, *with_evidence(machine, [trial.told]))])
 
 
 def listed_text(pairs: Sequence[tuple[str, Mutant]]) -> str:

@@ -13,6 +13,7 @@ from model.difference.inclusion import Search, Side, Unfinished, Witness
 from model.difference.observing import Observer, RefinementMapping, observer
 from model.difference.restating import DEADLOCK, former, with_old_statements
 from model.difference.result import Difference, Edited, Inclusion, PropertyChange
+from model.explain.evidence import with_evidence
 from model.explain.helpers import HelperWording, enabled_text
 from model.explain.listing import Part, behaviour, declarations
 from model.explain.stepping import Run
@@ -69,7 +70,10 @@ def difference(
     )
     runs = _Runs({"old": before, "new": after}, observed, mapping is not None, check)
     generated = {each.name for each in old.properties if each.is_generated}
-    old_verdict, new_verdict = before.audited, after.audited
+    old_verdict, new_verdict = (
+        replace(side.audited, properties=with_evidence(side.program.machine, side.audited.properties))
+        for side in (before, after)
+    )
     olds, news = ({each.name: each for each in side.properties} for side in (old_verdict, new_verdict))
     own = {each.name for each in new.properties}
     restated = {name: news.pop(former(name)) for name in doubtful if former(name) in news.keys() - own}

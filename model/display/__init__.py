@@ -9,6 +9,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import sys
+from collections.abc import Mapping
 from importlib.util import cache_from_source
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -17,8 +18,8 @@ import jinja2
 from jinja2 import ChoiceLoader, Environment, FileSystemBytecodeCache, PackageLoader, StrictUndefined
 from jinja2.bccache import Bucket
 
-from model.display.charts import gantt, sequence
-from model.trace import Trace, show, summary
+from model.display.charts import bars, gantt, sequence
+from model.trace import Trace, Value, show, summary
 from model.verdict import Verdict, typed
 
 if TYPE_CHECKING:
@@ -34,6 +35,10 @@ def _domain(domain: Any) -> str:
     from model.language.types import describe_domain  # a review needs no spec language
 
     return describe_domain(domain)
+
+
+def _shown_changes(changed: Mapping[str, tuple[Value, Value]]) -> list[tuple[str, str, str]]:
+    return [(cell, show(before), show(after)) for cell, (before, after) in changed.items()]
 
 
 class _CompiledTemplates(FileSystemBytecodeCache):
@@ -59,8 +64,9 @@ def environment(*packages: str) -> Environment:
         lstrip_blocks=True,
         bytecode_cache=_CompiledTemplates(),
     )
-    found.globals.update(gantt=gantt, sequence=sequence)
+    found.globals.update(bars=bars, gantt=gantt, sequence=sequence)
     found.filters.update(value=show, summary=summary, typed=typed, counted=counted, domain=_domain)
+    found.filters.update(shown_changes=_shown_changes)
     return found
 
 

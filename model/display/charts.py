@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
-from model.trace import Trace, show
+from model.trace import Quantity, Trace, show
 
 COLOURS = 10
 """The style sheet has the classes g0 to g9."""
@@ -89,6 +89,27 @@ def sequence(trace: Trace) -> SequenceChart:
     steps = [[SYSTEM, *names] if len(names) == 1 else names for names in steps]
     entities = tuple(name for name in (SYSTEM, *elements) if any(name in names for names in steps))
     return SequenceChart(entities, tuple(tuple(map(entities.index, dict.fromkeys(names))) for names in steps))
+
+
+@dataclass(frozen=True, slots=True)
+class Bar:
+    """A quantity in one state. The bar spans ``bottom`` and ``height``, and its bound is at ``line``, in percent."""
+
+    value: int
+    bound: int
+    bottom: int
+    height: int
+    line: int
+
+
+def bars(quantity: Quantity) -> list[Bar]:
+    """A bar for each state, on a scale that includes 0 and the bounds."""
+    numbers = (0, *quantity.values, *quantity.bounds)
+    low, span = min(numbers), max(1, max(numbers) - min(numbers))
+    return [
+        Bar(value, bound, 100 * (min(value, 0) - low) // span, 100 * abs(value) // span, 100 * (bound - low) // span)
+        for value, bound in zip(quantity.values, quantity.bounds, strict=True)
+    ]
 
 
 def _parts(cell: str) -> tuple[str, list[str]]:

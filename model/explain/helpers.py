@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import enum
 import itertools
+import re
 from collections.abc import Iterator, Mapping
 
 from model.explain.wording import ATOM, COMPARISON, Wording
@@ -54,6 +55,26 @@ class HelperWording(Wording):
             for child in children(expr):
                 self._scan(child, site or user)
 
+    def is_named(self, expr: Expr) -> bool:
+        """Return whether ``expr`` is shown as a call, and not by its operands."""
+        return id(expr) in self._helpers or expr.stands_for is not None or self.is_construct(expr)
+
+    def is_construct(self, expr: Expr) -> bool:
+        """Return whether the operands of ``expr`` are only the encoding of a set, a channel or the like."""
+        return self._constructs and id(expr) in self._operations and source_node(expr.origin) is not None
+
+    def _with_elements(self, text: str, expr: Expr, env: Mapping[int, int]) -> str:
+        """Replace the symbols in the source of ``expr`` by their elements."""
+        known: dict[str, object] = {each.name: each for each in free_symbols(expr)}
+        for call in reversed(list(expr.origin.call.stack())) if expr.origin else ():
+            known |= call.arguments
+        names = {name: self.text(s, env) for name, s in known.items() if isinstance(s, Symbol) and s.uid in env}
+        for rebound in re.findall(r"(?:lambda|for) ([\w, ]+?)(?::| in )", text):
+            names = {name: element for name, element in names.items() if name not in rebound.split(", ")}
+        plain = "|".join(each.name for each in self._machine.variables if each.label == each.name)
+        text = re.sub(rf"\b(?:s|self|state)\.(?=(?:{plain})\b)", "", text)
+        return re.sub(r"(?<![\w.])\w+\b(?!=[^=])", lambda word: names.get(word[0], word[0]), text)
+
     def _text(self, expr: Expr, env: Mapping[int, int]) -> tuple[str, int]:
         if id(expr) in self._parameters:
             return self._parameters[id(expr)], ATOM
@@ -66,9 +87,9 @@ class HelperWording(Wording):
         if expr.stands_for is not None:
             return enabled_text(self, expr.stands_for, env)
         if self._constructs and id(expr) in self._operations and (node := source_node(expr.origin)) is not None:
-            return construct_text(node, expr.origin), ATOM if isinstance(
-                node, ast.Call | ast.Subscript | ast.Attribute
-            ) else 0
+            text = construct_text(node, expr.origin)
+            is_atom = isinstance(node, ast.Call | ast.Subscript | ast.Attribute)
+            return self._with_elements(text, expr, env) if env else text, ATOM if is_atom else 0
         match expr:
             case Op(op="==", args=(Lookup(table=MappingTable(name=name), indices=(source, target)), Const(raw=1))):
                 return f"{name}[{self.text(source, env)}] == {self.text(target, env)}", COMPARISON

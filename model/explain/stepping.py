@@ -4,19 +4,27 @@ from __future__ import annotations
 
 import enum
 import functools
-from collections.abc import Iterator
+import importlib.util
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
 from model.errors import QueryError
 from model.explain.calls import read_call
+from model.explain.evidence import with_evidence
 from model.explain.guards import Conjunct, Part, explain_guards, explain_value
 from model.explain.helpers import HelperWording
 from model.explain.listing import wrapped
 from model.language import Machine, PropertyKind
+from model.language.partial import definedness
 from model.notebook import Displayed
 from model.query import read_condition, read_query
 from model.semantics import Fault, Instance, Semantics, State
 from model.trace import NamedState, Step, Trace, Value, named_state, show
+from model.verdict import Outcome, PropertyVerdict
+
+if TYPE_CHECKING:
+    from model.explain.widget import Explorer
 
 _DEPTH = 3
 _MAX_LISTED = 12
@@ -143,6 +151,12 @@ class Run(Displayed):
         return Trace(named_state(self.machine, self._states[0]), self._steps)
 
     @property
+    def counterexample(self) -> Trace:
+        """The steps so far, with the evidence for the first property that is `violated`."""
+        found = [PropertyVerdict(name, "", Outcome.VIOLATED, "", self.trace) for name in self.violated[:1]]
+        return next((each.trace for each in with_evidence(self.machine, found) if each.trace), self.trace)
+
+    @property
     def violated(self) -> tuple[str, ...]:
         """The safety properties that the current state or the last step violates."""
         interpreter, now = self._interpreter, self._states[-1]
@@ -161,6 +175,11 @@ class Run(Displayed):
             interpreter.call(each) for each in interpreter.instances if interpreter.is_enabled(each, self._states[-1])
         ]
 
+    def disabled(self) -> list[str]:
+        """Return the steps that cannot be taken now."""
+        enabled = set(self.enabled())
+        return [call for call in map(self._interpreter.call, self._interpreter.instances) if call not in enabled]
+
     def why_not(self, action: str, *arguments: object) -> WhyNot:
         """Explain which guards of a step fail now. Arguments that are left out get the values that come closest."""
         interpreter, state, instances = self._interpreter, self._states[-1], self._instances(action, arguments)
@@ -173,11 +192,48 @@ class Run(Displayed):
         failing = [each for each in explain_guards(interpreter, closest, state, interpreter.wording) if not each.holds]
         return WhyNot(interpreter.call(closest), tuple(failing), len(instances) > 1)
 
-    def value(self, expression: str) -> Value:
-        """Evaluate an expression such as ``"sum(held[j] for j in Job)"`` in the current state."""
-        query = read_query(self.machine, expression)
-        raw = self._interpreter.evaluate(query.expr, self._states[-1], dict(query.elements))
-        return self._interpreter.wording.value(query.expr, raw)
+    def value(self, expression: str | Callable[..., object], *arguments: object) -> Value:
+        """Evaluate an expression, a helper or a property in the current state, or a step property in the last step.
+
+        Give it as text, such as ``"sum(held[j] for j in Job)"`` or ``"used(node1)"``, or as a function with the names
+        of its arguments.
+        """
+        interpreter, state = self._interpreter, self._states[-1]
+        if not isinstance(expression, str) and not callable(expression):
+            raise QueryError(f"give an expression as text or as a function, not {type(expression).__name__}")
+        name = expression.strip() if isinstance(expression, str) else getattr(expression, "__name__", "")
+        is_declared = isinstance(expression, str) or hasattr(expression, "__gangproof_declared__")
+        if is_declared and not arguments and (found := self._of_last_step(name)) is not None:
+            return found
+        text, helpers = name, {}
+        if arguments or not isinstance(expression, str):
+            name = name if name.isidentifier() or isinstance(expression, str) else "function"
+            words = (repr(each.name if isinstance(each, enum.Enum) else each) for each in arguments)
+            text, helpers = f"{name}({', '.join(words)})", {} if is_declared else {name: expression}
+        query = read_query(self.machine, text, helpers)  # type: ignore[arg-type]
+        if (defined := definedness(query.expr)) is not None and not interpreter.evaluate(
+            defined, state, dict(query.elements)
+        ):
+            raise QueryError(f"{text!r} has no value after step {len(self)}: it uses an element that is none")
+        return interpreter.wording.value(query.expr, interpreter.evaluate(query.expr, state, dict(query.elements)))
+
+    def _of_last_step(self, name: str) -> bool | None:
+        """Return the value of a step property or of ``deadlock_free``, which a query cannot express."""
+        is_step = any(each.name == name and each.kind is PropertyKind.STEP for each in self.machine.properties)
+        if is_step and not self._steps:
+            raise QueryError(f"{name} is a property of steps, and the run has none")
+        return name not in self.violated if is_step or name == "deadlock_free" else None
+
+    def explore(self) -> Explorer:
+        """Return a widget for a notebook: click through the enabled steps, and ask why another is disabled.
+
+        Its attribute ``run`` is the run so far. It needs the extra ``plots``.
+        """
+        if importlib.util.find_spec("ipywidgets") is None:
+            raise QueryError("explore() needs ipywidgets: pip install 'gangproof[plots]'")
+        from model.explain.widget import Explorer
+
+        return Explorer(self)
 
     def expect(self, condition: str) -> Run:
         """Raise AssertionError unless a condition such as ``"phase[job1] == RUNNING"`` holds now. Return this run."""
@@ -200,7 +256,7 @@ class Run(Displayed):
         more = f" and {len(enabled) - _MAX_LISTED} more" * (len(enabled) > _MAX_LISTED)
         violated = wrapped(f"Violated: {', '.join(self.violated)}") if self.violated else []
         listed = wrapped(f"Enabled: {', '.join(enabled[:_MAX_LISTED]) or 'nothing'}{more}")
-        return "\n".join([self.trace.table(), "", *violated, *listed])
+        return "\n".join([self.counterexample.explained(), "", *violated, *listed])
 
     def _instances(self, action: str, arguments: tuple[object, ...]) -> list[Instance]:
         machine, interpreter = self.machine, self._interpreter

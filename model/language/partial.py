@@ -81,6 +81,11 @@ def check_property(machine: Machine, claim: Property) -> None:
     _declare(machine, claim.name, kind, defined, claim.at)
 
 
+def definedness(expr: Expr) -> Expr | None:
+    """Return the condition under which ``expr`` is defined, or None if it always is."""
+    return _Definedness().of(expr)
+
+
 def with_definedness(machine: Machine, selected: Collection[str]) -> tuple[str, ...]:
     """Add to a selection what its verdicts depend on: the generated properties and the auxiliary invariants. An empty
     selection already means all."""

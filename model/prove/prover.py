@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
 
+from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
 from model.language.partial import with_definedness
@@ -193,7 +194,8 @@ class _Prover:
         fault = trace.steps[-1].fault if trace.steps else None
         what, outcome = ("reached", Outcome.HOLDS) if claim.is_goal else ("violated", Outcome.VIOLATED)
         how = f"{what} after {in_steps(len(trace))}" + (f": {fault}" if fault is not None else "")
-        self._answer(Claimed(PropertyVerdict(name, claim.kind, outcome, how, trace), method))
+        (verdict,) = with_evidence(self._machine, [PropertyVerdict(name, claim.kind, outcome, how, trace)])
+        self._answer(Claimed(verdict, method))
 
     def _answer(self, claimed: Claimed) -> None:
         name = claimed.verdict.name

@@ -1,6 +1,6 @@
 """Questions about states as text: ``state[app1] == RUNNING and sum(held[j] for j in Job) > 2``.
 
-The text is a Python expression, read but never executed: of Python's syntax only what is listed here has a meaning.
+The text is a Python expression, read but never executed: only the syntax that is listed here has a meaning.
 
     values       variables and constants of the spec, indexed by element names (quoted if they are no identifiers);
                  integers, true, false, members of the spec's enums (RUNNING, or AppState.RUNNING)
@@ -8,6 +8,7 @@ The text is a Python expression, read but never executed: of Python's syntax onl
                  in (A, B), in SET, not in
     functions    all any count sum min max (... for a in App), implies(p, q), ite(c, x, y)
     held         len(SET), len(CHANNEL), SET == {}, CHANNEL == []
+    of the spec  its helpers, as in used(node1), and the names of its properties of one state
     elements     holder == app1, node[p] != none, holder == boss[a]
 
 It is read into the expressions of `model.language`, so every engine can ask it.
@@ -18,16 +19,18 @@ from __future__ import annotations
 import ast
 import enum
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from model.errors import QueryError
 from model.language import Const, Expr, Ite, Lookup, Machine, Quantified, Read, Sort, SpecError, Symbol, Table
 from model.language.data.elements import ElementValue
 from model.language.expressions import arithmetic, boolean, compare, divide, integer, ite, lift, logic
+from model.language.partial import definedness
 from model.language.types import BOOL, INT, EnumType, SortType, Type, domain_type
 from model.language.variables import Scalar, VariableBase
 from model.lowering.grounding import Grounder
+from model.query.helpers import Helper, call_helper, find_helper, find_property
 from model.query.holders import Holders, is_empty, listed, subscripted
 
 _MAX_CHARACTERS = 10_000
@@ -73,12 +76,14 @@ def read_condition(machine: Machine, text: str) -> Query:
     query = read_query(machine, text)
     if query.type != BOOL:
         raise QueryError(f"{text!r} is {query.type}, expected a condition")
-    return query
+    # A helper may index by an element that is none. Such a state does not meet the condition.
+    defined = definedness(query.expr)
+    return query if defined is None else replace(query, expr=defined & query.expr)
 
 
-def read_query(machine: Machine, text: str) -> Query:
-    """Parse an expression over states. Raises QueryError if it is invalid."""
-    return _query(machine, text, parsed(text))
+def read_query(machine: Machine, text: str, helpers: Mapping[str, Helper] | None = None) -> Query:
+    """Parse an expression over states, which may call these ``helpers`` too. Raises QueryError if it is invalid."""
+    return _query(machine, text, parsed(text), helpers)
 
 
 def read_queries(machine: Machine, text: str) -> list[Query]:
@@ -103,8 +108,8 @@ def parsed(text: str) -> ast.expr:
         raise QueryError(f"{text[:60]!r} cannot be read") from None
 
 
-def _query(machine: Machine, text: str, tree: ast.expr) -> Query:
-    reader = _Reader(machine)
+def _query(machine: Machine, text: str, tree: ast.expr, helpers: Mapping[str, Helper] | None = None) -> Query:
+    reader = _Reader(machine, helpers)
     try:
         expr = reader.settled(reader.read(tree, {}), None)
         Grounder(machine).ground(expr, reader.elements)  # refuses what may leave 64 bits
@@ -131,8 +136,8 @@ _Read = Expr | _Word
 
 
 class _Reader:
-    def __init__(self, machine: Machine) -> None:
-        self._machine = machine
+    def __init__(self, machine: Machine, helpers: Mapping[str, Helper] | None = None) -> None:
+        self._machine, self._helpers = machine, helpers or {}
         self._variables: dict[str, VariableBase | Table[object]] = {v.name: v for v in machine.variables}
         # A field of a record is shown as pod.phase, its variable is pod_phase: both are understood.
         self._variables |= {v.label: v for v in machine.variables}
@@ -174,7 +179,7 @@ class _Reader:
 
     def _element(self, sort: type[Sort], position: int) -> Symbol:
         if (sort, position) not in self._named:
-            symbol = Symbol(self._machine.sorts[sort].names[position], sort)
+            symbol = sort(self._machine.sorts[sort].names[position])
             self._named[sort, position] = symbol
             self.elements[symbol.uid] = position
         return self._named[sort, position]
@@ -223,7 +228,7 @@ class _Reader:
                 then, otherwise = self._pair(body, orelse, scope)
                 return ite(boolean(self.value(test, scope), "if"), then, otherwise)
             case ast.Call(func=ast.Name(id=name), args=args, keywords=[]):
-                return self._call(name.removesuffix("_"), args, scope)
+                return self._call(name, args, scope)
         raise QueryError(f"{ast.unparse(node)} has no meaning here")
 
     def value(self, node: ast.expr, scope: _Scope, type_: Type | None = None) -> Expr:
@@ -250,7 +255,8 @@ class _Reader:
             return Read(variable, ())
         if variable is not None:
             raise QueryError(f"{name} is indexed by {_sorts(variable.sorts)}; write {name}[...]")
-        return _Word(name)
+        own = None if self._meanings(name) else self._own(name, [], scope)
+        return _Word(name) if own is None else own
 
     def _cell(self, name: str, given: list[ast.expr], scope: _Scope) -> Expr:
         self._holders.check_no_channel(name)
@@ -376,7 +382,15 @@ class _Reader:
 
     # ---- functions
 
-    def _call(self, name: str, args: list[ast.expr], scope: _Scope) -> Expr:
+    def _own(self, name: str, args: list[ast.expr], scope: _Scope) -> Expr | None:
+        """The value of a helper or a property of the spec, or None if it has none of this name."""
+        if not args and name not in self._helpers and (condition := find_property(self._machine, name)) is not None:
+            return condition
+        helper = self._helpers.get(name) or find_helper(self._machine, name)
+        return None if helper is None else call_helper(name, helper, [self.value(each, scope) for each in args])
+
+    def _call(self, written: str, args: list[ast.expr], scope: _Scope) -> Expr:
+        name = written.removesuffix("_")
         if name == "implies" and len(args) == 2:
             return logic("=>", self.value(args[0], scope), self.value(args[1], scope))
         if name == "ite" and len(args) == 3:
@@ -385,8 +399,13 @@ class _Reader:
             return self._size(*subscripted(args[0]), scope)
         if name in _FOLDS and len(args) == 1 and isinstance(args[0], (ast.GeneratorExp, ast.ListComp)):
             return self._fold(name, args[0], scope)
+        if (own := self._own(written, args, scope)) is not None:
+            return own
         takes = ", ".join(f"{f}(... for a in SORT)" for f in _FOLDS)
-        raise QueryError(f"{name}(...) has no meaning here; there are {takes}, implies(p, q), ite(c, x, y), len(x)")
+        raise QueryError(
+            f"{name}(...) has no meaning here; there are {takes}, implies(p, q), ite(c, x, y), len(x), "
+            "and the spec's helpers"
+        )
 
     def _fold(self, name: str, generator: ast.GeneratorExp | ast.ListComp, scope: _Scope) -> Expr:
         inner = dict(scope)
@@ -397,7 +416,7 @@ class _Reader:
             if sort is None or not isinstance(each.target, ast.Name) or each.is_async:
                 known = ", ".join(self._sorts) or "none"
                 raise QueryError(f"'for a in SORT' ranges over a sort; {self._machine.name} has {known}")
-            symbols.append(Symbol(each.target.id, sort))
+            symbols.append(sort(each.target.id))
             inner[each.target.id] = symbols[-1]
             filters += [boolean(self.value(f, inner), "a filter") for f in each.ifs]
         body = self.value(generator.elt, inner)

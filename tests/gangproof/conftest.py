@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import shutil
 from pathlib import Path
 
 import pytest
@@ -12,3 +14,18 @@ from command_line import TOY
 def toy(tmp_path: Path) -> str:
     (tmp_path / "my_spec.py").write_text(TOY)
     return f"{tmp_path / 'my_spec.py'}:toy"
+
+
+@pytest.fixture(scope="module")
+def browser():
+    """Headless Chromium. Without one on the PATH the test is skipped; `make test-page` fails instead."""
+    from playwright.sync_api import sync_playwright
+
+    path = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
+    if path is None:
+        stop = pytest.fail if os.environ.get("GANGPROOF_BROWSER") == "required" else pytest.skip
+        stop("no chromium on the PATH: the pages are not tested in a browser")
+    with sync_playwright() as playwright:
+        launched = playwright.chromium.launch(executable_path=path)
+        yield launched
+        launched.close()

@@ -44,7 +44,9 @@ def executed(notebook: Any, manager: AsyncKernelManager) -> Any:
     """Return a copy with the outputs of a run in an empty namespace. Raises if a cell fails."""
     fresh = copy.deepcopy(notebook)
     fresh.cells.insert(0, nbformat.v4.new_code_cell("%reset -f"))
-    client = NotebookClient(fresh, manager, timeout=SECONDS, record_timing=False, coalesce_streams=True)
+    client = NotebookClient(
+        fresh, manager, timeout=SECONDS, record_timing=False, coalesce_streams=True, store_widget_state=False
+    )
     try:
         client.execute()
     finally:
@@ -53,6 +55,8 @@ def executed(notebook: Any, manager: AsyncKernelManager) -> Any:
     for number, cell in enumerate((cell for cell in fresh.cells if cell.cell_type == "code"), 1):
         for counted in (cell, *(output for output in cell.outputs if "execution_count" in output)):
             counted.execution_count = number
+        for output in cell.outputs:  # a widget needs its kernel, so its static view is stored
+            output.get("data", {}).pop("application/vnd.jupyter.widget-view+json", None)
     return fresh
 
 

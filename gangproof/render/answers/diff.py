@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Literal, TypedDict
 
-from model.json_types import OutcomeJson, SpecJson, StepJson
+from model.json_types import EvidenceJson, OutcomeJson, SpecJson, StepJson
 
 if TYPE_CHECKING:
     from model.difference import Difference, Inclusion, PropertyChange
@@ -32,6 +32,7 @@ class ChangeJson(TypedDict):
     redefined: bool
     loop_start: int | None
     trace: list[StepJson]
+    evidence: EvidenceJson | None
 
 
 class EditJson(TypedDict):
@@ -103,6 +104,7 @@ def _change(each: PropertyChange) -> ChangeJson:
         "redefined": each.is_redefined,
         "loop_start": None if trace is None else trace.loop_start,
         "trace": [] if trace is None else trace.to_json(),
+        "evidence": None if trace is None or trace.evidence is None else trace.evidence.to_json(),
     }
 
 

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Final
 
+from model.explain.evidence import with_evidence
 from model.explore import Exploration
 from model.export.columns import Column
 from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
@@ -170,7 +171,7 @@ class _Prover:
             verdict = found.verdict[name]
             if verdict.outcome is Outcome.VIOLATED and verdict.trace is not None and name not in self._answers:
                 how = f"violated after {in_steps(len(verdict.trace))} with {size}"
-                told = PropertyVerdict(name, kind, Outcome.VIOLATED, how, verdict.trace)
+                (told,) = with_evidence(machine, [PropertyVerdict(name, kind, Outcome.VIOLATED, how, verdict.trace)])
                 self._answers[name] = Claimed(told, Method.EXPLORED, seconds=self._deadline.spent)
         self._samples.append((machine, found.states))
 

@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-import os
-import shutil
 from collections.abc import Callable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Browser, Page, sync_playwright
+from playwright.sync_api import Browser, Page
 
 from gangproof.linting import cluster_findings
 from gangproof.review import Review, changes, render, review
@@ -23,18 +21,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.no_cover]
 EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
 MARKUP = """"'></script></title><img src=x onerror=alert(1)>&amp;{{7*7}}"""
 Visit = Callable[..., Page]
-
-
-@pytest.fixture(scope="module")
-def browser() -> Iterator[Browser]:
-    path = next(filter(None, map(shutil.which, ("chromium", "chromium-browser", "google-chrome"))), None)
-    if path is None:
-        stop = pytest.fail if os.environ.get("GANGPROOF_BROWSER") == "required" else pytest.skip
-        stop("no chromium on the PATH: the review page is not tested in a browser")
-    with sync_playwright() as playwright:
-        launched = playwright.chromium.launch(executable_path=path)
-        yield launched
-        launched.close()
 
 
 def starving(name: str, quota: int = 4) -> Review:

@@ -1,0 +1,85 @@
+"""The page of ``--html``: one offline file in which the reader steps through each counterexample."""
+
+from __future__ import annotations
+
+import base64
+import hashlib
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from gangproof import __version__
+from gangproof.render.verdict import reason_of
+from model.display import environment
+from model.verdict import Outcome, Verdict
+
+if TYPE_CHECKING:
+    from model.difference import Difference
+    from model.language import Machine
+    from model.trace import Trace
+
+MAX_CHARTED_STEPS = 200
+
+
+@dataclass(frozen=True, slots=True)
+class _Run:
+    """A run on the page. ``name`` is that of the violated property, if there is one."""
+
+    title: str
+    trace: Trace
+    machine: Machine
+    name: str = ""
+    note: str = ""
+
+    @property
+    def docs(self) -> dict[str, str]:
+        """The summary of each action."""
+        return {each.name: " ".join(each.doc.partition("\n\n")[0].split()) for each in self.machine.actions}
+
+
+def check_page(machine: Machine, verdict: Verdict) -> str:
+    """Return the page of a verdict."""
+    violated = [each for each in verdict.properties if each.outcome is Outcome.VIOLATED]
+    runs = [
+        _Run(f"A run that violates {each.name}", each.trace, machine, each.name, each.note or "")
+        for each in sorted(violated, key=lambda each: each is not verdict.first_violation)
+        if each.trace is not None
+    ]
+    reason = reason_of(verdict) or "every property holds"
+    return _page("check.html.j2", runs, it=verdict, title=verdict.spec, reason=reason)
+
+
+def diff_page(found: Difference) -> str:
+    """Return the page of a difference. It has the new violations first, and the runs that only one side allows."""
+    old, new = found.machines
+    changes = [*found.violations, *(each for each in found.properties if each not in found.violations)]
+    runs = []
+    for each in changes:
+        for side, verdict, machine in (("new", each.new, new), ("old", each.old, old)):
+            if verdict is not None and verdict.outcome is Outcome.VIOLATED and verdict.trace is not None:
+                title = f"A run of the {side} spec that violates {each.name}"
+                runs.append(_Run(title, verdict.trace, machine, each.name, verdict.note or ""))
+                break
+    runs += [
+        _Run(side.summary, side.trace, new if side.side == "new" else old, note=side.why)
+        for side in found.comparisons
+        if side.trace is not None
+    ]
+    return _page("diff.html.j2", runs, it=found, title=f"{found.old.spec} → {found.new.spec}", reason=found.reason)
+
+
+def _page(template: str, runs: list[_Run], **values: object) -> str:
+    script = (Path(__file__).with_name("templates") / "player.js").read_text(encoding="utf-8")
+    return (
+        environment("gangproof.views", "model.explain")
+        .get_template(template)
+        .render(
+            runs=runs,
+            anchors={each.name: f"run-{number}" for number, each in enumerate(runs, 1) if each.name},
+            script=script,
+            script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
+            version=__version__,
+            MAX_CHARTED_STEPS=MAX_CHARTED_STEPS,
+            **values,
+        )
+    )

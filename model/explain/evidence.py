@@ -1,0 +1,177 @@
+"""Adds to a counterexample why it violates its property."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import math
+from collections.abc import Iterable, Iterator
+from dataclasses import replace
+from typing import Final
+
+from model.explain.helpers import HelperWording
+from model.explain.reasons import Comparison, Reasoner
+from model.language import Const, Expr, Machine, Property, PropertyKind, Quantified
+from model.language.walking import children
+from model.semantics import Environment, Fault, Instance, Semantics, State
+from model.trace import Evidence, Quantity, Reason, Trace, named_state, show
+from model.verdict import Outcome, PropertyVerdict
+
+_MAX_REASONS: Final = 16
+_MAX_QUANTITIES: Final = 2
+_MAX_INSTANCES: Final = 200
+"""Of each action, among which the one that is closest to firing is taken."""
+_MAX_STEPS: Final = 10_000
+"""A longer run is not replayed."""
+_MAX_WORK: Final = 2_000_000
+"""Operators to evaluate. An expression that shares its parts can be cheap to compile, and endless to interpret."""
+
+
+def with_evidence(machine: Machine, verdicts: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
+    """Return ``verdicts`` with `Evidence` in the trace of each violation."""
+    return tuple(map(_Explainer(machine).explained, verdicts))
+
+
+class _Explainer:
+    def __init__(self, machine: Machine) -> None:
+        self._machine = machine
+
+    @functools.cached_property
+    def _semantics(self) -> Semantics:
+        return Semantics(self._machine)
+
+    @functools.cached_property
+    def _wording(self) -> HelperWording:
+        return HelperWording(self._machine, constructs=True)
+
+    def explained(self, verdict: PropertyVerdict) -> PropertyVerdict:
+        trace = verdict.trace
+        if verdict.outcome is not Outcome.VIOLATED or trace is None or trace.evidence or len(trace) > _MAX_STEPS:
+            return verdict
+        claim = next((each for each in self._machine.properties if each.name == verdict.name), None)
+        if trace.steps and (fault := trace.steps[-1].fault) is not None:
+            evidence = Evidence("", f"Step {len(trace)} is an error in the spec", (Reason(0, fault),))
+        elif self._work(claim, trace) > _MAX_WORK or (states := self._states(trace)) is None:
+            return verdict
+        elif claim is None:
+            evidence = Evidence("", f"No action is enabled {_place(len(trace))}", _few(self._blocked(states[-1])))
+        else:
+            evidence = self._of_claim(claim, states, trace.loop_start)
+        return replace(verdict, trace=replace(trace, evidence=evidence))
+
+    def _work(self, claim: Property | None, trace: Trace) -> int:
+        """Estimate the work of the interpreter to explain a violation."""
+        sizes: dict[int, int] = {}
+
+        def size(expr: Expr) -> int:
+            if id(expr) not in sizes:
+                symbols = expr.symbols if isinstance(expr, Quantified) else ()
+                cases = math.prod(len(self._machine.values(each.domain)) for each in symbols)
+                sizes[id(expr)] = 1 + cases * sum(map(size, children(expr)))
+            return sizes[id(expr)]
+
+        if claim is None:
+            return sum(size(each.condition) for action in self._machine.actions for each in action.guards)
+        return sum(size(each) for each in (claim.trigger, claim.condition) if each is not None) * (len(trace) // 10 + 1)
+
+    def _states(self, trace: Trace) -> list[State] | None:
+        """Return the raw states of ``trace``, or None if it is a run of another machine."""
+        machine, semantics = self._machine, self._semantics
+        choices = [each.values for variable in machine.variables for _, each in machine.initial_choices(variable)]
+        start = []
+        for cell, values in zip(semantics.cells, choices, strict=True):
+            raws, shown = [Const(each).raw for each in values], show(trace.initial.get(machine.show_cell(cell), ""))
+            start.append(next((raw for raw in raws if machine.show(cell.variable.domain, raw) == shown), raws[0]))
+        states, taken = [tuple(start)], {step.action for step in trace.steps}
+        instances = {(i.action.name, semantics.arguments(i)): i for i in semantics.instances if i.action.name in taken}
+        for step in trace.steps:
+            instance = instances.get((step.action, step.arguments))
+            if instance is None or isinstance(after := semantics.fire(instance, states[-1]), Fault):
+                return None
+            states.append(after)
+        return states if named_state(machine, states[-1]) == trace.last else None
+
+    def _blocked(self, state: State) -> Iterator[Reason]:
+        """Yield a guard that fails for each action, those that are closest to firing first."""
+        semantics = self._semantics
+
+        def failing(instance: Instance) -> list[Expr]:
+            conditions = (each.condition for each in instance.action.guards)
+            return [each for each in conditions if not semantics.evaluate(each, state, instance.environment())]
+
+        def distance(instance: Instance) -> tuple[int, int]:
+            guards, first = [each.condition for each in instance.action.guards], failing(instance)
+            return len(first), -next((i for i, each in enumerate(guards) if first and each is first[0]), 0)
+
+        groups = itertools.groupby(semantics.instances, lambda each: each.action)
+        closest = [min(itertools.islice(instances, _MAX_INSTANCES), key=distance) for _, instances in groups]
+        for instance in sorted(closest, key=distance):
+            for guard in failing(instance)[:1]:
+                env = instance.environment()
+                reason = next(Reasoner(semantics, self._wording, state).reasons(guard, env), None)
+                text = reason.text if reason else f"{self._wording.text(guard, env)} is false"
+                yield Reason(0, f"{semantics.call(instance)}: {text}")
+
+    def _of_claim(self, claim: Property, states: list[State], loop_start: int | None) -> Evidence:
+        last, doc = len(states) - 1, " ".join(claim.doc.partition("\n\n")[0].split())
+        if claim.is_generated:
+            return Evidence(doc, f"An index is none {_place(last)}", ())
+        is_step = claim.kind is PropertyKind.STEP
+        reasoner = Reasoner(self._semantics, self._wording, states[last - is_step], states[-1])
+        env, since = self._witness(claim, states, last if loop_start is None else loop_start)
+        reasons = list(reasoner.reasons(claim.condition, env)) or [
+            Reason(0, f"{self._wording.text(claim.condition, env)} is false")
+        ]
+        heading = f"{claim.name} is false {f'in step {last}' if is_step else _place(last)}"
+        if claim.kind is PropertyKind.POSSIBLE:
+            heading = f"{claim.name} is false {_place(last)}, and no run from there makes it true"
+        elif claim.kind.is_liveness:
+            heading = f"{self._wording.text(claim.condition, env)} is never true"
+            if claim.trigger is not None:
+                heading = (
+                    f"{self._wording.text(claim.trigger, env)} is true {_place(since)}, but from then on {heading}"
+                )
+            heading += ". At the end"
+        quantities = (self._quantity(each, states, is_step) for each in reasoner.comparisons)
+        drawn = {(each.text, each.bound): each for each in itertools.islice(quantities, _MAX_QUANTITIES)}
+        return Evidence(doc, heading, _few(reasons), tuple(drawn.values()))
+
+    def _witness(self, claim: Property, states: list[State], loop_start: int) -> tuple[Environment, int]:
+        """Return arguments for which a lasso violates ``claim``, and the step after which its goal is owed."""
+        holds = self._semantics.evaluate
+        for values in itertools.product(*(self._machine.values(each.domain) for each in claim.parameters)):
+            env = {each.uid: raw for each, raw in zip(claim.parameters, values, strict=True)}
+            if not claim.kind.is_liveness:
+                return env, 0
+            since = 1 + max((i for i, each in enumerate(states) if holds(claim.condition, each, env)), default=-1)
+            if claim.trigger is None and since == 0:
+                return env, 0
+            if claim.trigger is not None and since <= loop_start:
+                for step in range(since, len(states)):
+                    if holds(claim.trigger, states[step], env):
+                        return env, step
+        raise AssertionError(f"the run does not violate {claim.name}")
+
+    def _quantity(self, compared: Comparison, states: list[State], is_step: bool) -> Quantity:
+        pairs = list(zip([states[0], *states[:-1]] if is_step else states, states, strict=True))
+        sides = [
+            (
+                self._wording.text(each, compared.env),
+                tuple(self._semantics.evaluate(each, a, compared.env, b) for a, b in pairs),
+            )
+            for each in (compared.left, compared.right)
+        ]
+        relation = compared.relation
+        if len(set(sides[0][1])) == 1 < len(set(sides[1][1])):  # draw the side that changes
+            sides, relation = sides[::-1], relation.translate(str.maketrans("<>", "><"))
+        return Quantity(*sides[0], relation, *sides[1])
+
+
+def _place(step: int) -> str:
+    return f"after step {step}" if step else "in the initial state"
+
+
+def _few(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+    found = list(dict.fromkeys(reasons))
+    more = [Reason(0, f"and {len(found) - _MAX_REASONS} more")] if len(found) > _MAX_REASONS else []
+    return (*found[:_MAX_REASONS], *more)
