@@ -9,6 +9,8 @@ from typing import Final
 
 from model.errors import QueryError
 from model.explain.calls import read_call
+from model.explain.helpers import HelperWording
+from model.explain.reasons import Ordering, Reasoner
 from model.explain.wording import Wording
 from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
@@ -159,16 +161,26 @@ class _Teller:
     def conjuncts(self, guards: Sequence[Guard], env: Environment) -> Iterator[Conjunct]:
         """Each conjunct, those joined by & one by one."""
         for guard in guards:
-            for condition in operands(guard.condition, "&"):
+            is_whole = isinstance(guard.condition, Ordering)
+            for condition in [guard.condition] if is_whole else operands(guard.condition, "&"):
                 part = self.part(condition, env)
                 yield Conjunct(part, bool(part.value), str(guard.at))
 
     def part(self, expr: Expr, env: Environment) -> Part:
         """``expr`` with its value and the parts that determine it."""
+        if isinstance(expr, Ordering):
+            return self._ordering(expr, env)
         inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
         shown = tuple(inside[:_MAX_PARTS])
         value = self._wording.value(expr, self._raw(expr, env))
         return Part(self._wording.text(expr, env), value, shown, len(inside) - len(shown), self._compared(expr, env))
+
+    def _ordering(self, expr: Ordering, env: Environment) -> Part:
+        """Show shares and keys as the spec writes them, because their encoding is unreadable."""
+        wording, value = HelperWording(self._machine, constructs=True), bool(self._raw(expr, env))
+        compared = Reasoner(self._semantics, wording, self._state).compared(expr, env)
+        parts = () if value or compared else (self.part(expr.args[0], env),)
+        return Part(wording.text(expr, env), value, parts, compared=compared)
 
     def _compared(self, expr: Expr, env: Environment) -> str | None:
         if not isinstance(expr, Op) or expr.op not in _COMPARISONS:

@@ -7,10 +7,11 @@ import math
 from collections.abc import Iterator
 from dataclasses import dataclass
 from fractions import Fraction
-from typing import Final
+from typing import Final, TypeAlias
 
 from model.explain.helpers import HelperWording
 from model.language import After, Const, Expr, Ite, Op, Quantified, Read, Share, Symbol
+from model.language.ranking import Ranked
 from model.language.shares import ShareComparison
 from model.language.types import BOOL, INT
 from model.language.walking import walk
@@ -18,6 +19,7 @@ from model.semantics import Environment, Semantics, State
 from model.trace import Reason, show
 
 OPPOSITE: Final = {"==": "!=", "!=": "==", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
+Ordering: TypeAlias = ShareComparison | Ranked
 _MAX_DEPTH: Final = 3
 _MAX_CASES: Final = 4
 _MAX_TERMS: Final = 8
@@ -46,7 +48,7 @@ class Reasoner:
         if not _reads(expr) or depth > _MAX_DEPTH:
             return
         value = bool(self._raw(expr, env))
-        is_encoded = self._wording.is_construct(expr) and not isinstance(expr, ShareComparison)
+        is_encoded = self._wording.is_construct(expr) and not isinstance(expr, Ordering)
         if is_encoded or (self._wording.is_named(expr) and not _is_comparison(expr)):
             yield Reason(depth, f"{self._text(expr, env)} is {show(value)}")
             if is_encoded or expr.stands_for is not None:
@@ -57,8 +59,11 @@ class Reasoner:
 
     def _inside(self, expr: Expr, env: Environment, value: bool, depth: int) -> Iterator[Reason]:
         match expr:
-            case ShareComparison():
-                yield Reason(depth, self._shares(expr, env, value))
+            case ShareComparison() | Ranked():
+                values = self.compared(expr, env, is_opposite=not value)
+                yield Reason(depth, f"{self._text(expr, env)} is {show(value)}" + (f": {values}" if values else ""))
+                if isinstance(expr, Ranked) and not value and not values:
+                    yield from self.reasons(expr.args[0], env, depth + 1)
             case Op(op="&" | "|" as op):
                 parts = [(each, env) for side in expr.args for each in self._operands(side, op)]
                 yield from self._cases(parts, value, is_one_enough=value == (op == "|"), depth=depth)
@@ -150,11 +155,27 @@ class Reasoner:
         for each, inner in below:
             yield from self._terms(each, inner, is_top=False)
 
-    def _shares(self, expr: ShareComparison, env: Environment, value: bool) -> str:
-        a, b = (str(self._share(each, env)).replace("inf", "infinite") for each in expr.shares)
-        return (
-            f"{self._text(expr, env)} is {show(value)}: {a} {expr.relation if value else OPPOSITE[expr.relation]} {b}"
-        )
+    def compared(self, expr: Ordering, env: Environment, *, is_opposite: bool = False) -> str | None:
+        """Return the values of two shares, or the keys of a candidate and of a better rival if there is one."""
+        relation = OPPOSITE[expr.relation] if is_opposite else expr.relation
+        if isinstance(expr, ShareComparison):
+            return f" {relation} ".join(self._key([each], env) for each in expr.shares)
+        is_candidate, is_best = expr.args
+        assert isinstance(is_best, Quantified)
+        for inner in self._bindings(is_best.symbols, env) if self._raw(is_candidate, env) else ():
+            if not self._raw(is_best.body, inner):
+                sides = zip((expr.element, *is_best.symbols), expr.keys, strict=True)
+                return f" {relation} ".join(f"{self._key(key, inner)} of {self._text(s, inner)}" for s, key in sides)
+        return None
+
+    def _key(self, parts: list[Share | Expr], env: Environment) -> str:
+        texts = [
+            str(self._share(each, env)).replace("inf", "infinite")
+            if isinstance(each, Share)
+            else show(self._wording.value(each, self._raw(each, env)))
+            for each in parts
+        ]
+        return texts[0] if len(texts) == 1 else f"({', '.join(texts)})"
 
     def _share(self, share: Share, env: Environment) -> Fraction | float:
         pairs = [
@@ -186,6 +207,4 @@ def _reads(expr: Expr) -> bool:
 
 
 def _is_comparison(expr: Expr) -> bool:
-    return isinstance(expr, ShareComparison) or (
-        isinstance(expr, Op) and expr.op in OPPOSITE and expr.args[0].type != BOOL
-    )
+    return isinstance(expr, Ordering) or (isinstance(expr, Op) and expr.op in OPPOSITE and expr.args[0].type != BOOL)

@@ -7,7 +7,7 @@ from typing import Any, TypeAlias, TypeVar
 
 from model.language import errors
 from model.language.errors import SpecError
-from model.language.expressions import Const, Expr, Operand, Quantified, Read, Symbol, boolean, ite, lift
+from model.language.expressions import Const, Expr, Op, Operand, Quantified, Read, Symbol, boolean, ite, lift
 from model.language.indexing import ComputedElement, bound_symbol
 from model.language.origins import note_built
 from model.language.shares import Share
@@ -18,6 +18,18 @@ from model.language.walking import substitute, walk
 
 S = TypeVar("S", bound=Sort)
 Key: TypeAlias = "Operand | Share | tuple[Operand | Share, ...]"
+
+
+class Ranked(Op):
+    """An element is a candidate, and no rival is better. It keeps the ``keys`` of both for explanations."""
+
+    __slots__ = ("element", "keys", "relation")
+
+    def __init__(
+        self, is_candidate: Expr, is_best: Expr, element: Sort, keys: tuple[list[Any], list[Any]], is_least: bool
+    ) -> None:
+        super().__init__("&", BOOL, is_candidate, is_best)
+        self.element, self.keys, self.relation = element, keys, "<=" if is_least else ">="
 
 
 def is_argmin(element: S, key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None) -> Expr:
@@ -71,6 +83,8 @@ class _Best(ComputedElement[S]):
         self._condition = _is_best(word, self._symbol, key, where, is_least=is_least, breaks_ties=True)
         self._operands = (self._condition,)
         self._variables = [each.variable for each in walk(self._condition) if isinstance(each, Read)]
+        if OPEN.recording is not None:
+            OPEN.recording.note_carried(self._operands, errors.where())
         note_built(self)
 
     def _holds(self, symbol: Symbol) -> Expr:
@@ -84,20 +98,21 @@ def _is_best(word: str, element: object, key: Any, where: Any, *, is_least: bool
     if not callable(key) or not (where is None or callable(where)):
         raise SpecError(f"{word}(): key and where are functions of an element, as in lambda j: size[j]", errors.where())
     rival = type(element)("other")
-    mine, theirs = _parts(word, key(element)), _parts(word, key(rival))
+    keys = _parts(word, key(element)), _parts(word, key(rival))
+    mine, theirs = ([ite(x, 1, 0) if isinstance(x, Expr) and x.type == BOOL else x for x in each] for each in keys)
     pairs = list(zip(mine, theirs, strict=True) if is_least else zip(theirs, mine, strict=True))
     *earlier, (left, right) = pairs + [(element, rival)] * breaks_ties
     is_no_worse: Expr = left <= right
     for left, right in reversed(earlier):
         is_no_worse = (left < right) | ((left <= right) & is_no_worse)
     if where is None:
-        return Quantified("all", (rival,), is_no_worse)
+        return Ranked(Const(True), Quantified("all", (rival,), is_no_worse), element, keys, is_least)
     is_candidate, is_rival = (boolean(where(each), f"{word}()'s where") for each in (element, rival))
-    return is_candidate & Quantified("all", (rival,), ~is_rival | is_no_worse)
+    return Ranked(is_candidate, Quantified("all", (rival,), ~is_rival | is_no_worse), element, keys, is_least)
 
 
 def _parts(word: str, key: object) -> list[Any]:
-    """Return the parts of a key as values that ``<`` compares."""
+    """Return the parts of a key as expressions and shares."""
     if isinstance(key, tuple) and key:
         return [part for each in key for part in _parts(word, each)]
     if isinstance(key, Share):
@@ -105,4 +120,4 @@ def _parts(word: str, key: object) -> list[Any]:
     value = lift(key)
     if isinstance(value.type, EnumType):
         raise SpecError(f"{word}(): {value!r} is an enum, which has no order; compare it with a member", errors.where())
-    return [ite(value, Const(1), Const(0)) if value.type == BOOL else value]
+    return [value]

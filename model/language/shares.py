@@ -11,6 +11,7 @@ from model.language.expressions import Const, Expr, Ite, Lookup, Op, Operand, Qu
 from model.language.origins import note_built
 from model.language.quantifiers import cases_of
 from model.language.refused import NoPythonValue
+from model.language.tracing import OPEN
 from model.language.types import BOOL
 from model.language.walking import conjunction, disjunction, substitute
 
@@ -71,6 +72,8 @@ class Share(NoPythonValue):
 
     def _compare(self, relation: str, given: Comparable) -> Expr:
         other = _as_share(given)
+        if OPEN.recording is not None:
+            OPEN.recording.note_carried((*self._operands, *other._operands), where())
         if relation in ("==", "!="):
             strict = self._is_below(other) | other._is_below(self)
         else:

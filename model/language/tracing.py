@@ -194,9 +194,8 @@ class Recording:
         self.pending, self.written_later = {}, {}
         if self.stage is None:
             return
-        late = [each.at for each in self.guards[self._fixed[0] :]] + [
-            each.at for each in self.choices[self._fixed[1] :]
-        ]
+        guards, choices = self._fixed
+        late = [each.at for each in self.guards[guards:]] + [each.at for each in self.choices[choices:]]
         if late:
             raise SpecError(
                 f"{self.name}: guards and choices, including those of channels and timers, come before the "
@@ -207,12 +206,16 @@ class Recording:
         self._check_carried(own, {u.variable.name for u in (self.updates if self.stage.symbols else earlier)})
         self.updates = [*earlier, *(replace(u, stage=self.stage) for u in own)]
 
+    def note_carried(self, exprs: Iterable[Expr], at: Location) -> None:
+        """Remember the reads in ``exprs`` that an earlier stage has made. A copy of them would not show that."""
+        for each in (part for expr in exprs for part in walk(expr)) if self.stage else ():
+            if isinstance(each, Read) and each.origin is not None and each.origin.number < self._first_site:
+                self.carried.append((each.variable, at))
+
     def _check_carried(self, updates: list[Update], changed: set[str]) -> None:
         """An expression is evaluated where it is used, so a Python name would not keep its old value."""
         for update in updates:
-            for each in (*walk(update.condition), *walk(update.value)):
-                if isinstance(each, Read) and each.origin is not None and each.origin.number < self._first_site:
-                    self.carried.append((each.variable, update.at))
+            self.note_carried((update.condition, update.value), update.at)
         for variable, at in self.carried:
             if variable.name in changed:
                 raise SpecError(

@@ -15,6 +15,7 @@ import numpy as np
 from model.lowering.ground import Node, parts
 
 _SAMPLES: Final = 256
+_MAX_VALUES: Final = 1 << 23  # for all nodes together
 _WORK: Final = 20_000_000  # in z3's resource units, which do not depend on the clock
 
 _SHARED: Final[Mapping[str, Callable[..., Any]]] = {
@@ -46,13 +47,13 @@ def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping
 
 
 def _holds_in_samples(nodes: list[Node]) -> bool:
-    random = np.random.default_rng(0)
+    random, count = np.random.default_rng(0), min(_SAMPLES, max(8, _MAX_VALUES // len(nodes)))
     # Each sample leans towards the low or the high ends, because sums of uniform values stay near their mean.
-    lean = np.linspace(-1, 1, _SAMPLES)
+    lean = np.linspace(-1, 1, count)
 
     def leaf(node: Node) -> Any:
-        values = random.integers(node.low, node.high, _SAMPLES, endpoint=True)
-        values = np.where(random.random(_SAMPLES) < abs(lean), np.where(lean < 0, node.low, node.high), values)
+        values = random.integers(node.low, node.high, count, endpoint=True)
+        values = np.where(random.random(count) < abs(lean), np.where(lean < 0, node.low, node.high), values)
         return values != 0 if node.boolean else values
 
     operators: dict[str, Callable[..., Any]] = {

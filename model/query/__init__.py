@@ -5,9 +5,9 @@ The text is a Python expression, read but never executed: only the syntax that i
     values       variables and constants of the spec, indexed by element names (quoted if they are no identifiers);
                  integers, true, false, members of the spec's enums (RUNNING, or AppState.RUNNING)
     operators    + - * // %   == != < <= > >= (also in chains)   and or not & | ~   x if c else y
-                 in (A, B), in SET, not in
+                 in (A, B), in SET, in QUEUE, not in
     functions    all any count sum min max (... for a in App), implies(p, q), ite(c, x, y)
-    held         len(SET), len(CHANNEL), SET == {}, CHANNEL == []
+    held         len(SET), len(QUEUE), len(CHANNEL), SET == {}, CHANNEL == []
     of the spec  its helpers, as in used(node1), and the names of its properties of one state
     elements     holder == app1, node[p] != none, holder == boss[a]
 
@@ -363,7 +363,8 @@ class _Reader:
         self._holders.check_no_channel(ast.unparse(array))
         variable = self._variables.get(ast.unparse(array))
         if isinstance(variable, VariableBase) and variable.sorts and variable.domain is bool:
-            return self._cell(ast.unparse(array), [*given, *listed(left)], scope)
+            is_queue = any(view.is_queue and view.variables[0].name == variable.name for view in self._machine.views)
+            return self._cell(ast.unparse(array), [*given, *listed(left) * (1 + is_queue)], scope)
         raise QueryError(f"after 'in' stands (A, B, ...) or a set, found {ast.unparse(right)}")
 
     def _ordered(self, op: str, a: Expr, b: Expr) -> Expr:

@@ -105,7 +105,7 @@ class Semantics:
     def fire(self, instance: Instance, state: State) -> State | Fault:
         """The state after the step, or the fault. The instance must be enabled."""
         written: dict[int, Location] = {}
-        for stage, updates in self._stages[instance.action]:
+        for stage, updates in self._stages.get(instance.action) or instance.action.stages:
             for turn in self._meanings.bindings(stage.symbols if stage else ()):
                 result = self._write(updates, instance._environment | turn, state, written)
                 if isinstance(result, Fault):

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from model.language.data.base import (
     CellValues,
     Derived,
+    Holder,
     Indices,
     Shown,
     View,
@@ -84,8 +85,7 @@ class ElementQueue(Derived, Generic[S]):
     def length(self) -> Expr:
         """How many elements are queued."""
         selection, over = self._read("length")
-        (one,) = fresh(self._variable.sorts[-1:])
-        return selection.read(Quantified("count", (one,), before(self._variable, (*over, one, one))))
+        return selection.read(_length(self._variable, over))
 
     def is_empty(self) -> Expr:
         """Whether no element is queued."""
@@ -180,8 +180,14 @@ def declare_queue(machine: Machine, name: str, of: object, over: object) -> Any:
     if not elements:
         raise SpecError(f"{name}: expected a sort, found {of!r}", where())
     variable = variable_over(machine, name, (*sorts, *elements, *elements), bool, False)
-    machine.views.append(View((variable,), lambda values: _show(machine, variable, values), is_queue=True))
+    holder = Holder(name, sorts, False, lambda over: _length(variable, over))
+    machine.views.append(View((variable,), lambda values: _show(machine, variable, values), {}, holder, is_queue=True))
     return QueueFamily(machine, name, variable) if sorts else ElementQueue(machine, name, variable)
+
+
+def _length(variable: VariableBase, over: Indices) -> Expr:
+    (one,) = fresh(variable.sorts[-1:])
+    return Quantified("count", (one,), before(variable, (*over, one, one)))
 
 
 def _show(machine: Machine, variable: VariableBase, values: CellValues) -> Shown:

@@ -194,6 +194,7 @@ def test_a_queue_is_a_python_list(data):
             case "serve", n:
                 del model[n][0]
         assert run.state == {f"line[{n}]": f"[{', '.join(jobs)}]" for n, jobs in model.items()}
+        assert (run.value("len(line[a])"), run.value("job1 in line[b]")) == (len(model["a"]), "job1" in model["b"])
 
 
 def ratio(amount, total):
@@ -299,6 +300,12 @@ def test_the_example_holds_and_depends_on_its_order():
     assert gangproof.check(new)["the_lighter_queue_is_served_first"].outcome is Outcome.VIOLATED
 
 
+def test_why_not_names_the_rival_and_both_keys():
+    run = gangproof.run(f"{EXAMPLE}:volcano_order").do("submit", "train").do("submit", "tune")
+    ((_, reason),) = run.why_not("allocate", "research", "tune").reasons
+    assert reason.endswith("(0, false, 0, 1) of tune <= (0, false, 0, 0) of train")
+
+
 def test_new_words_do_not_change_the_digest_of_a_spec_that_has_such_names():
     m = Machine("named")
     x = m.scalar("share", range(2), init=0)
@@ -318,7 +325,7 @@ m = Machine("wrong")
 m.sort(Job, 2, ordered=True)
 m.sort(Node, 2)
 x, y = m.scalar("x", range(3), init=0), m.variable("y", Job, range(3), init=0)
-line, holder = m.queue("line", Job), m.element("holder", Job)
+line, holder, done = m.queue("line", Job), m.element("holder", Job), m.set("done", Job)
 @m.action
 def act(k: Job):
 {}
@@ -342,6 +349,9 @@ def act(k: Job):
         ("old = x.now\nfor j in in_order(Job):\n  x.next = old + 1", "other side"),
         ("old = holder.now\nfor j in in_order(Job):\n  y[old] = 1\n  holder.next = j", "other side"),
         ("best = argmin(Job, lambda j: y[j])\nfor _ in in_order(range(2)):\n  y[best] += 1", "other side"),
+        ("old = x.now\nfor j in in_order(Job):\n  x.next = y[argmin(Job, lambda i: y[i] * old)]", "other side"),
+        ("s = dominant(share(y[j], 2) for j in Job)\nfor j in in_order(Job):\n  y[j] = ite(s > 0, 1, 2)", "other side"),
+        ("old = done | done\nfor j in in_order(Job):\n  x.next = old.size()\n  done.add(j)", "other side"),
         ("n = 0\nfor j in in_order(Job):\n  n = n + y[j]\nx.next = n", "accumulate"),
         ("for j in Job:\n  line.append(j)", "no order"),
         ("line.append(k)\nx.next = line.length()", "read after it was written"),
