@@ -5,7 +5,7 @@
 #   false-answers    Compare the answers about CLUSTERS small clusters of SYSTEM with an exhaustive search
 #   test-slow        Run all slow tests, with more random examples
 #   test-newest      Run a review and the language tests on the newest Python
-#   test-page        Test the review page (needs Chromium)
+#   test-page        Test the review page and the page of --html (needs Chromium)
 #   test-snapshot    Test `snapshot` on a local API server (needs micromamba)
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
@@ -125,7 +125,8 @@ crosswise: $(READY) $(TLC_JAR)
 		tests/model/export/test_crosswise.py tests/model/export/test_peers.py
 
 test-page: $(READY)
-	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/gangproof/review/test_page_in_browser.py
+	GANGPROOF_BROWSER=required $(BIN)/python -m pytest -q tests/gangproof/review/test_page_in_browser.py \
+		tests/gangproof/test_spec_page_in_browser.py
 
 # Set KUBERNETES_BIN to a directory with your own etcd, kube-apiserver and kubectl to install nothing.
 KUBERNETES_BIN ?= $(VENV)/kubernetes/bin

@@ -107,7 +107,7 @@ def trace_json(told: PropertyVerdict | None) -> TraceJson:
     """``trace_property`` and its ``trace``: null and empty where there is none."""
     if told is None or told.trace is None:
         return {"trace_property": None, "trace": [], "evidence": None}
-    evidence = told.trace.evidence and told.trace.evidence.to_json()
+    evidence = told.trace.evidence.to_json() if told.trace.evidence else None
     return {"trace_property": told.name, "trace": told.trace.to_json(), "evidence": evidence}
 
 

@@ -29,7 +29,7 @@ class Explorer(widgets.VBox):  # type: ignore[misc]
         self.answer, self.view = widgets.HTML(), widgets.HTML()
         self.back.on_click(lambda _: self._show(self.run.at(-1)))
         self.reset.on_click(lambda _: self._show(self._start))
-        self.more.observe(lambda change: change.new and self._take(change.new), "value")
+        self.more.observe(lambda change: self._take(change.new) if change.new else None, "value")
         self.why.observe(lambda change: self._explain(change.new), "value")
         moves = widgets.HBox([self.back, self.reset, self.why, self.more], layout={"flex_flow": "row wrap"})
         super().__init__([moves, self.buttons, self.answer, self.view])
