@@ -153,6 +153,8 @@ def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str]
     )
     if is_changed or any(first.pods_of(name) != state.pods_of(name) for name in workloads):
         return False
+    if not all(_cannot_start(analysis, state, name, budget) for name in gangs if not state.has_started(name)):
+        return False
     if grown := {name for name in state.members if len(state.pods_of(name)) > len(first.pods_of(name))}:
         try:
             without = Runs(analysis.model, budget).settle(variants.without(state, grown))
@@ -162,6 +164,18 @@ def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str]
             return False  # they are stuck only because others got the room first
     victims = {each.victim for each in analysis.present().evictions} if state.failed else set()
     return not any(pod.name in victims for name in workloads for pod in first.pods_of(name))
+
+
+def _cannot_start(analysis: Analysis, state: State, gang: str, budget: Budget) -> bool:
+    """Work that has ended on the way to this state might have freed its room in another order."""
+    if gang in analysis.starts.good:
+        return False
+    if not any(step.event in (Event.FINISH, Event.POD_END) for step in state.steps):
+        return True
+    try:
+        return analysis.impasse.blocks(gang, state, budget) is not None
+    except Exhausted:
+        return False
 
 
 def _staged(model: Model, state: State, names: Sequence[str]) -> str:

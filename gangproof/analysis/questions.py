@@ -209,7 +209,7 @@ class _Minimum(_Invariant):
     def __init__(self, analysis: Analysis, rules: Rules, budget: Budget) -> None:
         gangs, self._rules = analysis.model.snapshot.gangs, rules
         several = [n for n in rules.inventory.left if gangs[n].definition.is_gang and gangs[n].status.minimum > 1]
-        loose = (name for name in several if not rules.is_atomic and not rules.has_timer(name))
+        loose = (name for name in several if rules.places_singly(name))
         self._singly = [name for name in loose if name in rules.contended or gangs[name].uncreated]
         self.soft = [n for n in several if rules.has_timer(n) and gangs[n].definition.style is GangStyle.SOFT]
         self._threats = list(itertools.islice(rules.threats(), _MAX_LISTED_THREATS))

@@ -153,11 +153,6 @@ class Rules:
         for first, app in self._preemptors() if self._breakable else ():
             yield from ((first, victim) for victim in self._breakable if self._is_threat(app, victim))
 
-    def threatening(self) -> set[str]:
-        """Return the waiting gangs in ``threats``."""
-        pairs = self._preemptors() if self._breakable else ()
-        return {first for first, app in pairs if any(self._is_threat(app, victim) for victim in self._breakable)}
-
     @cached_property
     def _breakable(self) -> list[str]:
         now = self.inventory

@@ -391,7 +391,7 @@ def actions(names: str) -> list:
 @pytest.mark.parametrize(
     ("before", "after", "regressions"),
     [
-        (two_queues(4, 5), two_queues(4, 4), ["no_deadlock", "gangs_keep_minimum", "every_gang_can_start"]),
+        (two_queues(4, 5), two_queues(4, 4), ["no_deadlock", "gangs_keep_minimum"]),
         (two_queues(3, 4), two_queues(4, 4), []),
         (two_queues(2, 5), two_queues(3, 5), []),  # the gangs can deadlock only because they are no longer rejected
         (guarantee(1), guarantee(2), ["default/g"]),
