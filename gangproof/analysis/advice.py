@@ -103,7 +103,7 @@ def next_step(hold: Reason) -> str:
     if hold.code is ReasonCode.MISSING_QUEUE and hold.details.get("queue") == "":
         return "No. Add that label, with the name of a LocalQueue."
     if "orphan" in hold.details:
-        return "No. Delete the Workload."
+        return "No. Delete its Workload or PodGroup."
     if "failure" in hold.details:
         return "No. Delete the workload, wait until its pods are gone, and submit it again."
     return _NEXT_STEP.get(hold.code, "No. The workload or its queue must be changed.")

@@ -106,6 +106,11 @@ def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) ->
         for mapping, key in fields
         if depth in (None, len(mapping.path)) or int(str(mapping.mapping()[key])) > value
     ]
+    own = work.group
+    if own and own.group == "scheduling.k8s.io" and {key for _, key in fields} == {"minCount"}:
+        if not text_at(own.field, "apiVersion").endswith(("v1alpha1", "v1alpha2")):  # it can be patched since 1.37
+            follows = () if group else (assign(own.spec, ("schedulingPolicy", "gang", "minCount"), value),)
+            return Change(text, risk, tuple(edits), effects=follows)
     if group is None:
         return scope.resubmit(work, text, risk, edits)
     if group.group == "scheduling.k8s.io":  # its spec is immutable
@@ -170,10 +175,10 @@ def whole_gangs(scope: Scope) -> Iterator[Setting]:
 def leaks(scope: Scope) -> Iterator[GangStatus]:
     """Yield the PodGroups and Workloads that hold quota, and have no workload that is going to create pods."""
     doubted = {each.gang for each in scope.cluster.caveats if each.subject == ABANDONED}
-    for gang in (each for each in scope.statuses.values() if each.holds_quota):
+    for gang in (each for each in scope.statuses.values() if each.holds_quota or each.is_left_over):
         is_empty = gang.state is GangState.SHORT_OF_PODS and not gang.definition.task_groups
         is_empty = is_empty and not _may_get_pods(scope, gang)
-        if (is_empty or gang.name in doubted or (gang.hold and "orphan" in gang.hold.details)) and _idle(scope, gang):
+        if (is_empty or gang.name in doubted or gang.is_left_over) and _idle(scope, gang):
             yield gang
 
 

@@ -52,7 +52,12 @@ _START = View(
     "earliest latest assumed_running",
     durations=_durations,
 )
-_MOVES = View("Moves", "The fewest pods to move so that the gang fits.", "fits is_proved", moves=each("moves", MOVE))
+_MOVES = View(
+    "Moves",
+    "The fewest pods to move so that the gang fits. restarts and lost are the workloads that this restarts or fails.",
+    "fits is_proved restarts lost",
+    moves=each("moves", MOVE),
+)
 _GANG = View(
     "GangAnswer",
     "A submitted or named gang. starts means that it runs, or starts with nothing else happening.",

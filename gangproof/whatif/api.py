@@ -27,6 +27,7 @@ from gangproof.render.change import Change
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
 from gangproof.whatif.durations import Durations
+from gangproof.whatif.losses import losses, with_fragile_pods_pinned
 from gangproof.whatif.timing import Prerequisites, StartTime, Timing
 from reference.cluster import Caveat, Cluster, Move, Placement, Reason, ReasonCode
 from reference.dynamics import Model
@@ -54,7 +55,11 @@ class Moves:
     fits: bool
     moves: tuple[Move, ...]
     is_proved: bool
-    """Whether no plan has fewer moves, or none exists if it does not fit."""
+    """Whether no plan disturbs fewer pods, or none exists if it does not fit."""
+    restarts: tuple[str, ...] = ()
+    """The workloads that lose other pods too if these are moved, and start again."""
+    lost: tuple[str, ...] = ()
+    """The workloads that fail, or whose moved pods nothing creates again."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -90,7 +95,7 @@ class WhatIf(AboutCluster):
     """Other gangs that start now only without the submitted ones."""
     requeued: tuple[str, ...]
     lost: tuple[str, ...]
-    """The work on drained nodes whose pods are created again, and the work whose pods are not."""
+    """The work on drained nodes whose pods are created again, and the drained or evicted work whose pods are not."""
     comparison: Changes | None
     caveats: tuple[Caveat, ...]
     warnings: tuple[str, ...]
@@ -170,17 +175,19 @@ def what_if(
     forecast = Forecast(replace(found.after, cluster=cluster), time_limit, rollout=rollout)
     analysis, policy = forecast.analysis, default_policy(cluster)
     answers, caveats, delays = list[GangAnswer](), cluster.caveats, tuple[str, ...]()
+    lost = found.lost
     if names:
         now = prospects(cluster, policy, gangs=names, time_limit=time_limit, analysis=analysis)
         pending, caveats = {each.gang: each for each in now.pending}, now.caveats
         pending |= {name: race for name in now.placement.admitted if rollout and (race := _raced(forecast, name))}
         answers = [_answer(cluster, name, pending.get(name), now.placement) for name in names]
         delays = _delays(found, analysis, time_limit)
+        lost += tuple(each for each in _lost_victims(analysis, answers) if each not in lost)
     for position, each in enumerate(answers):
         if each.diagnosis and (each.gang in named or durations):
             answers[position] = each = _timed(each, each.diagnosis, analysis, known, time_limit)
         if each.diagnosis and moves:
-            plan = _moves(cluster, each.gang, time_limit)
+            plan = _moves(analysis.model, each.gang, time_limit)
             is_doubted = plan.fits and not plan.moves and analysis.support.against_start(each.gang)
             answers[position] = replace(each, moves=None if is_doubted else plan)
     comparison = _compared(found, time_limit) if output or files or add_nodes or drained else None
@@ -198,7 +205,7 @@ def what_if(
         tuple(answers),
         delays,
         found.requeued,
-        found.lost,
+        lost,
         comparison,
         own,
         warnings,
@@ -287,13 +294,32 @@ def _timed(
     return replace(answer, why_no_time=when) if isinstance(when, str) else replace(answer, start_time=when)
 
 
-def _moves(cluster: Cluster, gang: str, seconds: float) -> Moves:
+def _lost_victims(analysis: Analysis, answers: Sequence[GangAnswer]) -> list[str]:
+    """Return the victims that fail, or whose evicted pods nothing creates again."""
+    names, model = {each.gang for each in answers}, analysis.model
+    evictions = analysis.present().evictions if any(each.evicts for each in answers) else ()
+    victims = {each.victim for each in evictions if each.preemptor in names}
+    return list(losses(model, victims, is_drain=False).lost)
+
+
+def _moves(model: Model, gang: str, seconds: float) -> Moves:
+    """A move that restarts or fails a workload costs all its pods, so a plan without one may be the better one."""
     from gangproof.api.place import place
 
-    if all(app.name != gang for app in cluster.applications):
+    def plan(cluster: Cluster) -> tuple[Moves, int]:
+        found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
+        moves, is_proved = found.placement.moves, all(each.proven for each in found.phases)
+        cost = losses(model, {each.pod for each in moves}, is_drain=True)
+        return Moves(gang in found.placement.admitted, moves, is_proved, cost.restarts, cost.lost), cost.pods
+
+    if all(app.name != gang for app in model.cluster.applications):
         return Moves(False, (), True)  # on hold, wherever the other pods are
-    found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
-    return Moves(gang in found.placement.admitted, found.placement.moves, all(each.proven for each in found.phases))
+    first, cost = plan(model.cluster)
+    if cost == len(first.moves):
+        return first
+    second, other = plan(with_fragile_pods_pinned(model.cluster))
+    best, cost = (second, other) if second.fits and other <= cost else (first, cost)
+    return replace(best, is_proved=first.is_proved and cost == len(first.moves))
 
 
 def _compared(found: Changed, seconds: float) -> Changes:

@@ -19,6 +19,7 @@ from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
 from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.coverage import unanswered, unread_kind
+from gangproof.whatif.scaling import follow_patches
 from reference.cluster import Cluster, Node
 from reference.dynamics import Action, Event, Model, State
 from reference.errors import InputError, sample
@@ -86,6 +87,11 @@ def changed(
         after = applied(named)
     else:
         after = applied(source.system) if is_reconfigured or manifests else source
+    if edits and isinstance(source, Source):
+        removed, doubts = follow_patches(source, after)
+        edits += removed
+        after = applied(source.system) if removed else after
+        after = replace(after, cluster=replace(after.cluster, caveats=(*after.cluster.caveats, *doubts)))
     submitted = _gangs_of(after, manifests)
     for system in System if manifests and not submitted and named is None else ():
         with contextlib.suppress(InputError):  # the cluster runs several schedulers, and the manifest is for another
@@ -278,6 +284,7 @@ def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
     replaced = {pod.name for pod in gone}
     expected = tuple(each for each in cluster.expected if each.application_id not in replaced)
     caveats = tuple(each for each in cluster.caveats if expected or each.subject != "expected pods")
+    caveats += tuple(each for each in model.caveats if each not in caveats)
     after = replace(model.cluster_of(state), caveats=caveats, expected=expected)
     first = len(result.texts) - bool(result.submitted)
     texts = (*result.texts[:first], f"drain {sample(list(nodes))}", *result.texts[first:])

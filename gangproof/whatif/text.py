@@ -120,4 +120,9 @@ def _moves(found: Moves) -> str:
     if not found.moves:
         return "It fits without a move: only the scheduler's rules keep it waiting."
     text = f"It fits after {counted(len(found.moves), 'move')}{', the fewest possible' if found.is_proved else ''}:"
-    return f"{text}\n{cut(['pod', 'from', 'to'], [(each.pod, each.source, each.target) for each in found.moves])}"
+    lines = [text, cut(["pod", "from", "to"], [(each.pod, each.source, each.target) for each in found.moves])]
+    effects = (
+        (found.restarts, "That restarts {}, with pods that are not moved."),
+        (found.lost, "That ends {} for good."),
+    )
+    return "\n".join([*lines, *(_line(each.format(sample(list(names)))) for names, each in effects if names)])

@@ -113,6 +113,10 @@ class Controller:
     """With ``depends_on``, each task group and each replicated job that it has pods of, in the order of the jobs."""
     job_set: str = ""
     """With ``depends_on``, the JobSet as ``namespace/name``. Placeholders do not have its label."""
+    renews_group: bool = False
+    """Whether a restart also replaces the PodGroup, which then loses its quota and its place in the queue."""
+    on_drain: Controller | None = None
+    """How it reacts to the loss of a node, if that differs from an eviction by the scheduler."""
 
     @property
     def has_stages(self) -> bool:

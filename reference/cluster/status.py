@@ -64,6 +64,11 @@ class GangStatus:
         """The gang's name."""
         return self.definition.name
 
+    @property
+    def is_left_over(self) -> bool:
+        """Whether it is a group that gets no more pods, and yet keeps any quota that it has or gets."""
+        return self.hold is not None and "orphan" in self.hold.details
+
 
 def submitters(gang: Application) -> set[str]:
     """Return the task groups of a RayJob whose pod only submits the job to the Ray cluster."""

@@ -84,6 +84,8 @@ class Controllers:
         """A gang whose lost pods do not return asks for no more, but its other pods may wait for them."""
         gangs = state.members[workload.name][0] if workload.kind != SPARK else ()
         is_cut = any(g.losses and g.definition.is_gang and not g.lacks_pods and not g.has_minimum for g in gangs)
+        if workload.lifetime is Lifetime.BATCH and workload.is_interdependent:
+            is_cut = is_cut or any(pod.lifetime is Lifetime.UNCERTAIN for pod in state.pods_of(workload.name))
         return not is_cut and self.has(state, workload, workload.may_need)
 
     def is_sure_to_finish(self, state: State, workload: Workload) -> bool:
@@ -224,7 +226,7 @@ class Controllers:
 
     # Losing pods
 
-    def lose(self, state: State, victims: Collection[str], cause: Reason) -> State:
+    def lose(self, state: State, victims: Collection[str], cause: Reason, *, is_drain: bool = False) -> State:
         """Remove these bound pods, and let their controllers react."""
         if not victims:
             return state
@@ -233,10 +235,11 @@ class Controllers:
         loose = {name: state.others[name] for name in victims if name in state.others}
         hit |= {name for name, _ in loose.values()}
         loose |= {name: ("", pod) for name, pod in outside.items() if name not in loose}
+        cut = list[str]()
         aborted, steps, changed, restarts = list[str](), list[Step](), list[Gang](), Counter[str]()
         for name in sorted(hit):
             gangs, others = state.members[name]
-            reaction, rule = self._reaction(state, self._workloads[name], victims)
+            reaction, rule = self._reaction(state, self._workloads[name], victims, is_drain)
             restarts[name] = max((gang.restarts for gang in gangs), default=0) + (reaction in RESTARTS)
             if reaction in (PodLoss.ABORT, PodLoss.RESTART):
                 verb = "fails" if reaction is PodLoss.ABORT else "restarts"
@@ -253,6 +256,8 @@ class Controllers:
                         effects=Effect.BLOCKS | Effect.FREES_ROOM,
                     )
                 ] = None
+            if reaction is PodLoss.IGNORE and self._workloads[name].may_need is Needs.ALL_PODS:
+                cut.append(name)
             if reaction is PodLoss.ABORT:
                 aborted += self._of_one_job(state, self._workloads[name])
             else:
@@ -263,13 +268,14 @@ class Controllers:
         changed += filter(None, (self.recreated(state, name, pod, restarts[name]) for name, pod in returning))
         after = state.with_gangs(changed).without_workloads(aborted)
         after = after.without_pods({name for name in victims if name in after.pods} | loose.keys())
+        after = _without_end(after, cut) if cut else after
         workloads = (self._workloads[name] for name in hit if after.pods_of(name))
         stalled = hit - {each.name for each in workloads if self._has_all_it_may_need(after, each)}
         return replace(
             after, running=after.running - stalled, failed={**after.failed, **failed}, steps=after.steps + tuple(steps)
         )
 
-    def _reaction(self, state: State, workload: Workload, victims: Collection[str]) -> Reaction:
+    def _reaction(self, state: State, workload: Workload, victims: Collection[str], is_drain: bool) -> Reaction:
         gangs, others = state.members[workload.name]
         shared = next((gang.status.controller for gang in gangs if gang.status.controller), Controller())
         own = ((pod, gang.status.controller) for gang in gangs for pod in gang.pods)
@@ -282,6 +288,7 @@ class Controllers:
         losses = len(lost) + sum(pod.name in victims for name in peers for pod in state.pods_of(name))
         losses += sum(gang.losses for name in (workload.name, *peers) for gang in state.members[name][0])
         restarts = max((gang.restarts for gang in gangs), default=0)
+        lost = [(pod, (is_drain and controller.on_drain) or controller) for pod, controller in lost]
         found = most_severe(controller.reaction([pod.task_group], losses, restarts) for pod, controller in lost)
         drivers = (pod for pod, _ in lost if spark_role(pod) == "driver" or pod.name in workload.drivers)
         if workload.kind == SPARK and found[0] is not PodLoss.RESTART and any(drivers):
@@ -325,7 +332,9 @@ class Controllers:
         The state is unchanged if no node has room, or if more than a replacement follows the loss.
         """
         workload, _ = state.others.get(pod.name, ("", pod))
-        reaction = self._reaction(state, self._workloads[workload], [pod.name])[0] if workload else PodLoss.REPLACE
+        reaction = (
+            self._reaction(state, self._workloads[workload], [pod.name], True)[0] if workload else PodLoss.REPLACE
+        )
         if not _is_replaced(pod) or reaction is not PodLoss.REPLACE or pod.neighbours.has_required_rules:
             return state
         free = replace(state.base, running=tuple(state.pods.values())).free_by_node()
@@ -366,6 +375,17 @@ class Controllers:
         if self._admission.charge_like(pod.name, name, "pod"):
             return refreshed(replace(gang, waiting={}, uncreated={"pod": 1}), self._labels)
         return gang
+
+
+def _without_end(state: State, workloads: Collection[str]) -> State:
+    """The remaining pods of these workloads may wait for ever for a peer that does not return."""
+
+    def waiting(pod: RunningPod) -> RunningPod:
+        return replace(pod, lifetime=Lifetime.UNCERTAIN) if pod.lifetime is Lifetime.BATCH else pod
+
+    gangs = (replace(g, pods=tuple(map(waiting, g.pods))) for g in state.gangs.values() if g.workload in workloads)
+    others = {name: (home, waiting(pod) if home in workloads else pod) for name, (home, pod) in state.others.items()}
+    return replace(state.with_gangs(gangs), others=others)
 
 
 def _is_replaced(pod: RunningPod) -> bool:

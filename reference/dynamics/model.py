@@ -251,13 +251,13 @@ class Model:
         for pod in (pod for pod in outside if not pod.is_pinned):
             state = self.controllers.rebound(state, pod)
         victims = {pod.name for pod in (*state.pods.values(), *state.base.foreign) if pod.node == name}
-        after = self.lose(state, victims, Reason(f"its node {name} was removed"))
+        after = self.lose(state, victims, Reason(f"its node {name} was removed"), is_drain=True)
         nodes = tuple(node for node in after.base.nodes if node.name != name)
         return replace(after, base=replace(after.base, nodes=nodes))
 
-    def lose(self, state: State, pods: Collection[str], cause: Reason) -> State:
+    def lose(self, state: State, pods: Collection[str], cause: Reason, *, is_drain: bool = False) -> State:
         """Remove bound pods for a reason other than the scheduler, and let their controllers react."""
-        after = self.controllers.lose(state, pods, cause)
+        after = self.controllers.lose(state, pods, cause, is_drain=is_drain)
         changed = [name for name, gang in after.gangs.items() if state.gangs.get(name) is not gang]
         settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
         return replace(after, base=replace(after.base, settings=settings)).changed()

@@ -273,7 +273,7 @@ def _with_needs(
     )
     if late and controller.depends_on and (len(late) < len(groups) or pods):
         workload = replace(workload, is_ordered=True, has_stages=controller.has_stages)
-    is_unknown = len(gangs) == 1 and not pods and not gangs[0].holds_quota
+    is_unknown = len(gangs) == 1 and not (pods or gangs[0].holds_quota or gangs[0].is_left_over)
     hold = gangs[0].hold if is_unknown else None
     awaits = hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
     late = late if len(late) < len(groups) or pods else frozenset()

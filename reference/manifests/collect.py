@@ -81,6 +81,8 @@ class Collection:
         """Why each skipped live object cannot be read, by name."""
         self.members: dict[str, Sequence[Pod]] = {}
         """The pods of each gang, once a cluster is read."""
+        self.pods: Sequence[Pod] = ()
+        """All pods with their workloads, once a cluster is read."""
         self.refused_pod_sets: set[tuple[str, ...]] = set()
         """The pod sets that a ResourceQuota cuts short, in this version of the input or in the one that it changes."""
         self.named_files: set[str] = set()

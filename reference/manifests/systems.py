@@ -76,6 +76,7 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
 
 def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     pods, workloads = link_workloads(collection.index, _on_known_nodes(collection), collection.taken_at)
+    collection.pods = pods
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
     named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
     claims = _claims(collection, pods, named)

@@ -118,7 +118,7 @@ class Inventory:
             name
             for name, hold in cluster.on_hold().items()
             if hold.code in (ReasonCode.SHORT_OF_PODS, ReasonCode.QUOTA)
-            if name not in self.pods and not self.gangs[name].holds_quota
+            if name not in self.pods and not (self.gangs[name].holds_quota or self.gangs[name].is_left_over)
         }
         """Gangs whose controller may create the pods after admission. In a run they would hold quota forever."""
 

@@ -1,17 +1,18 @@
-"""Remedies for Kubernetes' own PodGroups. Their spec is immutable, so a changed one must be created again."""
+"""Remedies for Kubernetes' own PodGroups. A change goes into the object that the user owns."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from gangproof.analysis.verification.results import Question
-from gangproof.editing.edits import assign, remove
+from gangproof.editing.edits import Edit, assign, remove
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.setting import Remedy, Risk, Setting, one_of
 from gangproof.remedies.workloads import creation, missing_names, recreated
 from reference.cluster import ReasonCode
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at
+from reference.parsing.document import Field
 
 _GROUP = "scheduling.k8s.io"
 
@@ -29,24 +30,38 @@ class KubernetesRemedies(Remedies):
             yield list(self._priorities())
             yield list(self._topologies())
 
-    def _groups(self, names: set[str]) -> list[Object]:
-        return [
-            each for each in self.scope.index.of(_GROUP, "PodGroup", "CompositePodGroup") if each.full_name in names
-        ]
+    def _groups(self, names: set[str]) -> Iterator[tuple[Object, Field]]:
+        """Yield the object that the user owns for each of these gangs, and the mapping with its group's settings."""
+        for name in sorted(names):
+            work = self.scope.work(name)
+            jobs = [each for each in work.owners if (each.group, each.kind) == ("batch", "Job")]
+            if jobs and (work.group is None or work.group in work.dependents):
+                if (stated := jobs[0].spec.get("scheduling")) is not None:
+                    yield jobs[0], stated
+            elif work.group and work.group.group == _GROUP and work.group.kind != "Workload":
+                yield work.group, work.group.spec
+
+    def _changed(self, owner: Object, what: str, risk: Risk, edit: Edit) -> Setting:
+        """Only minCount can be patched, so a Job is submitted again and a group is created again."""
+        if owner.kind != "Job":
+            return one_of(recreated(f"recreate {owner.kind} {owner.full_name} {what}", risk, [edit]))
+        works = (self.scope.work(gang.name) for gang in (*self.scope.gangs, *self.scope.with_rivals))
+        work = next(each for each in works if owner in each.owners)
+        return one_of(self.scope.resubmit(work, f"run {work.title} {what}", risk, [edit]))
 
     def _disruption_modes(self) -> Iterator[Setting]:
-        for each in self._groups({gang.name for gang in self.scope.with_rivals}):
+        for each, spec in self._groups({gang.name for gang in self.scope.with_rivals}):
             mode: object = "PodGroup" if text_at(each.field, "apiVersion").endswith("v1alpha2") else {"all": {}}
-            text = f"recreate {each.kind} {each.full_name} with disruptionMode all"
-            yield one_of(recreated(text, Risk.WORKLOAD, [assign(each.spec, "disruptionMode", mode)]))
+            yield self._changed(each, "with disruptionMode all", Risk.WORKLOAD, assign(spec, "disruptionMode", mode))
 
     def _gang_policies(self) -> Iterator[Setting]:
-        sizes = {gang.name: sum(group.max_pods for group in gang.task_groups) for gang in self.scope.gangs}
-        for each in self._groups(set(sizes)):
-            if each.kind == "PodGroup" and "basic" in section(each.spec, "schedulingPolicy").mapping():
-                edit = assign(each.spec, "schedulingPolicy", {"gang": {"minCount": sizes[each.full_name]}})
-                text = f"recreate PodGroup {each.full_name} and its pods as a gang of {sizes[each.full_name]}"
-                yield one_of(recreated(text, Risk.CAUSE, [edit]))
+        for gang in self.scope.gangs:
+            size = sum(group.max_pods for group in gang.task_groups)
+            for each, spec in self._groups({gang.name}):
+                if each.kind != "CompositePodGroup" and "basic" in section(spec, "schedulingPolicy").mapping():
+                    edit = assign(spec, "schedulingPolicy", {"gang": {"minCount": size}})
+                    what = f"{'and its pods ' * (each.kind != 'Job')}as a gang of {size}"
+                    yield self._changed(each, what, Risk.CAUSE, edit)
 
     def _missing_groups(self) -> Iterator[Setting]:
         known = self.scope.index.of(_GROUP, "PodGroup")
@@ -55,8 +70,10 @@ class KubernetesRemedies(Remedies):
             pods = self.scope.work(name).pods
             count = max(sum(pod.count for pod in pods), 1)
             if all(pod.spec.get("schedulingGroup") for pod in pods):
-                api = text_at(known[0].field, "apiVersion") if known else f"{_GROUP}/v1alpha2"
+                api = text_at(known[0].field, "apiVersion") if known else f"{_GROUP}/v1beta1"
                 spec: dict[str, object] = {"schedulingPolicy": {"gang": {"minCount": count}}}
+                if priority := next(filter(None, (text_at(pod.spec, "priorityClassName") for pod in pods)), ""):
+                    spec["priorityClassName"] = priority  # a group is rejected unless its pods have its priority
             else:
                 api, spec = "scheduling.x-k8s.io/v1alpha1", {"minMember": count}
             manifest = {"apiVersion": api, "kind": "PodGroup", "metadata": {"name": own, "namespace": namespace}}
@@ -79,7 +96,7 @@ class KubernetesRemedies(Remedies):
                 )
 
     def _topologies(self) -> Iterator[Setting]:
-        for each in self._groups({gang.name for gang in self.scope.gangs}):
-            if each.spec.get("schedulingConstraints"):
-                text = f"recreate {each.kind} {each.full_name} without its topology constraint"
-                yield one_of(recreated(text, Risk.WORKLOAD, [remove(each.spec, "schedulingConstraints")]))
+        for each, spec in self._groups({gang.name for gang in self.scope.gangs}):
+            if spec.get("schedulingConstraints"):
+                edit = remove(spec, "schedulingConstraints")
+                yield self._changed(each, "without its topology constraint", Risk.WORKLOAD, edit)

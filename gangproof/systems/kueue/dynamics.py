@@ -282,8 +282,8 @@ def _is_managed(gang: Gang) -> bool:
 
 
 def _is_admitted(gang: Gang) -> bool:
-    """The timeout does not run while an admission check is pending."""
-    return gang.status.hold is None or "check" not in gang.status.hold.details
+    """The timeout does not run while an admission check is pending, or after an eviction."""
+    return gang.status.hold is None or gang.status.hold.details.keys().isdisjoint(("check", "evicted"))
 
 
 def _timeout(config: WaitForPodsReady, workload: Workload) -> int:

@@ -80,6 +80,7 @@ class KueueRemedies(Remedies):
         is_unlabelled = any(not why.details.get("queue") for _, why in scope.with_cause(ReasonCode.MISSING_QUEUE))
         yield [*self._missing_objects(), *(self._requested_queues() if is_unlabelled else ())]
         yield from map(list, (self._namespace_selectors(), self._uncovered(), self._topologies()))
+        yield self.with_restarts(list(self._host_levels()) if is_unplaced else [])
         yield self.with_restarts(list(self._flavor_tolerations()))
         yield self.with_restarts(list(self._flavor_labels()))
         yield list(self._job_tolerations())
@@ -138,6 +139,26 @@ class KueueRemedies(Remedies):
         added, steps = tuple(map(scope.source.addition, new)), tuple(create(Phase.CREATE, each) for each in new)
         if edits:
             yield one_of(Change(text, Risk.SCHEDULER, tuple(edits), added, steps))
+
+    def _host_levels(self) -> Iterator[Setting]:
+        """Kueue sees taints and the room of single nodes only if a Topology ends with the hostname."""
+        scope, names = self.scope, {each.name for gang in self.scope.gangs for each in self._flavors(gang)}
+        flavors = (each for each in scope.index.of(GROUP, "ResourceFlavor") if each.name in names)
+        used = {text_at(each.spec, "topologyName") for each in flavors}
+        for each in (each for each in scope.index.of(GROUP, "Topology") if each.name in used):
+            levels = [{"nodeLabel": text_at(level, "nodeLabel")} for level in each.spec.list_of("levels")]
+            if {"nodeLabel": HOSTNAME} in levels or any(HOSTNAME not in node.labels for node in scope.cluster.nodes):
+                continue
+            spec = {"levels": [*levels, {"nodeLabel": HOSTNAME}]}
+            manifest = {"apiVersion": self._api, "kind": "Topology", "metadata": {"name": each.name}, "spec": spec}
+            # Its levels are immutable, and a finalizer keeps it while a flavor names it.
+            steps = (
+                kubectl(Phase.CREATE, "delete", *target(each), "--wait=false"),
+                merge(Phase.CREATE, each, {"metadata": {"finalizers": None}}),
+                create(Phase.CREATE, manifest),
+            )
+            text = f"replace Topology {each.name} with one that ends with {HOSTNAME}"
+            yield one_of(Change(text, Risk.SCHEDULER, steps=steps, effects=(assign(each.field, "spec", spec),)))
 
     @property
     def _may_overfill(self) -> bool:

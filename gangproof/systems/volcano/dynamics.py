@@ -69,8 +69,9 @@ class VolcanoScheduler(Scheduler):
         return not any(each.name == gang.name and each.awaits_enqueue for each in settings.pod_groups)
 
     def restarted(self, state: State, gang: Gang) -> Gang:
-        """The Job controller replaces the PodGroup, so the gang loses its quota and its place in the queue."""
-        if not any("volcano.sh/job-name" in each.neighbours.label_map for each in gang.definition.task_groups):
+        """A new PodGroup has no quota, and is the youngest. Volcano's own Job controller always makes one."""
+        is_job = any("volcano.sh/job-name" in each.neighbours.label_map for each in gang.definition.task_groups)
+        if not (is_job or (gang.status.controller and gang.status.controller.renews_group)):
             return gang
         return replace(gang, status=replace(gang.status, holds_quota=False)).submitted_as(state.next_submitted)
 

@@ -38,6 +38,8 @@ _GROUP_KEYS: Final = (
 _MISSING_PODS: Final = Caveat(
     "replicas", "some workloads have fewer pods than replicas: only existing pods count", effects=Effect.ASSUMES
 )
+_SET_NAME: Final = "leaderworkerset.sigs.k8s.io/name"
+_SET_REVISION: Final = "leaderworkerset.sigs.k8s.io/template-revision-hash"
 _KEEP_POD_NAMES: Final = ("LeaderWorkerSet", "StatefulSet")
 """These replace a pod only once it is gone."""
 _Owner = tuple[str, str]
@@ -63,7 +65,7 @@ def link_workloads(index: Index, pods: Sequence[Pod], now: int | None = None) ->
             if (workload.source.kind, workload.source.name) not in pod.owners:
                 pod.owners += owners.lineage(workload.source)
             members[id(workload)].append(pod)
-    _mark_rollouts(pods)
+    _mark_rollouts(pods, workloads)
     _name_client_drivers(pods)
     result = list(pods)
     now = now or max((pod.created or 0 for pod in pods), default=0)
@@ -82,18 +84,28 @@ def link_workloads(index: Index, pods: Sequence[Pod], now: int | None = None) ->
     return result, workloads
 
 
-def _mark_rollouts(pods: Sequence[Pod]) -> None:
-    """A ReplicaSet is named after its Deployment and revision, so neither has to be in the input."""
-    deployments: dict[tuple[str, str], list[Pod]] = {}
-    for pod in pods:
-        if pod.owners and pod.owners[0][0] == "ReplicaSet" and pod.is_active and not pod.is_terminating:
-            name = pod.owners[0][1].removesuffix(f"-{pod.labels.raw.get('pod-template-hash')}")
-            deployments.setdefault((pod.namespace, name), []).append(pod)
-    for own in deployments.values():
-        workload = own[0].workload
-        has_surplus = workload is not None and len(own) > sum(each.count for each in workload.pod_sets)
-        if has_surplus or len({pod.owners[0] for pod in own}) > 1:
-            for pod in own:
+def _mark_rollouts(pods: Sequence[Pod], workloads: Sequence[Workload]) -> None:
+    """Mark the services that have pods of several revisions, or more pods than replicas. Some of those will go."""
+    services: dict[tuple[str, str, str], list[tuple[Pod, str]]] = {}
+    for pod in (each for each in pods if each.owners and each.is_active and not each.is_terminating):
+        (kind, name), labels = pod.owners[0], pod.labels.raw
+        if group := labels.get(_SET_NAME):
+            kind, name, revision = "LeaderWorkerSet", group, labels.get(_SET_REVISION, "")
+        elif kind == "ReplicaSet":  # it is named after its Deployment and revision, so neither has to be in the input
+            kind, name, revision = "Deployment", name.removesuffix(f"-{labels.get('pod-template-hash')}"), name
+        elif kind == "StatefulSet":
+            revision = labels.get("controller-revision-hash", "")
+        else:
+            continue
+        services.setdefault((pod.namespace, kind, name), []).append((pod, revision))
+    sizes = Counter[int]()
+    for each in workloads:
+        sizes[each.source.number] += sum(pod_set.count for pod_set in each.pod_sets)
+    for own in services.values():
+        workload = next((pod.workload for pod, _ in own if pod.workload), None)
+        has_surplus = workload is not None and len(own) > sizes[workload.source.number]
+        if has_surplus or len({revision for _, revision in own}) > 1:
+            for pod, _ in own:
                 pod.is_rolling_out = True
 
 

@@ -91,7 +91,7 @@ class Pod:
     owners: tuple[tuple[str, str], ...] = ()
     """Kind and name of its owner, that object's owner, and so on."""
     is_rolling_out: bool = False
-    """Whether its Deployment has pods of several revisions, or more pods than replicas."""
+    """Whether its service has pods of several revisions, or more pods than replicas."""
     has_failing_peer: bool = False
     """Whether a pod of its gang has a ``failure``, or is lost and may be needed."""
     stated_spec: Field | None = field(default=None, kw_only=True)

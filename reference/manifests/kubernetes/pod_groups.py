@@ -125,6 +125,7 @@ class PodGroups:
     units: list[DisruptionUnit] = field(default_factory=list)
     waiting: list[WaitingPods] = field(default_factory=list)
     disrupted: list[DisruptionGroup] = field(default_factory=list)
+    _has_job_groups: bool = field(default=False, init=False)
 
     def read(self, pods: Sequence[Pod], claimed: Iterable[Pod]) -> list[Pod]:
         """Add every group, and return the pods that are in none."""
@@ -136,6 +137,7 @@ class PodGroups:
                 self.groups[name] = self._pod_group(each, templates)
             else:
                 self.groups[name] = _Group(each, each.name, whole_number(each.spec.get("minMember"), 1), (), each.spec)
+        self._has_job_groups = any(kind == "Job" for each in index.of(GROUP, "PodGroup") for kind, _ in each.owners())
         self.composites = by_name(index.of(GROUP, "CompositePodGroup"))
         for name, own in stored.sort(claimed, self._group_of)[0].items():
             if own:
@@ -171,6 +173,8 @@ class PodGroups:
         request = workload.gang
         is_gang = bool(pods[0].requested_system or (request and pods[0].scheduler not in ("", DEFAULT_SCHEDULER)))
         parts, minimum = workload_parts(pods, self.builder.shapes, may_shrink=not is_gang)
+        if request is None and self._gets_basic_group(pods):
+            is_gang, parts, minimum = True, [replace(part, least=0) for part in parts], 1
         named = request.priority_class if request and is_gang else None
         header = Application(
             workload.full_name,
@@ -190,7 +194,17 @@ class PodGroups:
             hold=hold,
             counts_succeeded=not is_gang,
         )
+        if request and _is_all(request.disruption_mode):
+            self._add_unit(status.name, [part.name for part in parts], pods, is_composite=False)
         self._note_order(status.name, parts)
+
+    def _gets_basic_group(self, pods: Sequence[Pod]) -> bool:
+        """With the gate WorkloadWithJob, a new Job that has no controller gets one. Any Job's group shows the gate."""
+        job = pods[0].workload.source if pods[0].workload else None
+        if job is None or (job.group, job.kind) != ("batch", "Job") or any(job.owners()):
+            return False
+        is_new = all(pod.is_template and pod.scheduler in ("", DEFAULT_SCHEDULER) for pod in pods)
+        return is_new and self._has_job_groups
 
     def _templates(self, workloads: Sequence[Object]) -> dict[str, Field]:
         """Return templates by ``namespace/workload/template``, and add v1alpha1's groups, which have no objects."""
@@ -221,7 +235,8 @@ class PodGroups:
         if policy is None:
             policy = spec.need("schedulingPolicy", "basic or gang")
         near = self._near(spec.get("schedulingConstraints"))
-        stated = spec if template is None or self.builder.priorities.of(spec) is not None else template
+        is_own = template is None or _has_own_priority(each) or self.builder.priorities.of(spec) is not None
+        stated = template if template and not is_own else spec
         return _Group(
             each, each.name, self._least(policy, "minCount"), near, stated, spec.get("parentCompositePodGroupName")
         )
@@ -355,18 +370,20 @@ class PodGroups:
         return [pod for child in self.children.get(name, ()) for pod in self._pods_below(child)]
 
     def _find_units(self, name: str, gang: str, parts: Sequence[Part]) -> None:
-        """Record the highest groups with ``disruptionMode: all``, which v1alpha2 spells ``PodGroup``."""
-        mode = self._source(name).spec.get("disruptionMode")
-        if mode and (mode.value in ("PodGroup", "All") if isinstance(mode.value, str) else "all" in mode.mapping()):
+        """Record the highest groups with ``disruptionMode: all``."""
+        if _is_all(self._source(name).spec.get("disruptionMode")):
             below = self._pods_below(name)
             names = {pod.full_name for pod in below}
-            own = (part.name for part in parts if name == gang or any(pod.full_name in names for pod in part.pods))
-            self.disrupted.append(DisruptionGroup(gang, tuple(own), name not in self.groups))
-            if pods := [pod.full_name for pod in below if pod.is_bound]:
-                self.units.append(DisruptionUnit(tuple(pods), name not in self.groups))
+            own = [part.name for part in parts if name == gang or any(pod.full_name in names for pod in part.pods)]
+            self._add_unit(gang, own, below, is_composite=name not in self.groups)
         elif name not in self.groups:
             for child in self.children.get(name, ()):
                 self._find_units(child, gang, parts)
+
+    def _add_unit(self, gang: str, groups: Sequence[str], pods: Sequence[Pod], *, is_composite: bool) -> None:
+        self.disrupted.append(DisruptionGroup(gang, tuple(groups), is_composite))
+        if bound := [pod.full_name for pod in pods if pod.is_bound]:
+            self.units.append(DisruptionUnit(tuple(bound), is_composite))
 
     def _note_order(self, gang: str, parts: Sequence[Part]) -> None:
         pods = [(pod, part.name) for part in parts for pod in part.pods if pod.is_waiting and not pod.is_template]
@@ -413,6 +430,13 @@ class PodGroups:
             source, header, tree.parts, tree.pods, minimum=minimum, hold=tree.hold, counts_succeeded=False
         )
         self._note_order(status.name, tree.parts)
+
+
+def _is_all(mode: Field | None) -> bool:
+    """Return whether a disruptionMode is ``all``, which v1alpha2 spells ``PodGroup``."""
+    return bool(
+        mode and (mode.value in ("PodGroup", "All") if isinstance(mode.value, str) else "all" in mode.mapping())
+    )
 
 
 def _most_after_success(pods: Sequence[Pod], least: int) -> int | None:

@@ -60,6 +60,7 @@ MIN_PARALLELISM: Final = "kueue.x-k8s.io/job-min-parallelism"
 WORKLOAD_CLASS: Final = "WorkloadPriorityClass"
 _KNOWN_OWNERS: Final = frozenset({"Pod", *(kind for _, kind in ADAPTERS)})
 _JOB_UID: Final = "kueue.x-k8s.io/job-uid"
+_OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _PREBUILT: Final = "kueue.x-k8s.io/prebuilt-workload-name"
 _MAX_EXEC_TIME: Final = "kueue.x-k8s.io/max-exec-time-seconds"
 POD_GROUP_SIZE: Final = "kueue.x-k8s.io/pod-group-total-count"
@@ -238,7 +239,7 @@ class WorkloadReader:
             builder.notices.caveat(each.field, Caveat("spec.suspend", text, status.name))
         if not pods and status.state is not GangState.FINISHED:
             self._note_quota_only(each, status)
-        self._record(workload, status)
+        self._record(replace(workload, is_evicted=False) if status.is_left_over else workload, status)
 
     def _note_quota_only(self, each: Object, status: GangStatus) -> None:
         """An unknown controller, such as Tekton's, may list resources in a Workload that its pods never request."""
@@ -258,10 +259,22 @@ class WorkloadReader:
         is_deleted, has_pods = each.metadata.get("deletionTimestamp"), any(pod.is_active for pod in pods)
         if is_orphan and not (is_deleted or has_pods):
             return Reason("its job was deleted, and left the Workload behind", ReasonCode.SHORT_OF_PODS, orphan=1)
+        if not (is_deleted or any(pod.is_active and not pod.is_template for pod in pods)) and self._is_long_evicted(
+            each
+        ):
+            text = "it was evicted, but keeps its quota because Kueue still takes its job for active"
+            return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1, evicted=1)
         if is_orphan or (is_deleted and not has_pods):
             text = f"Workload {each.full_name} has outlived its job, and may keep its quota"
             self.builder.notices.caveat(each.field, Caveat(ABANDONED, text, each.full_name))
         return None
+
+    def _is_long_evicted(self, each: Object) -> bool:
+        """No timeout runs for an evicted Workload. Its admission usually goes within seconds of its last pod."""
+        evicted = each.condition("Evicted") if each.has_condition("Evicted") else None
+        since = timestamp(evicted.get("lastTransitionTime")) if evicted else None
+        now = self.builder.collection.taken_at
+        return bool(since and now and now - since > _OVERDUE_MICROSECONDS)
 
     def _priority(self, spec: Field) -> int:
         """v1beta1 names the class in priorityClassName and its kind in priorityClassSource."""

@@ -37,8 +37,6 @@ _PREEMPTABLE: Final = "volcano.sh/preemptable"
 _PARTITIONS: Final = ("partitionPolicy", "partitionSize", "minPartitions")
 _SUB_GROUPS: Final = ("spec.subGroupPolicy", "subGroupSize", "minSubGroups")
 """A policy that divides pods into equal slices, and its keys for their size and their minimum number."""
-_DELAYS_PODS: Final = ("batch.volcano.sh", "kubeflow.org")
-"""The API groups whose controllers create pods only for an enqueued PodGroup. MPIJob's does not wait."""
 
 
 class VolcanoGangs:
@@ -53,11 +51,9 @@ class VolcanoGangs:
         roles: dict[str, list[Pod]] = {}
         for pod in group.pods:
             if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
-                has_roles = pod.workload is not None and (
-                    pod.role in group.role_minima or len(pod.workload.pod_sets) > 1
-                )
+                has_roles = pod.workload is not None and (group.has_role(pod.role) or len(pod.workload.pod_sets) > 1)
                 stated = pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK)
-                role = pod.role if pod.role in group.role_minima else stated or (pod.role if has_roles else "")
+                role = pod.role if group.has_role(pod.role) else stated or (pod.role if has_roles else "")
                 roles.setdefault(role or group.name.partition("/")[2], []).append(pod)
         minima, hold = group.role_minima, group.hold
         if group.minimum < sum(minima.values()):
@@ -164,7 +160,8 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Seque
     waiting = [(part.name, pod) for part in parts for pod in part.pods if pod.is_waiting]
     existing = sorted((pair for pair in waiting if not pair[1].is_template), key=lambda pair: _uid(pair[1]))
     owner = group.pods[0].workload if group.pods else None
-    is_delayed = owner is not None and owner.source.group in _DELAYS_PODS and owner.source.kind != "MPIJob"
+    rules = owner.gang.volcano if owner and owner.gang else None
+    is_delayed = rules.awaits_enqueue if rules else owner is not None and owner.source.group == "batch.volcano.sh"
     return PodGroupStatus(
         name,
         group.phase,
@@ -180,7 +177,7 @@ def _status(name: str, group: PodGroup, parts: Sequence[Part], composites: Seque
 
 def _role(part: Part, group: PodGroup, whole: str) -> str:
     """``whole`` is the part that a slice was cut from."""
-    if (name := whole or part.role or part.name) in group.role_minima:
+    if group.has_role(name := whole or part.role or part.name):
         return name
     return next((pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK, "") for pod in part.pods), "")
 

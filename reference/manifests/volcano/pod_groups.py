@@ -26,6 +26,7 @@ from reference.parsing.document import Field
 
 TASK: Final = "volcano.sh/task-spec"
 MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
+_NO_PODS_TO_COME: Final = Reason("its job has ended, and left the PodGroup behind", ReasonCode.SHORT_OF_PODS, orphan=1)
 
 
 @dataclass(slots=True)
@@ -47,7 +48,13 @@ class PodGroup:
     message: str = ""
     hold: Reason | None = None
     outlives_owner: bool = False
-    """Whether it has no live pods and yet is enqueued. It then reserves its minResources until deleted."""
+    """Whether it has no live pods and yet is or will be enqueued. It then reserves its minResources until deleted."""
+    roles: Sequence[str] = ()
+    """The pod sets of the workload that is going to create it."""
+
+    def has_role(self, name: str) -> bool:
+        """Return whether it, or its workload, states this role."""
+        return name in self.role_minima or name in self.roles
 
     @property
     def place(self) -> Field:
@@ -80,7 +87,7 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
     minimum = whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1)  # Go omits a zero
     # Volcano calls a PodGroup complete only while minMember of its ended pods still exist.
     outlives_owner = (
-        phase == "Inqueue"
+        (phase == "Inqueue" or (phase == "Pending" and _is_left_over(group, pods, builder)))
         and all(pod.state in (PodState.SUCCEEDED, PodState.FAILED) and not pod.is_terminating for pod in pods)
         and sum(not pod.is_template for pod in pods) < minimum
         and spec.get("minResources") is not None
@@ -106,7 +113,17 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         partitions,
         phase,
         condition.optional("message", Field.string, "") if condition else "",
-        outlives_owner=outlives_owner,
+        _NO_PODS_TO_COME if outlives_owner and phase == "Pending" else None,
+        outlives_owner,
+    )
+
+
+def _is_left_over(group: Object, pods: Sequence[Pod], builder: ClusterBuilder) -> bool:
+    """Return whether KubeRay has failed to empty the PodGroup of a finished job. Other operators delete theirs."""
+    has_ended = any(pod.workload and pod.workload.finished for pod in pods)
+    return any(
+        kind == "RayJob" and (has_ended or (group.namespace, kind, name) in builder.finished)
+        for kind, name in group.owners()
     )
 
 
@@ -120,14 +137,7 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     """Return the PodGroup that the workload's controller creates, or else Volcano's own PodGroup controller."""
     first, workload = pods[0], pods[0].workload
     request = workload.gang if workload else None
-    queue = (request.queue if request else None) or first.annotation(QUEUE_NAME) or first.label(QUEUE_LABEL)
-    is_ordinary = request is None and (first.is_template or not first.owners)
-    if queue is not None and is_ordinary and QUEUE_NAME not in first.annotations:
-        text = f"{name} is in queue {DEFAULT}, not {queue.value}: Volcano reads only the pod's annotation {QUEUE_NAME}"
-        if queue.value != DEFAULT:
-            builder.notices.finding(queue, text)
-        queue = None
-    group = PodGroup(workload.source if workload else first, name, pods, queue=(queue and queue.string()) or DEFAULT)
+    group = PodGroup(workload.source if workload else first, name, pods, queue=_queue(name, first, builder))
     if workload is None or request is None:
         if workload is not None and workload.source.group not in ("apps", "batch"):
             text = (
@@ -144,7 +154,8 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
         group.topology = _annotated_topology(first)
         return group
     _, group.minimum = workload_parts(pods, builder.shapes)
-    group.role_minima = {each.name: each.count if each.minimum is None else each.minimum for each in workload.pod_sets}
+    group.roles = [each.name for each in workload.pod_sets]
+    group.role_minima = {} if request.volcano else {each.name: each.required for each in workload.pod_sets}
     group.partitions = _partitions(pods)
     group.min_resources = min_resources(workload.pod_sets, group.minimum, builder.index)
     group.priority = builder.priorities.default
@@ -154,6 +165,21 @@ def _implied(name: str, pods: list[Pod], builder: ClusterBuilder) -> PodGroup:
     if request.priority_class is not None:
         group.priority = builder.priorities.named(request.priority_class)
     return group
+
+
+def _queue(name: str, pod: Pod, builder: ClusterBuilder) -> str:
+    """Return the queue that the controller reads, and report one that is stated where it does not look."""
+    request = pod.workload.gang if pod.workload else None
+    read = stated = (request.queue if request else None) or pod.annotation(QUEUE_NAME) or pod.label(QUEUE_LABEL)
+    rule = ""
+    if request and request.volcano:
+        read, rule = request.volcano.queue, f"its operator reads only {request.volcano.source}"
+    elif request is None and (pod.is_template or not pod.owners) and QUEUE_NAME not in pod.annotations:
+        read, rule = None, f"Volcano reads only the pod's annotation {QUEUE_NAME}"
+    queue = (read and read.string()) or DEFAULT
+    if rule and stated is not None and stated.value and stated.value != queue:
+        builder.notices.finding(stated, f"{name} is in queue {queue}, not {stated.value}: {rule}")
+    return queue
 
 
 def _annotated_topology(pod: Pod) -> Field | None:

@@ -17,6 +17,7 @@ from reference.records import record
 
 MAX_GROUPS: Final = 100_000
 """The most groups or child Jobs that one object may have."""
+VOLCANO_QUEUE: Final = "scheduling.volcano.sh/queue-name"
 EVICTION_CODES: Final = (137, 143)
 """An evicted container ends with SIGKILL or SIGTERM."""
 
@@ -53,6 +54,18 @@ class PodSet:
 
 
 @record
+class VolcanoGroup:
+    """How an operator other than Volcano's own builds a PodGroup. None of them states a minimum for each role."""
+
+    queue: Field | None
+    """The only field from which it takes the queue."""
+    source: str
+    """Where that field is, in words."""
+    awaits_enqueue: bool = False
+    """Whether it creates the pods only once the PodGroup is enqueued."""
+
+
+@record
 class GangRequest:
     """The PodGroup, or YuniKorn task groups, that the workload's controller creates."""
 
@@ -66,6 +79,10 @@ class GangRequest:
     """None means the requests of the pods that must run."""
     topology: Field | None = None
     """Volcano's networkTopology, or Kubernetes' schedulingConstraints."""
+    volcano: VolcanoGroup | None = None
+    """None means that each role has its minimum, and that any queue annotation or label is read."""
+    disruption_mode: Field | None = None
+    """Kubernetes' disruptionMode."""
 
 
 @dataclass(frozen=True)

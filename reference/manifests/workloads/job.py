@@ -22,6 +22,7 @@ from reference.parsing.document import Field
 
 FAIL_JOB: Final = "podFailurePolicy: FailJob"
 MAX_FAILED_INDEXES: Final = "maxFailedIndexes"
+_WORK_QUEUE: Final = Controller(on_pod_loss=PodLoss.IGNORE, loss_rule="a work queue after its first success")
 
 
 def job(obj: Object, index: Index) -> Iterator[Workload]:
@@ -35,7 +36,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}
     failed = whole_number(obj.status.get("failed"), 0)
-    controller = job_controller(spec, failed)
+    controller = job_controller(spec, failed, is_draining=bool(succeeded) and spec.get("completions") is None)
     if text_at(spec, "completionMode") == "Indexed" and text_at(spec, "template", "spec", "subdomain"):
         controller = replace(controller, may_need=Needs.ALL_PODS)  # its pods can address each other
     later = max(whole_number(spec.get("completions"), 0) - ended - whole_number(spec.get("parallelism"), 1), 0)
@@ -54,13 +55,29 @@ def _failed_indexes(status: Field) -> int:
     return sum(max(int(last or first) - int(first), 0) + 1 for first, last in ranges)
 
 
-def job_controller(spec: Field, failed: int = 0) -> Controller:
-    """An evicted pod counts as failed, unless a pod failure policy says otherwise."""
+def job_controller(spec: Field, failed: int = 0, *, is_draining: bool = False) -> Controller:
+    """An evicted pod counts as failed, unless a pod failure policy says otherwise.
+
+    With ``is_draining``, the Job is a work queue that has had its first success, and so creates no more pods.
+    """
+    template = section(spec, "template")
+    has_task_groups = at(template, "metadata", "annotations", "yunikorn.apache.org/task-groups") is not None
+    # YuniKorn deletes its victims without setting DisruptionTarget. The Eviction API always sets it.
+    is_marked = not has_task_groups and text_at(template, "spec", "schedulerName") != "yunikorn"
+    evicted, drained = (_after_loss(spec, failed, has_condition=each) for each in (is_marked, True))
+    if is_draining:
+        evicted, drained = (
+            each if each.reaction([""], 1)[0] is not PodLoss.REPLACE else _WORK_QUEUE for each in (evicted, drained)
+        )
+    return evicted if evicted == drained else replace(evicted, on_drain=drained)
+
+
+def _after_loss(spec: Field, failed: int, *, has_condition: bool) -> Controller:
     rules, template = section(spec, "podFailurePolicy").list_of("rules"), section(spec, "template")
     if not rules:
         return _after_eviction(spec, "", failed)
     actions = (
-        next((text_at(each, "action") for each in rules if _matches_eviction(each, template, code)), "")
+        next((text_at(each, "action") for each in rules if _matches_eviction(each, template, code, has_condition)), "")
         for code in EVICTION_CODES
     )
     outcomes = [_after_eviction(spec, action, failed) for action in actions]
@@ -79,6 +96,8 @@ def _after_eviction(spec: Field, action: str, failed: int) -> Controller:
             return Controller(on_pod_loss=PodLoss.IGNORE, loss_rule="backoffLimitPerIndex")
         is_last = not whole_number(spec.get("maxFailedIndexes"), 0)
         return Controller(on_pod_loss=PodLoss.ABORT if is_last else PodLoss.UNKNOWN, loss_rule=MAX_FAILED_INDEXES)
+    if action != "Ignore" and per_index and failed >= whole_number(per_index, 0):  # some index may have no retry left
+        return Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule="backoffLimitPerIndex")
     if action == "Ignore" or (per_index and not spec.get("backoffLimit")):
         return Controller()
     limit = whole_number(spec.get("backoffLimit"), 6)
@@ -86,22 +105,19 @@ def _after_eviction(spec: Field, action: str, failed: int) -> Controller:
     return Controller(on_pod_loss=PodLoss.ABORT, loss_rule=rule_text, tolerated_losses=left)
 
 
-def _matches_eviction(rule: Field, template: Field, exit_code: int) -> bool:
-    """YuniKorn deletes its victims without setting a condition."""
+def _matches_eviction(rule: Field, template: Field, exit_code: int, has_condition: bool) -> bool:
     if (codes := rule.get("onExitCodes")) is not None:
         names = {"", *(text_at(each, "name") for each in section(template, "spec").list_of("containers"))}
         is_listed = exit_code in {whole_number(each, 0) for each in codes.list_of("values")}
         return text_at(codes, "containerName") in names and is_listed == (text_at(codes, "operator") == "In")
-    has_task_groups = at(template, "metadata", "annotations", "yunikorn.apache.org/task-groups") is not None
-    if has_task_groups or text_at(template, "spec", "schedulerName") == "yunikorn":
-        return False
     patterns = (each for each in rule.list_of("onPodConditions") if text_at(each, "type") == "DisruptionTarget")
-    return any(each.mapping().get("status") in (None, True, "True") for each in patterns)
+    return has_condition and any(each.mapping().get("status") in (None, True, "True") for each in patterns)
 
 
 def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:
     gang, near = at(spec, "scheduling", "schedulingPolicy", "gang"), at(spec, "scheduling", "schedulingConstraints")
-    if gang is None and near is None:
+    mode = at(spec, "scheduling", "disruptionMode")
+    if gang is None and near is None and mode is None:
         return None, ()
     if obj.kind == "CronJob" or any(kind == "CronJob" for kind, _ in obj.owners()):
         return None, (
@@ -113,7 +129,8 @@ def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Cave
         )
     parallelism = whole_number(spec.get("parallelism"), 1)
     minimum = whole_number(gang.get("minCount"), parallelism, 1) if gang else 1
-    request, completions = GangRequest("kubernetes", minimum, topology=near), whole_number(spec.get("completions"), 0)
+    request = GangRequest("kubernetes", minimum, topology=near, disruption_mode=mode)
+    completions = whole_number(spec.get("completions"), 0)
     if completions > parallelism > 0 and 0 < (last := completions % parallelism) < minimum:
         text = f"the last {last} of its {completions} completions are fewer than minCount {minimum} and may never start"
         return request, (Caveat("spec.completions", text, effects=Effect.BLOCKS | Effect.ADDS_PODS),)

@@ -6,19 +6,29 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat, Effect
+from reference.cluster import Caveat, Effect, Resources, total
 from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import (
     at,
+    patched,
     pod_template,
     section,
     text_at,
     with_port,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, unique
+from reference.manifests.workloads.base import (
+    VOLCANO_QUEUE,
+    GangRequest,
+    PodSet,
+    VolcanoGroup,
+    Workload,
+    kept_pods,
+    unique,
+)
 from reference.manifests.workloads.volcano import min_resources
 from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
@@ -65,12 +75,17 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     policy = section(spec, "runPolicy", "schedulingPolicy")
     minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
     classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
+    group, request = VolcanoGroup(policy.get("queue"), "runPolicy.schedulingPolicy.queue", not is_mpi), _as_training
+    if role_label == "job-role":  # mpi-operator
+        queue = policy.get("queue") if text_at(policy, "queue") else obj.annotations().first(VOLCANO_QUEUE)
+        group, request = VolcanoGroup(queue, f"{group.source}, or the MPIJob's annotation {VOLCANO_QUEUE}"), _as_mpi
     gang = GangRequest(
         "volcano" if text_at(policy, "queue") else "",
         minimum if policy.get("minAvailable") else None,
         policy.get("queue"),
         policy.get("priorityClass") or next(filter(None, classes), None),
-        policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index),
+        policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index, request),
+        volcano=group,
     )
     suspended = section(spec, "runPolicy").optional("suspend", Field.boolean, False)
     finished = obj.has_condition("Succeeded", "Failed")
@@ -86,8 +101,9 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
-    elif not is_mpi and not keeps_pods and _never_restarts(obj):
-        controller = replace(controller, on_pod_loss=PodLoss.ABORT, loss_rule="restartPolicy: Never")
+    elif not is_mpi and _never_restarts(obj):  # the job fails, and only a cleanPodPolicy removes its other pods
+        reaction = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT
+        controller = replace(controller, on_pod_loss=reaction, loss_rule="restartPolicy: Never")
     # The remaining pods of a failed job may wait for their peers without end.
     is_abandoned = keeps_failed and obj.has_condition("Failed")
     caveats = (kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts
@@ -95,6 +111,19 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished, keeps_pods=keeps_pods,
         caveats=caveats, controller=controller, is_open_ended=is_abandoned,
     )  # fmt: skip
+
+
+def _as_training(spec: Field) -> Resources:
+    """training-operator sums the containers, and uses the limits of one only if it has no requests at all."""
+    stated = (section(each, "resources") for each in spec.list_of("containers"))
+    return total(
+        kubernetes_resources(e.get("requests" if section(e, "requests").mapping() else "limits")) for e in stated
+    )
+
+
+def _as_mpi(spec: Field) -> Resources:
+    """mpi-operator sums the containers, and uses a limit wherever the request is missing."""
+    return effective_request(patched(spec, initContainers=None, resources=None, overhead=None))
 
 
 def _never_restarts(obj: Object) -> bool:

@@ -14,7 +14,15 @@ from reference.manifests.core.templates import (
     text_at,
     with_labels,
 )
-from reference.manifests.workloads.base import MAX_GROUPS, GangRequest, PodSet, Workload, requests_of
+from reference.manifests.workloads.base import (
+    MAX_GROUPS,
+    VOLCANO_QUEUE,
+    GangRequest,
+    PodSet,
+    VolcanoGroup,
+    Workload,
+    requests_of,
+)
 
 _PREFIX: Final = "leaderworkerset.sigs.k8s.io/"
 
@@ -26,9 +34,13 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
     leader, first = group.get("leaderTemplate") or workers, {_PREFIX + "worker-index": "0"}
     is_late = text_at(obj.spec, "startupPolicy") == "LeaderReady"
     topology_key = obj.annotations().raw.get(_PREFIX + "exclusive-topology")
-    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
+    volcano = VolcanoGroup(obj.annotations().first(VOLCANO_QUEUE), f"the LeaderWorkerSet's annotation {VOLCANO_QUEUE}")
+    # The leader pod owns the workers and the PodGroup.
+    with_leader = (("leader", PodLoss.RESTART, "the loss of the leader"),)
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, by_task_group=with_leader, renews_group=True)
     if (policy := text_at(group, "restartPolicy") or "RecreateGroupOnPodRestart").startswith("RecreateGroup"):
-        controller = replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=f"restartPolicy: {policy}")
+        rule = f"restartPolicy: {policy}"
+        controller = replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=rule, by_task_group=())
     for i in range(obj.spec.optional("replicas", lambda f: f.integer(0, MAX_GROUPS), 1)):
         name, selector = f"{obj.name}-{i}", {_PREFIX + "name": obj.name, _PREFIX + "group-index": str(i)}
         labels = {**selector, _PREFIX + "group-key": name}
@@ -40,5 +52,5 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
             # With exclusive topology the controller waits until the leader has a node.
             PodSet("worker", size - 1, templates[1], 0 if is_late else None, starts_late=is_late or bool(topology_key)),
         )
-        gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets))
+        gang = GangRequest(min_resources=requests_of((each, each.count) for each in pod_sets), volcano=volcano)
         yield Workload(obj, name, pod_sets, gang, selector, controller=controller)

@@ -21,10 +21,20 @@ from reference.manifests.core.templates import (
     with_labels,
     with_port,
 )
-from reference.manifests.workloads.base import GangRequest, PodSet, Workload, kept_pods, needs_more, requests_of, unique
+from reference.manifests.workloads.base import (
+    GangRequest,
+    PodSet,
+    VolcanoGroup,
+    Workload,
+    kept_pods,
+    needs_more,
+    requests_of,
+    unique,
+)
 from reference.parsing.document import Field
 
 _YUNIKORN_LABELS: Final = ("yunikorn.apache.org/app-id", "yunikorn.apache.org/queue")
+_VOLCANO_QUEUE: Final = "volcano.sh/queue-name"
 _GANG: Final = "ray.io/gang-scheduling-enabled"
 _DELETE_ALL: Final = ("DeleteCluster", "DeleteSelf")
 _AUTOSCALER: Final = {"limits": {"cpu": "500m", "memory": "512Mi"}}
@@ -164,12 +174,13 @@ def _workload(obj: Object, spec: Field, name: str, submitters: Sequence[PodSet] 
     if "kueue.x-k8s.io/queue-name" not in own:  # Kueue charges no quota for this container
         workers = [_with(each, "initContainers", _WAIT_FOR_HEAD) for each in workers]
     priority = own.first("ray.io/priority-class-name")
+    volcano = VolcanoGroup(own.first(_VOLCANO_QUEUE), f"the {obj.kind}'s label {_VOLCANO_QUEUE}")
     is_gang = system not in ("yunikorn", "coscheduling") or _GANG in own.raw
     return Workload(
         obj,
         obj.name,
         (head, *workers, *submitters),
-        GangRequest(system, None, None, priority, resources, _topology(obj)) if is_gang else None,
+        GangRequest(system, None, None, priority, resources, _topology(obj), volcano) if is_gang else None,
         selector,
         suspended=spec.optional("suspend", Field.boolean, False),
         caveats=(_SMALL_PLACEHOLDER,) if is_gang and autoscales and system == "yunikorn" else (),

@@ -21,7 +21,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
-from reference.cluster.status import is_whole, required_pods
+from reference.cluster.status import is_whole, required_pods, submitters
 from reference.errors import InputError
 from reference.framework.kept import Kept
 from reference.schedulers.names import part, pod_name
@@ -119,10 +119,13 @@ class Snapshot:
         kept.put("volcano", self._frame, self)
 
     def create_pods(self, *, of_all: bool = False) -> None:
-        """Do the job controller's part: it creates a job's pods once its PodGroup is enqueued."""
+        """Do the job controller's part: it creates a job's pods once its PodGroup is enqueued.
+
+        KubeRay creates a submitter once all other pods are bound.
+        """
         for name in list(self._uncreated):
             job = self.scheduler.jobs[name]
-            if of_all or job.phase is not PodGroupPhase.PENDING:
+            if of_all or not (job.phase is PodGroupPhase.PENDING or any(job.in_status(TaskStatus.PENDING))):
                 tasks, unready = self._uncreated.pop(name)
                 if unready != job.spec.unready:
                     job.spec = replace(job.spec, unready=unready)
@@ -233,9 +236,12 @@ class Snapshot:
         if stored and stored.awaits_enqueue:
             self._uncreated[gang.name] = tasks, job.spec.unready
             job.spec = replace(job.spec, unready=NOTHING)
-        else:
-            for task in tasks:
-                self.scheduler.restore_task(job, task, TaskStatus.PENDING)
+            return
+        late = submitters(whole).intersection(gang.controller.late) if gang.controller else ()
+        if held_back := [task for task in tasks if self.groups[task.name] in late]:
+            self._uncreated[gang.name] = held_back, job.spec.unready
+        for task in (task for task in tasks if self.groups[task.name] not in late):
+            self.scheduler.restore_task(job, task, TaskStatus.PENDING)
 
     def _phase(self, gang: GangStatus, stored: PodGroupStatus | None, placed: int) -> PodGroupPhase:
         if gang.state is GangState.FINISHED:

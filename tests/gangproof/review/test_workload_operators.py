@@ -166,7 +166,7 @@ CASES = {
         {"next": "unknown"},
     ),
     "a failed job leaves its workers": (failed_training(), "U", {"next": "unknown"}),
-    "a job that never restarts fails on eviction": (
+    "a job that never restarts fails on eviction, and keeps its other pods": (
         [
             node(4),
             *CLASSES,
@@ -174,8 +174,8 @@ CASES = {
             service("web", 1, "hi"),
             job("next", 1, 3, "lo"),
         ],
-        "H",
-        {},
+        "U",
+        {"next": "unknown"},
     ),
     "pods that address each other may deadlock": (
         [node(4), indexed("a", subdomain="a"), indexed("b", subdomain="b")],

@@ -83,10 +83,7 @@ def test_every_kind_is_read_under_every_queue_system(system, load_objects):
             node(), *queues(system), runtime, obj(f"{group}/v1", kind, "w", own, labels=labels)
         ).cluster
         assert (requested(cluster)["pods"], requested(cluster)["vcore"]) == (3, 3000), kind
-        # Volcano's own PodGroup controller reads only the pod's annotation, and no label.
-        is_ignored = system == "volcano" and group.startswith(
-            ("batch", "apps", "jobset", "spark", "trainer", "workload")
-        )
+        is_ignored = system == "volcano" and group != "ray.io"  # only KubeRay reads this label
         if group != "batch.volcano.sh":
             expected = "root.q" if labels and not is_ignored else "root.default"
             assert {each.definition.queue for each in cluster.gangs().values()} == {expected}, kind

@@ -1,0 +1,49 @@
+"""What the controllers make of evicted or moved pods."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass, replace
+
+from reference.cluster import Cluster, Reason, RunningPod
+from reference.cluster.controller import PodLoss
+from reference.dynamics import Model
+
+
+@dataclass(frozen=True, slots=True)
+class Losses:
+    """``pods`` end in all. The work in ``restarts`` loses further pods and returns, and that in ``lost`` does not."""
+
+    pods: int = 0
+    restarts: tuple[str, ...] = ()
+    lost: tuple[str, ...] = ()
+
+
+def losses(model: Model, victims: Collection[str], *, is_drain: bool) -> Losses:
+    """Return what follows if these pods of the snapshot are evicted."""
+    if not victims:
+        return Losses()
+    before = model.snapshot
+    after = model.lose(before, victims, Reason("its pods are evicted"), is_drain=is_drain)
+    remaining = {*after.pods, *(pod.name for pod in after.base.foreign)}
+    gone = [pod for pod in (*before.pods.values(), *before.base.foreign) if pod.name not in remaining]
+    returning = {name for name, gang in after.gangs.items() if gang.waiting or gang.uncreated}
+
+    def owner(pod: RunningPod) -> str:
+        return pod.application if pod.application in before.gangs else pod.name
+
+    lost = {name for name in map(owner, gone) if returning.isdisjoint((name, f"{name} (recreated)"))}
+    restarts = {owner(pod) for pod in gone if pod.name not in victims} - lost
+    return Losses(len(gone), tuple(sorted(restarts)), tuple(sorted(lost)))
+
+
+def with_fragile_pods_pinned(cluster: Cluster) -> Cluster:
+    """Pin the pods whose controller does more than replace them."""
+    gangs = cluster.gangs()
+
+    def pinned(pod: RunningPod) -> RunningPod:
+        controller = pod.controller or (gangs[pod.application].controller if pod.application in gangs else None)
+        reaction = (controller.on_drain or controller).reaction([pod.task_group], 1)[0] if controller else None
+        return pod if reaction in (None, PodLoss.REPLACE, PodLoss.RESTART_POD) else replace(pod, is_pinned=True)
+
+    return replace(cluster, running=tuple(map(pinned, cluster.running)), foreign=tuple(map(pinned, cluster.foreign)))

@@ -1,0 +1,306 @@
+"""Each operator builds its PodGroup, and reacts to losses and patches, by its own rules."""
+
+import json
+from random import Random
+
+import pytest
+import yaml
+from fix_objects import (
+    KUEUE,
+    VOLCANO,
+    job,
+    kueue_conf,
+    kueue_job,
+    kueue_queues,
+    node,
+    obj,
+    pod_spec,
+    pods_of,
+    saved,
+    stored,
+    volcano_conf,
+    volcano_job,
+    volcano_queue,
+)
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+import gangproof
+from gangproof.fixes import find_fixes
+from gangproof.review import review
+from reference.manifests import load
+
+QUEUE, SET = "scheduling.volcano.sh/queue-name", "leaderworkerset.sigs.k8s.io/"
+K8S, NOON = "scheduling.k8s.io/v1beta1", "2026-03-02T12:00:00Z"
+STOCK = [volcano_queue("default"), volcano_conf("enqueue, allocate", "priority", "gang", "predicates", "proportion")]
+
+
+def owned_by(owner):
+    name = owner["metadata"]["name"]
+    return {"ownerReferences": [{"apiVersion": owner["apiVersion"], "kind": owner["kind"], "name": name, "uid": name}]}
+
+
+def template(**more):
+    return {"spec": pod_spec(schedulerName="volcano", **more)}
+
+
+def training(kind="PyTorchJob", pod=None, replica=None, **members):
+    api, key = ("v2beta1", "mpiReplicaSpecs") if kind == "MPIJob" else ("v1", "pytorchReplicaSpecs")
+    roles = {"Worker": {"replicas": 2, "template": pod or template(), **(replica or {})}}
+    return obj(f"kubeflow.org/{api}", kind, "w", spec={key: roles, **members.pop("spec", {})}, **members)
+
+
+def bound(name, where, labels, group, owner, **more):
+    metadata = {"labels": labels, "annotations": {"scheduling.k8s.io/group-name": group}, **owned_by(owner)}
+    spec = pod_spec(schedulerName="volcano", **({"nodeName": where} if where else {}), **more)
+    return stored(obj("v1", "Pod", name, metadata=metadata, spec=spec))
+
+
+def pod_group(name, size, owner, phase="Running", cpu=None):
+    spec = {"minMember": size, "queue": "default", "minResources": {"cpu": str(cpu or size)}}
+    metadata = {"creationTimestamp": NOON, **owned_by(owner)}
+    return stored(obj(VOLCANO, "PodGroup", name, metadata=metadata, spec=spec, status={"phase": phase}))
+
+
+def leader_worker_set(*groups, replicas=None, revisions="aaa"):
+    """Each group lists the nodes of its two pods."""
+    shape = {"size": 2, "workerTemplate": template(restartPolicy="Always")}
+    spec = {"replicas": replicas or len(groups), "leaderWorkerTemplate": shape}
+    found = [owner := stored(obj("leaderworkerset.x-k8s.io/v1", "LeaderWorkerSet", "w", spec=spec))]
+    for i, nodes in enumerate(groups):
+        labels = {SET + "name": "w", SET + "group-index": str(i), SET + "template-revision-hash": revisions[i]}
+        pods = [
+            bound(f"w-{i}-{j}", where, labels | {SET + "worker-index": str(j)}, f"w-{i}", owner, restartPolicy="Always")
+            for j, where in enumerate(nodes)
+        ]
+        found += [*pods, pod_group(f"w-{i}", 2, pods[0])]
+    return found
+
+
+def gang(tmp_path, *objects):
+    return load(saved(tmp_path, [node(4), *objects])).cluster.applications[0]
+
+
+def outlooks(path):
+    return {each.gang: each.outlook.value for each in gangproof.explain_pending(path).pending}
+
+
+def answer(tmp_path, objects, patch=None, **arguments):
+    if patch:
+        (tmp_path / "patch.json").write_text(json.dumps(patch))
+        arguments["patches"] = [tmp_path / "patch.json"]
+    return gangproof.what_if(saved(tmp_path, objects), **arguments)
+
+
+def outlook(result):
+    return "starts" if result.gangs[0].starts else result.gangs[0].diagnosis.outlook.value
+
+
+@pytest.mark.parametrize(("kind", "queue"), [("PyTorchJob", "root.default"), ("MPIJob", "root.a")])
+def test_only_mpi_operator_reads_the_queue_annotation(tmp_path, kind, queue):
+    annotated = training(kind, metadata={"annotations": {QUEUE: "a"}})
+    assert gang(tmp_path, *STOCK, volcano_queue("a"), annotated).queue == queue
+
+
+@pytest.mark.parametrize(("on_set", "queue"), [(True, "root.a"), (False, "root.default")])
+def test_the_queue_of_a_leader_worker_set_is_not_on_its_pods(tmp_path, on_set, queue):
+    owner, metadata = leader_worker_set(replicas=1)[0], {"annotations": {QUEUE: "a"}}
+    holder = owner if on_set else owner["spec"]["leaderWorkerTemplate"]["workerTemplate"]
+    holder["metadata"] = holder.get("metadata", {}) | metadata
+    assert gang(tmp_path, *STOCK, volcano_queue("a"), owner).queue == queue
+
+
+@pytest.mark.parametrize(("kind", "gpus"), [("PyTorchJob", 0), ("MPIJob", 2000)])
+def test_training_operator_ignores_the_limits_beside_requests(tmp_path, kind, gpus):
+    pod = template()
+    pod["spec"]["containers"][0]["resources"]["limits"] = {"nvidia.com/gpu": "1"}
+    assert gang(tmp_path, *STOCK, training(kind, pod)).min_resources.amount("nvidia.com/gpu") == gpus
+
+
+@pytest.mark.parametrize(("cleanup", "expected"), [("Running", "starts"), ("None", "unknown")])
+def test_a_failed_training_job_keeps_its_other_pods(tmp_path, cleanup, expected):
+    owner = stored(training(replica={"restartPolicy": "Never"}, spec={"runPolicy": {"cleanPodPolicy": cleanup}}))
+    labels = {"training.kubeflow.org/job-name": "w", "training.kubeflow.org/replica-type": "worker"}
+    pods = [bound(f"w-{i}", where, labels, "w", owner) for i, where in enumerate(["n1", "n2"])]
+    objects = [node(1), node(2, "n2"), *STOCK, owner, *pods, pod_group("w", 2, owner), volcano_job("next", 2)]
+    result = answer(tmp_path, objects, drain=["n1"], gangs=["next"])
+    assert (outlook(result), result.lost) == (expected, ("default/w",))
+
+
+def test_a_restarted_group_loses_its_place(tmp_path):
+    objects = [node(1), node(2, "n2"), *STOCK, *leader_worker_set(["n1", "n2"]), volcano_job("next", 2)]
+    assert outlook(answer(tmp_path, objects, drain=["n1"], gangs=["next"])) == "starts"
+
+
+@pytest.mark.parametrize(("revisions", "expected"), [("aa", "never"), ("ab", "unknown")])
+def test_a_rollout_may_give_room_back(tmp_path, revisions, expected):
+    groups = leader_worker_set(["n1", "n1"], ["n1", "n1"], revisions=revisions)
+    assert outlooks(saved(tmp_path, [node(4), *STOCK, *groups, volcano_job("next", 2)])) == {"default/next": expected}
+
+
+@pytest.mark.parametrize(
+    ("change", "expected"),
+    [({"replicas": 1}, "starts"), ({"replicas": 2}, "never"), ({"leaderWorkerTemplate": {"size": 3}}, "unknown")],
+)
+def test_a_patch_of_a_size_takes_effect(tmp_path, change, expected):
+    groups = leader_worker_set(["n1", "n1"], ["n1", "n1"])
+    patch = obj(groups[0]["apiVersion"], "LeaderWorkerSet", "w", spec=change)
+    result = answer(tmp_path, [node(4), *STOCK, *groups, volcano_job("next", 2)], patch, gangs=["next"])
+    assert outlook(result) == expected
+
+
+def test_a_suspended_job_gives_up_its_pods(tmp_path):
+    old = stored(job("old", 2))
+    objects = [node(2), old, *pods_of(old, ["n1", "n1"]), job("next", 2, schedulerName="default-scheduler")]
+    patch = obj("batch/v1", "Job", "old", spec={"suspend": True})
+    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "starts"
+
+
+@pytest.mark.parametrize("has_plain_pod", [False, True])
+def test_a_move_that_restarts_a_group_costs_all_its_pods(tmp_path, has_plain_pod):
+    plain = stored(job("plain", 1, schedulerName="volcano"))
+    others = [node(2, "n3"), plain, *pods_of(plain, ["n3"])] if has_plain_pod else []
+    objects = [node(2), node(2, "n2"), *STOCK, *leader_worker_set(["n1", "n2"]), *others, volcano_job("big", 1, cpu=2)]
+    plan = answer(tmp_path, objects, gangs=["big"], moves=True).gangs[0].moves
+    assert (len(plan.moves), plan.is_proved, plan.restarts) == (
+        1,
+        has_plain_pod,
+        ("default/w-0",) * (not has_plain_pod),
+    )
+
+
+def test_a_victim_that_fails_is_lost(tmp_path):
+    old = stored(job("old", 2, schedulerName="default-scheduler"))
+    old["spec"]["backoffLimit"] = 0
+    urgent = saved(tmp_path, [job("urgent", 1, schedulerName="default-scheduler", priority=9)], "new.json")
+    result = answer(tmp_path, [node(2), old, *pods_of(old, ["n1", "n1"])], submit=[urgent], system="kubernetes")
+    assert result.gangs[0].evicts
+    assert result.lost
+
+
+FAIL_ON_DISRUPTION = {"rules": [{"action": "FailJob", "onPodConditions": [{"type": "DisruptionTarget"}]}]}
+
+
+@pytest.mark.parametrize("scheduler", ["yunikorn", "volcano", "default-scheduler"])
+@pytest.mark.parametrize(
+    ("spec", "status", "is_lost"),
+    [
+        ({}, {}, False),
+        ({"podFailurePolicy": FAIL_ON_DISRUPTION}, {}, True),
+        ({"completions": None, "completionMode": None, "parallelism": 3}, {"succeeded": 1}, True),
+    ],
+)
+def test_a_drain_follows_the_job_controller(tmp_path, scheduler, spec, status, is_lost):
+    old = stored(job("old", 2, {"labels": {"job-name": "old"}}, schedulerName=scheduler)) | {"status": status}
+    old["spec"] |= spec
+    result = answer(tmp_path, [node(1), node(2, "n2"), old, *pods_of(old, ["n1", "n2"])], drain=["n1"])
+    assert (bool(result.lost), bool(result.requeued)) == (is_lost, not is_lost)
+
+
+def ray_job(**members):
+    workers = {"groupName": "g", "replicas": 1, "template": {"spec": pod_spec(2)}}
+    cluster = {"headGroupSpec": {"template": {"spec": pod_spec()}}, "workerGroupSpecs": [workers]}
+    metadata = {"labels": {"ray.io/scheduler-name": "volcano"}}
+    spec = {"rayClusterSpec": cluster, "shutdownAfterJobFinishes": True}
+    return obj("ray.io/v1", "RayJob", "w", metadata=metadata, spec=spec, **members)
+
+
+@pytest.mark.parametrize(("cpu", "admitted"), [(2, ()), (4, ("default/w",))])
+def test_a_submitter_does_not_help_to_reach_the_minimum(tmp_path, cpu, admitted):
+    path = saved(tmp_path, [node(cpu), volcano_conf("allocate", "gang", "predicates"), ray_job()])
+    assert gangproof.schedule(path).placement.admitted == admitted
+
+
+def test_the_pod_group_of_a_finished_ray_job_is_enqueued_again_and_keeps_its_quota(tmp_path):
+    done, old = (
+        stored(ray_job(status={"jobDeploymentStatus": "Complete"})),
+        stored(job("old", 4, schedulerName="volcano")),
+    )
+    left = pod_group("ray-w-pg", 2, done, "Pending")
+    path = saved(tmp_path, [node(4), *STOCK, done, left, old, *pods_of(old, ["n1"] * 4), volcano_job("next", 4)])
+    assert outlooks(path)["default/next"] == "stuck"
+    assert "delete PodGroup default/ray-w-pg" in find_fixes(path).problems[0].fixes[0].changes[0]
+
+
+@pytest.mark.parametrize(("evicted", "waits"), [("11:59:50", True), ("07:00:00", False)])
+def test_no_timeout_runs_for_a_workload_that_was_evicted_long_ago(tmp_path, evicted, waits):
+    old = stored(kueue_job("old", 4))
+    old["spec"]["suspend"] = True
+    conditions = [
+        {"type": kind, "status": "True", "reason": kind, "lastTransitionTime": f"2026-03-02T{evicted}Z"}
+        for kind in ("QuotaReserved", "Admitted", "Evicted")
+    ]
+    assigned = {"name": "main", "count": 4, "flavors": {"cpu": "f"}, "resourceUsage": {"cpu": "4"}}
+    status = {"conditions": conditions, "admission": {"clusterQueue": "team", "podSetAssignments": [assigned]}}
+    spec = {"queueName": "team", "podSets": [{"name": "main", "count": 4, "template": old["spec"]["template"]}]}
+    workload = stored(obj(KUEUE, "Workload", "old", metadata=owned_by(old), spec=spec, status=status))
+    items = [
+        node(4),
+        *kueue_queues(),
+        kueue_conf(waitForPodsReady={"timeout": "5m"}),
+        old,
+        workload,
+        kueue_job("next", 1),
+    ]
+    path = tmp_path / "cluster.json"
+    path.write_text(json.dumps({"kind": "List", "metadata": {"gangproof.dev/taken-at": NOON}, "items": items}))
+    assert (outlooks(path).get("default/next", "wait") == "wait") is waits
+
+
+def gang_job(name, pods, **scheduling):
+    found = job(name, pods, priority=scheduling.pop("priority", 0))
+    found["spec"]["scheduling"] = {"schedulingPolicy": {"gang": {}}, **scheduling}
+    return found
+
+
+@pytest.mark.parametrize(("mode", "verdict"), [({}, "violated"), ({"disruptionMode": {"all": {}}}, "holds")])
+def test_a_job_passes_its_disruption_mode_on(tmp_path, mode, verdict):
+    path = saved(tmp_path, [node(2), gang_job("low", 2, **mode), gang_job("high", 1, priority=9)])
+    checks = {each.result.question.value: each.result.verdict.value for each in review(path).checks}
+    assert checks["gangs_keep_minimum"] == verdict
+
+
+@pytest.mark.parametrize("has_gate", [False, True])
+def test_a_plain_job_gets_a_basic_group_where_others_have_one(tmp_path, has_gate):
+    metadata = owned_by(job("old", 1)) if has_gate else {}
+    group = stored(obj(K8S, "PodGroup", "old", metadata=metadata, spec={"schedulingPolicy": {"basic": {}}}))
+    found = gang(tmp_path, group, job("new", 2))
+    assert (found.is_gang, found.task_groups[0].min_member) == (has_gate, 1 if has_gate else 2)
+
+
+def test_a_pod_group_takes_no_priority_from_its_template(tmp_path):
+    policy = {"schedulingPolicy": {"gang": {"minCount": 1}}}
+    workload = obj(K8S, "Workload", "w", spec={"podGroupTemplates": [{"name": "t", "priority": 9, **policy}]})
+    group = obj(K8S, "PodGroup", "g", spec={"workloadRef": {"workloadName": "w", "templateName": "t"}, **policy})
+    pods = job("j", 1, priority=9, schedulingGroup={"podGroupName": "g"})
+    assert (
+        load(saved(tmp_path, [node(4), workload, group, pods])).cluster.on_hold()["default/g"].code.value == "rejected"
+    )
+
+
+def first_fix(tmp_path, *objects):
+    return find_fixes(saved(tmp_path, list(objects))).problems[0].fixes[0]
+
+
+def test_a_missing_pod_group_is_created_in_a_served_version_with_the_priority_of_its_pods(tmp_path):
+    high = obj("scheduling.k8s.io/v1", "PriorityClass", "high", value=9)
+    pods = job("j", 2, priorityClassName="high", schedulingGroup={"podGroupName": "g"})
+    created = yaml.safe_load(first_fix(tmp_path, node(4), high, pods).steps[0].attachment.content)
+    assert (created["apiVersion"], created["spec"]["priorityClassName"]) == (K8S, "high")
+
+
+def test_a_minimum_is_patched_in_place(tmp_path):
+    group = stored(obj(K8S, "PodGroup", "g", spec={"schedulingPolicy": {"gang": {"minCount": 3}}}))
+    fix = first_fix(tmp_path, node(4), group, job("j", 2, schedulingGroup={"podGroupName": "g"}))
+    assert fix.steps[0].words[:3] == ("kubectl", "patch", "podgroup.scheduling.k8s.io/g")
+
+
+@settings(max_examples=12, deadline=None, derandomize=True)
+@given(st.integers(0, 10**6))
+def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
+    random, folder = Random(seed), tmp_path_factory.mktemp("cluster")
+    old = stored(job("old", size := random.randint(1, 3), schedulerName="volcano"))
+    objects = [node(4), *STOCK, old, *pods_of(old, ["n1"] * size), volcano_job("next", random.randint(1, 5))]
+    new = volcano_job("new", random.randint(1, 5))
+    result = answer(folder, objects, submit=[saved(folder, [new], "new.json")])
+    assert outlook(result) == outlooks(saved(folder, [*objects, new], "after.json")).get("default/new", "starts")
