@@ -75,7 +75,7 @@ def text_at(location: dict[str, Any]) -> str:
         "check toy.py",
         "prove toy.py",
         "prove toy.py --any-size",
-        "sweep toy.py jobs=1,2 --workers=1",
+        "sweep toy.py jobs=2,3 --workers=1",
         "mutants toy.py --mutant=leaks --workers=1",
         "conform toy.py slots=2 two.jsonl",
         "lint examples/raycluster",
