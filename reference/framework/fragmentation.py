@@ -113,14 +113,19 @@ class Fragmentation:
         self._kinds: dict[tuple[object, ...], int] = {}
 
     def update(self, node: Node, free: Mapping[str, int], devices: Sequence[int]) -> None:
-        """Set the free resources of ``node``. Results are cached for identical nodes."""
+        """Set the free resources of ``node``."""
+        value = self.of(node, free, devices)
+        self.sum += value - self._of.get(node.name, 0)
+        self._of[node.name] = value
+
+    def of(self, node: Node, free: Mapping[str, int], devices: Sequence[int]) -> int:
+        """Return what one node adds to the sum. Results are cached for identical nodes."""
         devices = sorted(devices)
         look = (self._kind(node), tuple(devices), tuple(free.items()))
         value = self._known.get(look)
         if value is None:
             value = self._known[look] = self._weighted(node, free, devices) if devices and devices[-1] else 0
-        self.sum += value - self._of.get(node.name, 0)
-        self._of[node.name] = value
+        return value
 
     def remove(self, node: str) -> None:
         self.sum -= self._of.pop(node, 0)

@@ -202,11 +202,12 @@ class Gangs:
         job.started = self.now if job.started is None else job.started
         application, epoch = job.job.application, job.epoch
         self.log.add_each(self.now, "start", _attempt, job.job, (job.attempt,))
-        groups = zip(job.job.durations, application.task_groups, strict=True)
-        for duration, name, group in sorted([(duration, group.name, group) for duration, group in groups]):
+        names = [group.name for group in application.task_groups]
+        for duration, name in sorted(zip(job.job.durations, names, strict=True)):
             end = job.ends[name] = self.now + duration
             self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
-            self.meter.run(group.pod_resource, len(job.members(name)), self.now)
+            if members := job.members(name):
+                self.meter.run(members[0].resources, len(members), self.now)
         failure = self.faults.first_failure(job, self.now)
         if failure is not None:
             time, number = failure

@@ -5,7 +5,6 @@ An integral is updated only when its value changes, so the cost of an event does
 
 from __future__ import annotations
 
-import functools
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from fractions import Fraction
@@ -73,10 +72,6 @@ def _areas(pods: Iterable[tuple[Resources, _Pods]], end: int) -> dict[str, int]:
     return dict(total(request * (each.area + each.count * end) for request, each in pods).items())
 
 
-_unshared = functools.lru_cache(maxsize=256)(Devices)
-"""Without shares, the free amount says what the devices hold."""
-
-
 class _NodeUsage:
     """The free resources of one node. Its devices are tracked only if some pod shares one."""
 
@@ -88,6 +83,9 @@ class _NodeUsage:
         self.limits_pods = PODS in node.capacity
         self.devices = Devices(capacity.amount(gpu)) if gpu else None
         self.held: dict[int, tuple[tuple[int, int], ...]] = {}
+        self.fragmented = 0
+        self.known: dict[tuple[int, ...], int] = {}
+        """The fragmentation in each state that the node has been in."""
 
     def assign(self, pod: int, amount: int) -> None:
         """Give a pod its devices, or take them back if ``amount`` is negative."""
@@ -113,7 +111,7 @@ class Meter:
         self._hours = _Amounts(start)
         self._fragmentation = Fragmentation(classes, self._gpu) if self._gpu else None
         self._fragmented = Integral(start)
-        self._touched: dict[str, _NodeUsage | None] = {}
+        self._touched: dict[str, _NodeUsage] = {}
 
     def add_node(self, node: Node, capacity: Resources, node_type: str, now: int) -> None:
         """Add a node with ``capacity`` free, priced by its type."""
@@ -127,7 +125,8 @@ class Meter:
         usage = self._nodes.pop(name)
         self._capacity.add(usage.capacity, -1, now)
         self._hours.add({usage.node_type: 1}, -1, now)
-        self._touched[name] = None
+        self._touched.pop(name, None)
+        self._fragmented.add(-usage.fragmented, now)
 
     def change(self, pods: Sequence[Pod], queue: str, sign: int, now: int) -> None:
         """Add equal pods to their nodes, or remove them if ``sign`` is -1. Raises ValueError if one does not fit."""
@@ -164,16 +163,18 @@ class Meter:
         fragmentation = self._fragmentation
         if fragmentation is None or not self._touched:
             return
-        before = fragmentation.sum
-        for name, usage in self._touched.items():
-            if usage is None:
-                fragmentation.remove(name)
-            else:
-                devices = usage.devices or _unshared(usage.free.get(fragmentation.gpu, 0))
-                fragmentation.update(usage.node, usage.free, devices.free)
+        change = 0
+        for usage in self._touched.values():
+            key = *usage.free.values(), *(sorted(usage.devices.free) if usage.devices else ())
+            value = usage.known.get(key)
+            if value is None:
+                devices = usage.devices or Devices(usage.free.get(fragmentation.gpu, 0))
+                value = usage.known[key] = fragmentation.of(usage.node, usage.free, devices.free)
+            change += value - usage.fragmented
+            usage.fragmented = value
         self._touched.clear()
-        if fragmentation.sum != before:
-            self._fragmented.add(fragmentation.sum - before, now)
+        if change:
+            self._fragmented.add(change, now)
 
     def _held(self, end: int, queue: str | None = None) -> dict[str, int]:
         pods = ((request, each) for (own, request), each in self._allocated.items() if queue in (None, own))

@@ -39,7 +39,7 @@ def solve_exactly(
     solver.parameters.max_time_in_seconds = max(deadline - time.monotonic(), 0)
     solver.parameters.max_deterministic_time = effort
     solver.parameters.num_workers = 1
-    solver.parameters.linearization_level = 0
+    solver.parameters.linearization_level = 2  # without cuts, bounds creep up by a millisecond at a time
     solver.parameters.presolve_inclusion_work_limit = 0  # see solver_placement.engine
     status = Watch().solve(solver, model.model)
     is_found = status in (int(cp_model.OPTIMAL), int(cp_model.FEASIBLE))

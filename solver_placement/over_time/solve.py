@@ -107,7 +107,7 @@ class _Best:
 def _improve(best: _Best, deadline: float) -> None:
     problem, has_exact = best.problem, is_small(best.problem)
     if has_exact:
-        best.solve_exactly(deadline, _FIRST_EFFORT)
+        best.solve_exactly(_part(deadline, 0.2), _FIRST_EFFORT)
     if best.is_proved or time.monotonic() >= deadline:
         return
     from solver_placement.over_time.prices import price_bound

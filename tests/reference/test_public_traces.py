@@ -42,7 +42,7 @@ c,u,1,1,2,Eval,CANCELLED,2023-03-01 00:01:00+00:00,,2023-03-01 00:01:18+00:00,18
 """
 SPOT = """\
 job_name,organization,gpu_model,cpu_request,gpu_request,worker_num,submit_time,duration,job_type
-1,13,V100M32,15.0,1.0,16,0.0,410,HP
+1,13,V100M32,1.5e+01,1.0,16,0.0,410,HP
 2,13,A10,0.5,0.25,1,95,7,Spot
 3,13,A10,1,1,0,95,7,Spot
 """

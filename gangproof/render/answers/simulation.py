@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from typing import TypedDict
+
 from gangproof.render.answers.views import At, View, Writer, each
 from reference.simulation import Run
+from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.metrics import PERCENTILES, Times
 
 
@@ -31,14 +34,36 @@ _METRICS = View(
     window_ms="window",
     queues=each("queues", _QUEUE),
 )
-_JOB = View(
-    "Job",
-    "One job.",
-    "name application.queue state job.arrival reason",
-    start="started",
-    end="ended",
-    attempts="attempt",
-)
+
+
+class Job(TypedDict):
+    """One job."""
+
+    name: str
+    queue: str
+    state: JobState
+    arrival: int
+    reason: str
+    start: int | None
+    end: int | None
+    attempts: int
+
+
+def _job(job: TrackedJob) -> Job:
+    """A ``View`` takes five times as long, and a trace may have a million jobs."""
+    application = job.job.application
+    return {
+        "name": application.name,
+        "queue": application.queue,
+        "state": job.state,
+        "arrival": job.job.arrival,
+        "reason": job.reason,
+        "start": job.started,
+        "end": job.ended,
+        "attempts": job.attempt,
+    }
+
+
 SIMULATION = View(
     "SimulationAnswer",
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
@@ -46,7 +71,7 @@ SIMULATION = View(
     At("run.metrics", _METRICS),
     "seconds caveats warnings release owners skipped_rows status gap violations",
     completion_bound_ms="completion_bound",
-    jobs=each("run.jobs", _JOB),
+    jobs=each("run.jobs", _job),
     log_entries=At("run", _log_entries),
 )
 

@@ -91,7 +91,10 @@ def plain(value: object) -> Any:
     if isinstance(value, (list, tuple)):
         return list(map(plain, value))
     if type(value) is dict or isinstance(value, Mapping):
-        return {key if type(key) is str else plain(key): plain(item) for key, item in value.items()}
+        return {
+            key if type(key) is str else plain(key): item if type(item) in _SCALARS else plain(item)
+            for key, item in value.items()
+        }
     if isinstance(value, Enum):
         return value.value
     if isinstance(value, Rational):

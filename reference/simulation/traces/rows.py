@@ -15,7 +15,7 @@ from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
-_NUMBER: Final = re.compile(r"-?[0-9]{1,12}(\.[0-9]{0,20})?")
+_NUMBER: Final = re.compile(r"-?[0-9]{1,12}(\.[0-9]{0,20})?|[0-9](\.[0-9]{0,20})?[eE][+-]0?[0-9]")
 
 
 class NoJob(Exception):
