@@ -54,7 +54,7 @@ def compare_over_time(
     run on a ``backend`` of `sweep`. ``progress`` gets the finished and the total number of runs.
     """
     check_limits(time_limit=time_limit, steps_per_second=steps_per_second, workers=workers)
-    if not isinstance(seeds, int) or not 1 <= seeds <= MAX_SEEDS:
+    if not (hasattr(seeds, "__index__") and 1 <= seeds <= MAX_SEEDS):
         raise UsageError(f"`seeds` must be an integer from 1 to {MAX_SEEDS:,}, not {seeds!r}")
     given = [policies] if isinstance(policies, str) or not isinstance(policies, Iterable) else list(policies)
     if not given:

@@ -49,7 +49,7 @@ class TrackedJob:
     state: JobState = JobState.COMING
     attempt: int = 0
     pods: dict[int, Pod] = field(default_factory=dict)
-    bound: dict[str, int] = field(default_factory=dict)
+    bound: Counter[str] = field(default_factory=Counter)
     open_groups: set[str] = field(default_factory=set)
     ends: dict[str, int] = field(default_factory=dict)
     """When each task group's work ends, in the latest attempt that started."""
@@ -77,6 +77,11 @@ class TrackedJob:
         return self.job.application
 
     @property
+    def life(self) -> tuple[int, bool]:
+        """A value that changes when an attempt ends."""
+        return self.attempt, self.state.is_over
+
+    @property
     def is_whole(self) -> bool:
         """Whether the minimum of every group, and that of the gang, has been bound in this attempt."""
         application = self.job.application
@@ -93,7 +98,7 @@ class TrackedJob:
         """Return by task group the members without a node. Placeholders count as members."""
         held = Counter(pod.task_group for pod in self.pods.values() if pod.placeholder)
         groups = self.application.task_groups
-        have = Counter(self.bound) + held
+        have = self.bound + held
         wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
         for group in groups:  # the first groups make up the gang's total minimum
             short = max((self.application.min_members or 0) - sum(wanted.values()), 0)

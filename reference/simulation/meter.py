@@ -148,6 +148,14 @@ class Meter:
         held.count += sign * len(pods)
         held.area -= sign * len(pods) * now
 
+    def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
+        """Add one pod to ``node``."""
+        self.change([Pod(pod, "", node, resources, False)], queue, 1, now)
+
+    def release(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
+        """Remove one pod from ``node``."""
+        self.change([Pod(pod, "", node, resources, False)], queue, -1, now)
+
     def run(self, resources: Resources, count: int, now: int) -> None:
         """Record that ``count`` members of a running gang start working, or stop if it is negative."""
         pods = self._running[resources]

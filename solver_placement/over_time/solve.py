@@ -67,7 +67,7 @@ def best_schedule(cluster: Cluster, workload: Workload, settings: Settings, time
         best.offer(solution)
         each = (time.monotonic() - began) / number
         # Validating the schedule and simulating it take about as long as three baselines.
-        if best.is_proved or time.monotonic() + 5 * each > deadline or (number == 3 and each > time_limit / 50):
+        if best.is_done(deadline - 5 * each) or (number == 3 and each > time_limit / 50):
             break
     _improve(best, deadline - 3 * each - time_limit / 30)
     schedule = Schedule(dict(_starts(problem, best.solution)), rejected)
@@ -87,9 +87,8 @@ class _Best:
         self.problem, self.bound = problem, busy_time_bound(problem)
         self.wait: int = -1
 
-    @property
-    def is_proved(self) -> bool:
-        return self.wait == self.bound
+    def is_done(self, deadline: float) -> bool:
+        return self.wait == self.bound or time.monotonic() >= deadline
 
     def offer(self, solution: Solution) -> None:
         wait = sum(solution.starts) - sum(job.arrival for job in self.problem.jobs)
@@ -97,7 +96,7 @@ class _Best:
             self.solution, self.wait = solution, wait
 
     def solve_exactly(self, deadline: float, effort: float) -> None:
-        if not self.is_proved and time.monotonic() < deadline:
+        if not self.is_done(deadline):
             found, is_proved = solve_exactly(self.problem, (self.bound, self.wait - 1), deadline, effort)
             if found is not None:
                 self.offer(found)
@@ -108,19 +107,19 @@ def _improve(best: _Best, deadline: float) -> None:
     problem, has_exact = best.problem, is_small(best.problem)
     if has_exact:
         best.solve_exactly(_part(deadline, 0.2), _FIRST_EFFORT)
-    if best.is_proved or time.monotonic() >= deadline:
+    if best.is_done(deadline):
         return
     from solver_placement.over_time.prices import price_bound
 
     best.bound = max(best.bound, price_bound(problem, best.solution.starts, _part(deadline, 0.2)))
-    if best.is_proved or time.monotonic() >= deadline:
+    if best.is_done(deadline):
         return
     from solver_placement.over_time.search import search
 
     if has_exact:
         best.offer(search(problem, best.solution, _part(deadline, 0.3), _SMALL_ROUNDS))
         best.solve_exactly(_part(deadline, 0.85), float("inf"))
-    if not best.is_proved:
+    if not best.is_done(deadline):
         best.offer(search(problem, best.solution, deadline))
 
 
@@ -165,7 +164,7 @@ def _placements_alone(cluster: Cluster, jobs: Sequence[Job]) -> tuple[dict[str, 
             continue
         if (key := shape_of(app)) not in known:
             if isinstance(cells := room.place(NodeRule.FIRST_FIT, shape := room.shape(app)), list):
-                room.give_all(cells)
+                room.release_all(cells)
                 known[key] = [(cell.group, room.nodes[cell.node].name, cell.pods) for cell in cells]
             else:
                 known[key] = _packed(cluster, job) if len(app.task_groups) > 1 and room.may_fit(shape) else None

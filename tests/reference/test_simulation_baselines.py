@@ -7,6 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
+from reference.schedulers.packing.room import NodeRule, Room
 from reference.simulation import Job, Settings, Workload, make, simulate
 
 
@@ -107,3 +108,15 @@ def test_easy_survives_failures(seed):
     metrics = simulate(cluster, Workload(jobs), make("easy", cluster), failing).metrics
     assert metrics.finished == 30
     assert metrics.restarts
+
+
+@pytest.mark.parametrize("rule", NodeRule)
+def test_a_room_places_single_pods(rule):
+    cluster, pod = cluster_of(2), TaskGroup("g", 1, Resources(gpu=600))
+    room = Room(cluster)
+    room.add(cluster.nodes[0])
+    for _ in range(2):
+        room.take(room.best(rule, pod), pod)
+    assert room.best(rule, pod) is None
+    room.give("n0", pod)
+    assert room.best(rule, pod) == "n0"

@@ -212,7 +212,7 @@ class HeuristicScheduler:
     def _free_ended(self) -> None:
         for (gang, cell), pods in itertools.groupby(self._ended):
             count, app = len(list(pods)), gang.application
-            self._room.give(cell, count)
+            self._room.release(cell, count)
             if self._quotas.limits(app.queue):
                 self._quotas.charge(app.queue, app.task_groups[cell.group].pod_resource, -count)
         self._ended.clear()

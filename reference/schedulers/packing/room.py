@@ -113,6 +113,7 @@ class Room:
         self._domains: dict[tuple[TopologyConstraint, ...], Row] = {}
         self._scales: tuple[Row, Row] | None = None
         self._shapes: dict[object, Shape] = {}
+        self._singles: dict[tuple[str, TaskGroup], Cell] = {}
 
     # --- nodes ---
 
@@ -216,17 +217,17 @@ class Room:
             else:
                 return cells
             most = max(most, sum(cell.pods for cell in cells))
-            self.give_all(cells)
+            self.release_all(cells)
         return most
 
     def fits(self, rule: NodeRule, shape: Shape) -> bool:
         """Return whether ``place`` would succeed."""
         if not self.may_fit(shape) or isinstance(cells := self.place(rule, shape), int):
             return False
-        self.give_all(cells)
+        self.release_all(cells)
         return True
 
-    def give(self, cell: Cell, pods: int) -> None:
+    def release(self, cell: Cell, pods: int) -> None:
         """Remove this many pods of ``cell``, or add them if the number is negative."""
         node = cell.node
         for row, amount in cell.ask.amounts:
@@ -241,23 +242,23 @@ class Room:
                 for _ in range(abs(pods)):
                     (cards.remove if pods > 0 else cards.add)(amount, cell)
 
-    def give_all(self, cells: Iterable[Cell]) -> None:
+    def release_all(self, cells: Iterable[Cell]) -> None:
         """Remove all pods of ``cells``."""
         for cell in cells:
-            self.give(cell, cell.pods)
+            self.release(cell, cell.pods)
 
     def _place_group(self, rule: NodeRule, group: int, ask: Ask, outer: Mask | None, cells: list[Cell]) -> bool:
         """Append the group's cells. After a failure they are those of the last domain that was tried."""
         before = len(cells)
         for domain in self._within(ask.topology, (ask,), outer):
             if len(cells) > before:
-                self.give_all(cells[before:])
+                self.release_all(cells[before:])
                 del cells[before:]
             left = ask.count
             for node, pods in self._choices(rule, ask, domain):
                 cell = Cell(group, ask, node, 0)
                 for step in self._steps(ask, node, min(pods, left)) if node in self._cards else (min(pods, left),):
-                    self.give(cell, -step)
+                    self.release(cell, -step)
                     cell.pods += step
                 if cell.pods:
                     cells.append(cell)
@@ -288,7 +289,7 @@ class Room:
         if rule is NodeRule.BEST_FIT and len(places) > 1:  # a pod only makes its node a better fit
             places = places[self._left_over(ask, places).argsort(kind="stable")]
         if not self._cards:
-            places = places[: ask.count]
+            places = places[: ask.count or 1]
         return zip(places.tolist(), counts[places].tolist(), strict=True)
 
     def _counts(self, ask: Ask, domain: Mask | None) -> Row:
@@ -326,6 +327,25 @@ class Room:
         for ask in asks:
             has_room &= np.bincount(of_node, self._counts(ask, outer).clip(0, ask.count), 1) >= ask.count
         return [(of_node == each) & (True if outer is None else outer) for each in has_room.nonzero()[0]]
+
+    # --- single pods ---
+
+    def best(self, rule: NodeRule, group: TaskGroup) -> str | None:
+        """Return the node that ``rule`` chooses for a member of ``group``, or None if none has room."""
+        ask = self._ask(group)
+        nodes = (node for node, _ in self._choices(rule, ask, None))
+        return next((self.nodes[n].name for n in nodes if n not in self._cards or any(self._steps(ask, n, 1))), None)
+
+    def take(self, node: str, group: TaskGroup) -> None:
+        """Add a member of ``group`` to ``node``."""
+        self.release(self._single(node, group), -1)
+
+    def give(self, node: str, group: TaskGroup) -> None:
+        """Remove a member of ``group`` from ``node``."""
+        self.release(self._single(node, group), 1)
+
+    def _single(self, node: str, group: TaskGroup) -> Cell:
+        return self._singles.setdefault((node, group), Cell(0, self._ask(group), self._index[node], 1))
 
     # --- scores: they leave out row 0, because not all nodes limit pods ---
 

@@ -153,7 +153,7 @@ class BaselineScheduler(HeuristicScheduler):
 
     def _finish(self, end: _End, room: Room, quotas: Quotas | None) -> None:
         _, _, gang, cell = end
-        room.give(cell, cell.pods)
+        room.release(cell, cell.pods)
         if quotas:
             app = gang.application
             quotas.charge(app.queue, app.task_groups[cell.group].pod_resource, -cell.pods)
@@ -175,7 +175,7 @@ class BaselineScheduler(HeuristicScheduler):
                 self._start(line, place, cells, now)
                 reservation.ends.extend(end for end in self._running[gang] if end[0] <= reservation.time)
             else:  # the others of its line would take the same room, so only one that ends in time can start
-                self._room.give_all(cells)
+                self._room.release_all(cells)
                 place += 1
                 is_short = np.frombuffer(self._lengths[line], dtype=np.int64)[place:] <= reservation.time - now
                 place += int(is_short.argmax()) if is_short.any() else len(is_short)
@@ -189,7 +189,7 @@ class BaselineScheduler(HeuristicScheduler):
         if not late:
             return True
         room, quotas = self._future(reservation.gang)
-        room.give_all(cell for cell in cells if cell not in late)
+        room.release_all(cell for cell in cells if cell not in late)
         for end in reservation.ends:
             self._finish(end, room, quotas)
         if quotas:

@@ -10,6 +10,7 @@ amounts is a member's request in base units, and ``cpu`` means ``vcore``. The re
 from __future__ import annotations
 
 import re
+from typing import cast
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
@@ -73,7 +74,7 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     rows = tuple(tables.rows(file, text, head, wanted))
     gangs: dict[tuple[str, ...], Application] = {}  # most rows differ only in their names and times
     for number, row in enumerate(rows):
-        cells: dict[str, str] = row.value
+        cells = cast("dict[str, str]", row.value)  # string_map() would check each cell
         key = tuple([text for column, text in cells.items() if column not in NEEDED])
         like = gangs.get(key) or gangs.setdefault(key, _gang(row))
         name, queue = row.need("name", "a name").name("the job's name"), like.queue or next(queues)
@@ -107,7 +108,7 @@ def _constraints(row: Field) -> Constraints:
 
 
 def _whole(row: Field, column: str, least: int, default: int | None = None) -> int:
-    text: str = row.value.get(column, "")
+    text = cast("dict[str, str]", row.value).get(column, "")
     if not text and default is not None:
         return default
     number = tables.whole_number(text)
