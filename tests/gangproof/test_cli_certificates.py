@@ -12,17 +12,17 @@ from gangproof.cli import run
 
 def test_a_proof_is_written_and_verified(capsys: pytest.CaptureFixture[str], toy: str, tmp_path: Path) -> None:
     file = str(tmp_path / "toy.smt2")
-    assert run(["prove", toy, "slots=2", "--certificate", file]) == 0
+    assert run(["prove", toy, "jobs=3", "--certificate", file]) == 0
     assert f"certificate of 4 of 4 properties: {file}" in capsys.readouterr().err
-    status, parsed, _ = answer(capsys, "verify-certificate", file, toy, "slots=2")
+    status, parsed, _ = answer(capsys, "verify-certificate", file, toy, "jobs=3")
     assert (status, parsed["verdict"], parsed["spec"], parsed["k"]) == (0, "verified", "toy", 1)
     assert parsed["passed"] == parsed["checks"] > 4
     status, parsed, _ = answer(capsys, "verify-certificate", file, toy)
     assert (status, parsed["verdict"]) == (1, "refused")
-    assert parsed["problem"] == "the parameters differ: the certificate has slots=2, the spec has slots=1"
+    assert parsed["problem"] == "the parameters differ: the certificate has jobs=3, the spec has jobs=2"
     assert run(["verify-certificate", file]) == 2
     assert "certifies toy, which is not bundled" in capsys.readouterr().err
-    assert run(["verify-certificate", file, toy, "slots=2", "--time-limit", "0.001"]) == 3
+    assert run(["verify-certificate", file, toy, "jobs=3", "--time-limit", "0.001"]) == 3
     assert "UNKNOWN" in capsys.readouterr().out
 
 
