@@ -67,7 +67,7 @@ class _FleetRoom(Room):
             ask = fleet.ask(group.pod_resource, group.constraints)
             for _ in range(group.min_member):
                 if (found := fleet.choose(ask)) is None:
-                    self.give_all(cells)
+                    self.release_all(cells)
                     return len(cells)
                 node, level = found
                 cells.append(cell := Cell(number, shape.asks[number], node, 1))
@@ -75,7 +75,7 @@ class _FleetRoom(Room):
                 self._change(fleet, cell, -1)
         return cells
 
-    def give(self, cell: Cell, pods: int) -> None:
+    def release(self, cell: Cell, pods: int) -> None:
         if self._fleet is not None:
             self._change(self._fleet, cell, 1)
         del self._held[cell]
