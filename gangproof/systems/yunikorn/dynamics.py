@@ -117,7 +117,7 @@ class YuniKornScheduler(Scheduler):
     def preempt(self, cluster: Cluster, gang: str, task_group: str) -> Cycle:
         run, dropped = self._core(cluster, self.tables(cluster))  # not kept, because the ask is backdated
         is_late = _asks_behind(timer := _first_timer(run), run, cluster).get(gang)
-        if not run.preempt(gang, task_group):
+        if run.allocate(gang, task_group) or not run.preempt(gang, task_group):  # an ask with room evicts nothing
             return Cycle(Placement((), ()), dropped)
         if is_late:
             return Cycle(Placement((), ()), dropped + _delay_caveats(timer, [gang]))
