@@ -293,10 +293,16 @@ def _search(
 
 
 def _may_need_domains(cluster: Cluster) -> bool:
-    """Return whether gangs have rules about their own pods, or must compete for many different nodes."""
+    """Return whether gangs have rules about their own pods, or must compete for nodes of many different sizes.
+
+    On partly used nodes of a few sizes, column generation is the better start.
+    """
     if features(cluster) & {Feature.TOPOLOGY, Feature.POD_AFFINITY}:
         return True
-    if len(cluster.applications) < MANY_NODE_CLASSES or len(set(cluster.free_by_node().values())) < MANY_NODE_CLASSES:
+    if (
+        len(cluster.applications) < MANY_NODE_CLASSES
+        or len({node.capacity for node in cluster.nodes}) < MANY_NODE_CLASSES
+    ):
         return False
     return pooled_weight(cluster, cluster.applications) < sum(max(app.weight, 0) for app in cluster.applications)
 
