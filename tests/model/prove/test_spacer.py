@@ -86,11 +86,11 @@ def test_premises_are_looked_for_in_runs_though_no_claim_needed_any() -> None:
         x.next += 1
 
     @m.always
-    def soon() -> Expr:
+    def soon() -> Expr:  # intended
         return implies(x == 2, x < 20)
 
     @m.always
-    def late() -> Expr:
+    def late() -> Expr:  # intended
         return implies(x == 3, x < 20)
 
     proof = prove(m, properties=["soon", "late"], method=Method.SPACER, time_limit=60)
