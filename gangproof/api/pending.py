@@ -164,7 +164,7 @@ def fit_alone(cluster: Cluster, gang: str, time_limit: float = 10.0) -> PendingR
         analysis = Analysis(cluster, default_policy(cluster))
         for each in analysis.contradictions(Budget(time_limit, sys.maxsize)):
             if each.gang == found.gang:
-                return _unsupported(found.gang, each.text, report.caveats)
+                return _unsupported(cluster, found.gang, each.text, report.caveats)
     return report
 
 
@@ -173,13 +173,17 @@ def _fit(cluster: Cluster, gang: str, time_limit: float) -> PendingReport:
     found = explain_fit(reduced, gang, time_limit=time_limit)
     caveats = tuple(each for each in (*cluster.caveats, *dropped) if each.gang in ("", found.gang))
     if found.status is Status.FITS and (doubt := Support(cluster, caveats).against_start(found.gang)):
-        return _unsupported(found.gang, doubt, caveats)
+        return _unsupported(cluster, found.gang, doubt, caveats)
+    if found.status is Status.UNKNOWN:
+        return PendingReport(None, (), explanation=found, caveats=caveats, message=cluster.gangs()[found.gang].message)
     return PendingReport(None, (), explanation=found, caveats=caveats)
 
 
-def _unsupported(gang: str, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
+def _unsupported(cluster: Cluster, gang: str, doubt: str, caveats: tuple[Caveat, ...]) -> PendingReport:
     advice = "Unknown. In the model it fits, but that answer is not supported."
-    unsure = Diagnosis(gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice)
+    unsure = Diagnosis(
+        gang, Reason(doubt, ReasonCode.UNSUPPORTED), Outlook.UNKNOWN, advice, cluster.gangs()[gang].message
+    )
     return PendingReport(None, (unsure,), explanation=_undecided(gang), caveats=caveats)
 
 

@@ -62,10 +62,13 @@ def _summary(report: PendingReport) -> Iterator[str]:
 def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
     if found.status is Status.UNKNOWN and report.pending:
         yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
+        yield from (paragraph(line, indent="  ") for line in _evidence(report.pending[0]))
         yield paragraph(f"Will it start? {report.pending[0].advice}", indent="  ")
         return
     if found.status is Status.UNKNOWN:
         yield paragraph(f"UNKNOWN: the time limit was reached before deciding whether {found.gang} fits.")
+        if report.message:
+            yield paragraph(f"The cluster reports: {report.message}", indent="  ")
         return
     if found.status is Status.FITS and found.placement is not None:
         how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
@@ -120,11 +123,18 @@ def _heading(gang: Diagnosis) -> str:
 def _item(gang: Diagnosis) -> str:
     text = f"{gang.gang}{_progress(gang)}: {gang.reason}"
     has_timeout = gang.after_timeouts or gang.times_out
-    if gang.depends_on_order or has_timeout or gang.outlook in (Outlook.STUCK, Outlook.UNKNOWN):
+    if gang.outlook is Outlook.UNKNOWN:
+        return " ".join([f"{text}. {gang.advice}", *_evidence(gang)])
+    if gang.depends_on_order or has_timeout or gang.outlook is Outlook.STUCK:
         return f"{text}. {gang.advice}"
     if gang.holders and "holder" not in gang.reason.details:
         return f"{text}. Held by {_holders(gang, 2)}."
     return text
+
+
+def _evidence(gang: Diagnosis) -> list[str]:
+    """Return the scheduler's own message, unless the reason quotes it."""
+    return [] if gang.message in str(gang.reason) else [f"The cluster reports: {gang.message}"]
 
 
 def _progress(gang: Diagnosis) -> str:

@@ -13,15 +13,15 @@ from typing import Final
 from gangproof.editing.source import Source
 from gangproof.editing.work import mappings, work_of
 from reference.manifests.core.durations import duration_ms
-from reference.manifests.core.objects import CORE, Object, timestamp
+from reference.manifests.core.objects import CORE, RUN_SUFFIX, Object, timestamp
 from reference.parsing.document import Field
 from reference.parsing.files import read_bytes
 from reference.parsing.reading import read_documents
 
 _MICROSECONDS: Final = 10**6
 _MAX_SECONDS: Final = 10**9
-_RUN_SUFFIX: Final = re.compile(r"-(\d+|(?=[a-z]*\d)[a-z0-9]{5,10})$")
-"""What tells the runs of one job apart: a number, a date or a hash."""
+_DAYS: Final = re.compile(r"(?:([0-9.]+)d)?(.*)", re.DOTALL)
+_SPACE_AT_UNIT: Final = re.compile(r"(?<=[a-z]) | (?=[a-z])")
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,7 +92,7 @@ def _names(gangs: Iterable[str], owners: Iterable[Object]) -> list[str]:
 
 def _series(job: Object) -> tuple[str, ...]:
     owner = next((name for _, name in job.owners()), "")
-    return job.namespace, job.kind, owner or _RUN_SUFFIX.sub("", job.name)
+    return job.namespace, job.kind, owner or RUN_SUFFIX.sub("", job.name)
 
 
 def _deadline(owners: Iterable[Object]) -> int | None:
@@ -114,9 +114,13 @@ def _read(path: Path) -> dict[str, Duration]:
 
 
 def _seconds(field: Field) -> int:
-    expected = "seconds, or a duration such as 90m or 1h30m"
+    expected = "seconds, or a duration such as 90m, 1h30m or 2d"
     if not isinstance(field.value, str):
         return field.integer(0, _MAX_SECONDS, expected)
-    if not 0 < (milliseconds := duration_ms(field.value)) <= 1000 * _MAX_SECONDS:
+    text = _SPACE_AT_UNIT.sub("", " ".join(field.value.split()))
+    days, rest = _DAYS.split(f"{text}s" if text.isdecimal() else text, maxsplit=1)[1:3]
+    # Go has no unit for days. The whole text is parsed at once, so that a bad part is refused.
+    milliseconds = duration_ms((f"{days}h" * 24 if days else "") + rest) if len(text) < 40 else 0
+    if not 0 < milliseconds <= 1000 * _MAX_SECONDS:
         raise field.error(expected)
     return -(-milliseconds // 1000)

@@ -16,6 +16,7 @@ from typing import Any, Final
 
 from gangproof.api.snapshot.redact import redact
 from gangproof.api.snapshot.rules import Names, Population
+from reference.manifests.core.objects import RUN_SUFFIX
 from reference.manifests.core.pods import SCHEDULER_NAMES
 from reference.parsing.pruning import REMOVED
 
@@ -23,6 +24,7 @@ Objects = Mapping[str, list[dict[str, Any]]]
 
 _WORD: Final = re.compile(r"(?<=ip-)\d+-\d+-\d+-\d+|(?!0\.0\.0\.0)\d+\.\d+\.\d+\.\d+|[^\W_]+")
 _LONGEST_INDEX: Final = 5
+_CONSONANTS: Final = "bcdfghjklmnpqrstvwz"
 _RESERVED: Final = frozenset(
     """
     default root nobody dot namespace parentqueue recovery autogen uniqueautogen unmanaged
@@ -170,7 +172,18 @@ def _in_order(words: set[str], kept: set[str]) -> Iterator[tuple[str, str]]:
         own, low, high = list(group), bounds[position - 1], bounds[position]
         prefixes = (low[:i] + last for i in range(len(low) + 1) for last in string.ascii_lowercase + string.digits)
         prefix = next((p for p in prefixes if low < p < high and not high.startswith(p)), low + "0")
-        yield from ((word, f"{prefix}{rank:0{len(str(len(own)))}}x") for rank, word in enumerate(own))
+        width = next(n for n in itertools.count(1) if len(_CONSONANTS) ** n >= len(own))
+        for word, rank in zip(own, itertools.product(_CONSONANTS, repeat=width), strict=False):
+            yield word, _shaped_like(word, f"{prefix}{''.join(rank)}x")
+
+
+def _shaped_like(word: str, new: str) -> str:
+    """Durations are estimated from jobs whose names differ in a number or a hash, so only those may look like one."""
+    if RUN_SUFFIX.fullmatch(f"-{word}"):
+        return f"{new}0".ljust(5, "0")
+    while RUN_SUFFIX.fullmatch(f"-{new}"):
+        new += "x"
+    return new
 
 
 def _matching(pattern: str, names: Iterable[str]) -> list[str]:

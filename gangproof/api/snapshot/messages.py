@@ -66,6 +66,45 @@ _KUEUE: Final = """
     due to prioritization in the ClusterQueue | due to reclamation within the cohort | while borrowing
     due to Fair Sharing within the cohort | preemptor path: @ | preemptee path: @
 """
+_DEVICES: Final = """
+    spec.podSets[#].template.spec.resourceClaims[#] | spec.podSets[#].template.spec.resourceClaims[#].resourceClaimName
+    spec.podSets[#].template.spec.resourceClaims[#].resourceClaimTemplateName | ResourceClaimTemplate @ not found
+    Not found: "DeviceClass @ is not mapped in DRA configuration for podset @ | ResourceClaim is in use
+    DeviceClass @ is not mapped in DRA configuration | DeviceClass is not mapped in DRA configuration
+    failed to get claim spec | CEL compilation failed | device class @ does not exist | resourceclaim @ not found
+"""
+_POD_GROUPS: Final = """
+    pod group is unschedulable | minCount (#) cannot be satisfied | # scheduled | # remaining
+    waiting for minCount pods from a gang to appear in scheduling queue
+    waiting for minCount pods from a gang to be scheduled | waiting for pods's pod group @ to appear in scheduling queue
+    pre-filter pod @ cannot find enough sibling pods | current pods number: # | minMember of group: #
+    PodGroup @ gets rejected due to Pod @ is unschedulable even after PostFilter | optimistic rejection in PostFilter
+    rejection in Unreserve | Pod @ is rejected in PreFilter because ElasticQuota @ is more than Max
+    Pod @ is rejected in PreFilter because total ElasticQuota used is more than min
+"""
+_KAI: Final = """
+    NonPreemptibleOverQuota | OverLimit | PodSchedulingErrors | Unable to schedule pod | Unable to schedule podgroup
+    Non-preemptible workload is over quota | Use a preemptible workload to go over quota
+    Workload requested # GPUs | Workload requested # CPU cores | Workload requested # GB memory
+    but @ quota is # GPUs | but @ quota is # cores | but @ quota is # GB | for non-preemptible pods
+    while # GPUs are already allocated | while # cores are already allocated | while # GB are already allocated
+    @ quota has reached the allowable limit of GPUs
+    @ quota has reached the allowable limit of CPU cores | @ quota has reached the allowable limit of memory
+    Limit is # GPUs, currently # GPUs allocated and workload requested # GPUs
+    Limit is # cores, currently # cores allocated and workload requested # cores
+    Limit is # GB, currently # GB allocated and workload requested # GB
+    no nodes with enough resources were found | # node(s) didn't have enough resources: @
+    # node(s) didn't have enough resources: GPUs | # node(s) didn't have enough resources: GPU memory
+    # node(s) didn't have enough resources: CPU cores | # node(s) didn't have enough resources: memory
+    node-group(s) didn't have enough resources | Not enough resources for the workload
+    Not enough resources due to pod overhead resources | Resources were not found for pod @ due to
+    Resources were found for # pods while # are required for gang scheduling
+    Resources were found for # pods from all sub-groups while sub-group @ requires # pods for gang scheduling
+    Additional pods cannot be scheduled due to | Additional pods cannot be scheduled in this sub-group due to
+    node-group @ can allocate only # of # required pods | topology @, requirement @ couldn't be satisfied for job
+    not enough resources in the cluster to allocate the job | # node is not ready for fractional GPU scheduling
+    # non MIG jobs cant run on a node with MigStrategy='mixed'
+"""
 _NUMBER: Final = r"\d{1,13}(?:\.\d{1,3})?(?:[mkMGTPE]|[KMGTPE]i)?"
 _NAMES: Final = rf"""({REMOVED}|[\w"\[/](?:[\w"\[\]/.,=:-]{{0,511}}[\w"\]])?)"""
 _AMOUNT: Final = re.compile(rf"={_NUMBER}(?!\w)")
@@ -79,7 +118,8 @@ def _pattern(phrase: str) -> str:
     return "".join(slots.get(part) or re.escape(part) for part in re.split("([@#])", phrase))
 
 
-_PHRASES: Final = re.split(r"\s*[|\n]\s*", (_KUBE_SCHEDULER + _VOLCANO + _YUNIKORN + _KUEUE).strip())
+_TABLE: Final = _KUBE_SCHEDULER + _VOLCANO + _YUNIKORN + _KUEUE + _DEVICES + _POD_GROUPS + _KAI
+_PHRASES: Final = re.split(r"\s*[|\n]\s*", _TABLE.strip())
 _KNOWN: Final = rf"(?<![^\s,:;])(?:{'|'.join(map(_pattern, sorted(_PHRASES, key=len, reverse=True)))})(?!\w)"
 
 

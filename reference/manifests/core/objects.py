@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import re
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
@@ -16,6 +17,8 @@ from reference.records import record
 
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
+RUN_SUFFIX: Final = re.compile(r"-(\d+|(?=[a-z]*\d)[a-z0-9]{5,10})$")
+"""What tells the names of the runs of one job apart: a number, a date or a hash."""
 _CLUSTER_SCOPED: Final = frozenset({
     "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "DeviceClass", "HyperNode", "Namespace", "Node",
     "PersistentVolume", "PriorityClass", "Queue", "ResourceFlavor", "ResourceSlice", "RuntimeClass", "StorageClass",
