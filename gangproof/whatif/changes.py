@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import contextlib
+import re
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
-
-import jsonpatch
 
 from gangproof.editing.edits import Addition, Edit, assign, edited
 from gangproof.editing.source import Documents, Source
@@ -19,6 +18,7 @@ from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
 from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.coverage import unanswered, unread_kind
+from gangproof.whatif.patches import blamed, patched, refuse_directives
 from gangproof.whatif.scaling import follow_patches
 from reference.cluster import Cluster, Node
 from reference.dynamics import Action, Event, Model, State
@@ -32,6 +32,7 @@ from reference.parsing.reading import read_documents
 
 MAX_NEW_NODES = 10_000
 _PRESENT_SECONDS = 10
+_DIFF = re.compile(rb"^(diff --git |--- \S.*\n\+\+\+ |@@ -\d)", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +68,9 @@ def changed(
 ) -> Changed:
     """Apply all changes at once. All but ``submit`` need a ``Source``. Raises InputError and UsageError."""
     edits, additions, more, texts = list[Edit](), list[Addition](), list[Field](), list[str]()
+    targets = list[tuple[Field, Field]]()
     for each in patches:
-        texts += _patch(source, each, edits, more)
+        texts += _patch(source, each, edits, more, targets)
     for like, count in add_nodes.items():
         assert isinstance(source, Source)
         scope = Scope(source, None, {})
@@ -81,7 +83,10 @@ def changed(
     _refuse_existing(source, manifests)
 
     def applied(system: System | None) -> Source:
-        return source.edited(edits, additions, [*more, *manifests]).assembled(system)
+        with _blaming(targets):
+            result = source.edited(edits, additions, [*more, *manifests]).assembled(system)
+        _refuse_skipped(source, result, targets)
+        return result
 
     if not isinstance(source, Source):
         after = applied(named)
@@ -113,10 +118,31 @@ def changed(
     return _drained(result, names) if names else result
 
 
-def _documents(paths: Sequence[str]) -> list[Field]:
-    found = [
-        root for path, _ in (find_files(paths) if paths else ()) for root in read_documents(path, read_bytes(path))
-    ]
+@contextlib.contextmanager
+def _blaming(targets: Sequence[tuple[Field, Field]]) -> Iterator[None]:
+    try:
+        yield
+    except InputError as error:
+        raise blamed(error, targets) or error from None
+
+
+def _refuse_skipped(before: Documents, after: Source, targets: Sequence[tuple[Field, Field]]) -> None:
+    """A live object that cannot be read is skipped. If a patch is the cause, the API server would refuse that."""
+    known = {(each.where, each.cause) for each in before.collection.notices.errors}
+    for error in after.collection.notices.errors:
+        if (error.where, error.cause) not in known and (own := blamed(error, targets)):
+            raise own
+
+
+def _documents(paths: Sequence[str], *, are_patches: bool = False) -> list[Field]:
+    found = []
+    for path, _ in find_files(paths) if paths else ():
+        data = read_bytes(path)
+        if are_patches and _DIFF.search(data):
+            raise UsageError(
+                f"`patches` takes no diff: apply {path} to a copy, and run `gangproof review BEFORE AFTER`"
+            )
+        found += read_documents(path, data)
     if paths and not any(map(_objects, found)):
         raise InputError("there is no manifest or patch in it", "", paths[0])
     return found
@@ -144,13 +170,15 @@ def _objects(root: Field) -> list[Field]:
 
 
 def _existing(source: Documents, kind: str, name: str, namespace: str | None) -> list[Object]:
-    """``kind`` is written as for kubectl, such as ``job`` or ``queue.scheduling.volcano.sh``."""
-    own = (
-        o
-        for o in source.objects()
-        if o.name == name and kind.lower() in (o.kind.lower(), f"{o.kind.lower()}.{o.group}")
-    )
+    """``kind`` is written as for kubectl, such as ``job``, ``jobs`` or ``queue.scheduling.volcano.sh``."""
+    own = (o for o in source.objects() if o.name == name and kind.lower() in _spellings(o))
     return [each for each in own if namespace is None or each.namespace == namespace or each.display_name == each.name]
+
+
+def _spellings(obj: Object) -> list[str]:
+    kind = obj.kind.lower()
+    plural = f"{kind}es" if kind.endswith("s") else f"{kind[:-1]}ies" if kind.endswith("y") else f"{kind}s"
+    return [each + group for each in (kind, plural) for group in ("", f".{obj.group}")]
 
 
 def _named(source: Documents, manifest: Field, namespace: str | None) -> list[Object]:
@@ -183,12 +211,17 @@ def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
     return list(filter(is_new, source.cluster.gangs())) if manifests else []
 
 
-def _patch(source: Documents, argument: str, edits: list[Edit], more: list[Field]) -> Iterator[str]:
-    """Add what ``[KIND/NAME=]FILE`` changes to ``edits``, and the objects that it creates to ``more``."""
+def _patch(
+    source: Documents, argument: str, edits: list[Edit], more: list[Field], targets: list[tuple[Field, Field]]
+) -> Iterator[str]:
+    """Add what ``[KIND/NAME=]FILE`` changes to ``edits``, and the objects that it creates to ``more``.
+
+    ``targets`` gets each changed object with its patch.
+    """
     named, _, file = ("", "", argument) if Path(argument).exists() else argument.partition("=")
-    if (file := file or named).endswith((".diff", ".patch")):
-        raise UsageError(f"`patches` takes no diff: apply {file} to a copy, and run `gangproof review BEFORE AFTER`")
-    for patch in (each for root in _documents([file]) for each in _objects(root)):
+    file = file or named
+    for patch in (each for root in _documents([file], are_patches=True) for each in _objects(root)):
+        refuse_directives(patch)
         if unread := unread_kind(patch):
             raise patch.need("kind", "a kind").invalid(f"the kind {unread} is not read, so its effect is unknown")
         found = _named(source, patch, None)
@@ -200,10 +233,11 @@ def _patch(source: Documents, argument: str, edits: list[Edit], more: list[Field
             raise patch.invalid(f"the patch matches {sample([each.full_name for each in found])}: name the namespace")
         if found:
             old = edited(source.collection.documents, edits)
-            new = _patched(value := _value_in(old, source, found[0]), patch)
+            new = patched(value := _value_in(old, source, found[0]), patch)
             if not isinstance(new, dict) or _type_of(new, found[0]) != _type_of(value, found[0]):
                 raise patch.invalid(f"a patch cannot change the kind of {found[0].kind} {found[0].display_name}")
             edits.append(assign(found[0].field, (), new))
+            targets.append((found[0].field, patch))
             yield f"patch {found[0].kind} {found[0].display_name}"
         elif isinstance(patch.value, list):
             raise patch.invalid(f"a JSON patch does not name its object: write KIND/NAME={file}")
@@ -227,24 +261,6 @@ def _value_in(documents: Sequence[Field], source: Documents, obj: Object) -> Any
     for step in obj.field.path:
         value = value[step]
     return value
-
-
-def _patched(value: Any, patch: Field) -> Any:
-    if not isinstance(patch.value, list):
-        return _merged(value, patch.mapping("a JSON patch or a mapping"))
-    try:
-        return jsonpatch.apply_patch(value, patch.value)
-    except (jsonpatch.JsonPatchException, jsonpatch.JsonPointerException, TypeError) as error:
-        raise patch.invalid(f"the JSON patch does not apply: {str(error)[:120]}") from None
-
-
-def _merged(value: Any, patch: Any) -> Any:
-    """Apply a merge patch (RFC 7386)."""
-    if not isinstance(patch, dict):
-        return patch
-    old = value if isinstance(value, dict) else {}
-    result = old | {key: _merged(old.get(key), each) for key, each in patch.items()}
-    return {key: each for key, each in result.items() if each is not None or key not in patch}
 
 
 def _nodes(cluster: Cluster, name: str) -> list[Node]:

@@ -69,6 +69,8 @@ class Notices:
         self.caveats: dict[Caveat, None] = {}
         self.unread_work: set[str] = set()
         """See ``Cluster.unread_work``."""
+        self.errors: list[InputError] = []
+        """The errors for which objects were skipped."""
         self._entries: dict[str, _Entry] = {}
         self._places: dict[tuple[PlaceOf, str], Field] = {}
 
@@ -92,6 +94,7 @@ class Notices:
     def skipped(self, field: Field, what: str, error: InputError) -> str:
         """Report an object of a live cluster that cannot be read. Return the message."""
         text = f"{what} cannot be read and is not counted: {error.where}: {error.cause}"
+        self.errors.append(error)
         self.finding(field, text, f"unreadable {error.expected or error.found}")
         self.caveats[Caveat("unreadable object", text, effects=Effect.HIDES_USAGE)] = None
         return text

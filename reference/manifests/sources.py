@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from reference.cluster import Caveat, Effect
+from reference.errors import sample
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, Collection, known_kinds
 from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError
@@ -40,6 +41,10 @@ def read_files(files: Sequence[tuple[Path, bool]], collection: Collection, progr
     """Read the result of ``find_files``, and return the files that were not skipped. Raise ManifestError."""
     reader = _Reader(collection, Folders(path for path, is_named in files if not is_named), progress)
     try:
+        for unread in {id(path.unread): path.unread for path, _ in files if isinstance(path, Member)}.values():
+            if unread:
+                text = f"skipping an archive inside an archive: extract {sample(list(unread))} to read it"
+                collection.notices.general_caveat(Caveat("skipped files", text, effects=Effect.ASSUMES))
         return [str(path) for path, is_named in files if reader.read(path, is_named)]
     finally:
         reader.report_skipped()
