@@ -27,10 +27,13 @@ RAY = "ray"
 
 _RAY_KEY = re.compile(
     r"^available_node_types:|^=+ (List|Autoscaler status): |^-\s+(placement_group|actor|task|node)_id: "
-    r'|"(node_types|node_?[sS]tates|gangs|requests|instances|constraints|placement_group_id|actor_id|is_head_node)"\s*:',
+    r'|"(node_types|node_?[sS]tates|placement_group_id|actor_id|is_head_node)"\s*:'
+    r'|"(gangs|requests|instances|constraints)"\s*:\s*\[',  # as mappings, they are common in Helm values
     re.MULTILINE,
 )
-_OTHER_KEY = re.compile(r'"(apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE)
+_OTHER_KEY = re.compile(
+    r'"(\$schema|apiVersion|kind|gangproof|applicationID|partitions)"\s*:|^(apiVersion|kind):', re.MULTILINE
+)
 
 
 class RayInputError(InputError):

@@ -14,7 +14,6 @@ from gangproof.systems.releases import Release
 from reference.cluster import Caveat, Cluster, Effect
 from reference.errors import InputError
 from reference.manifests import LoadResult, PlaceOf, System, load
-from reference.parsing.document import Field
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 
@@ -160,7 +159,7 @@ def _ray(paths: Sequence[str], title: str) -> Subject:
     nodes, notices = loaded.cluster, loaded.warnings
     warnings, findings = tuple(map(str, notices)), tuple(ray_findings(nodes)) if nodes else ()
     spec = nodes.source.get("spec") if nodes else None
-    autoscales = spec is None or spec.optional("enableInTreeAutoscaling", Field.boolean, False)
+    autoscales = nodes is None or nodes.autoscales
     files = tuple(str(path) for path, _ in find_files(paths))
     return Subject(
         request,

@@ -284,7 +284,8 @@ def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> 
 
 def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
     """Let the controllers react to the loss of the nodes. DaemonSet pods go with their node."""
-    cluster, daemons = result.cluster, result.after.daemons
+    cluster = result.cluster
+    daemons = result.after.daemons | {pod.full_name for pod in result.after.collection.daemon_pods}
     model = Model(cluster, scheduler_of(default_policy(cluster), None))
     state = model.snapshot
     for name in nodes:

@@ -9,7 +9,7 @@ from reference.manifests import PlaceOf
 from reference.manifests.collect import SCHEDULER_CONFIGURATION, known_kinds
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue.configuration import is_configuration
-from reference.manifests.skipped_kinds import IRRELEVANT_KINDS
+from reference.manifests.skipped_kinds import is_irrelevant
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field
 
@@ -49,7 +49,7 @@ def unanswered(source: Source, manifests: Sequence[Field]) -> Iterator[str]:
     for manifest in (each for each in manifests if isinstance(each.value, dict)):
         kind, unread = text_at(manifest, "kind"), unread_kind(manifest)
         is_left_out = kind in kinds and (_contains(manifest, partial) or not _contains(manifest, answered))
-        if is_left_out or (unread and unread not in IRRELEVANT_KINDS):
+        if is_left_out or (unread and not is_irrelevant(manifest, unread)):
             namespace, name, prefix = (text_at(manifest, "metadata", k) for k in ("namespace", "name", "generateName"))
             yield f"{unread or kind} {namespace or 'default'}/{name or prefix}"
 

@@ -21,6 +21,7 @@ from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
 from reference.manifests.notices import Notices
+from reference.manifests.scheduler_names import rename_schedulers
 from reference.manifests.skipped_kinds import SkippedKinds
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
@@ -85,6 +86,10 @@ class Collection:
         """All pods with their workloads, once a cluster is read."""
         self.refused_pod_sets: set[tuple[str, ...]] = set()
         """The pod sets that a ResourceQuota cuts short, in this version of the input or in the one that it changes."""
+        self.daemon_sets: list[Object] = []
+        """The manifests of DaemonSets. Those of a live cluster are known by their pods."""
+        self.daemon_pods: list[Pod] = []
+        """The pods that they add, once a cluster is read."""
         self.named_files: set[str] = set()
         self.taken_at: int | None = None
         """The time of the latest snapshot in the input."""
@@ -198,6 +203,7 @@ class Collection:
     def finish(self) -> None:
         """Report the skipped kinds, unwrap PodGroups, and use a lone queues.yaml fragment if there is no other."""
         self._skipped_kinds.report()
+        rename_schedulers(self.index)
         for group in wrapped_groups(self.index):
             self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
@@ -254,6 +260,9 @@ class Collection:
                     f"apiVersion is missing, and {kind} exists in several API groups: {', '.join(groups)}"
                 )
             group = "batch" if "batch" in groups else groups[0]
+        if (group, kind) == ("apps", "DaemonSet") and not is_stored(field):
+            self.daemon_sets.append(Object(field, kind, group, number))
+            return
         if group not in groups:
             self._skipped_kinds.add(field, f"{kind}.{group}" if groups else kind)
             return

@@ -21,6 +21,11 @@ IRRELEVANT_KINDS: Final = frozenset({
 })  # fmt: skip
 
 
+def is_irrelevant(field: Field, kind: str) -> bool:
+    """Return whether an object cannot affect scheduling. Knative's Service, unlike that of Kubernetes, has pods."""
+    return kind in IRRELEVANT_KINDS and not (kind == "Service" and _creates_pods(field.mapping().get("spec")))
+
+
 class SkippedKinds:
     """Collects skipped objects. One that would create pods is a caveat, and one that cannot matter is not mentioned."""
 
@@ -31,7 +36,7 @@ class SkippedKinds:
 
     def add(self, field: Field, kind: str) -> None:
         """Skip an object."""
-        if kind in IRRELEVANT_KINDS:
+        if is_irrelevant(field, kind):
             return
         if kind in ("Status", "Table"):  # the API server's answer to a failed request, or to one for a table
             self._notices.caveat(

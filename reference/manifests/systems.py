@@ -14,6 +14,7 @@ from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
+from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES, Pod, PodState
@@ -135,7 +136,9 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
     boots = (text_at(each, "status", "nodeInfo", "bootID") for each in collection.node_fields.values())
     if any(boots) and len(namespaces) < 2 and "kube-system" not in namespaces:
         collection.notices.general_caveat(_ONE_NAMESPACE)
-    return pods
+    if collection.daemon_sets:
+        collection.daemon_pods = daemon_pods(collection.daemon_sets, collection.nodes, pods, collection.index)
+    return pods + collection.daemon_pods
 
 
 def _apply_volumes(collection: Collection, pods: Sequence[Pod], *, restricts_nodes: bool) -> None:

@@ -126,7 +126,10 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
         found.cluster = _Reader(arithmetic, found.notices).ray_cluster(found.embedded, found.embedded)
     for text, file in statuses:
         if found.cluster is None:
-            raise ManifestError("the text of ray status alone", "a RayCluster or cluster YAML beside it", file)
+            status = read_status(text, file, None, "", found.notices)
+            found.cluster = _Reader(arithmetic, found.notices).fixed_cluster(status)
+            _take(status, found, arithmetic)
+            continue
         head = found.cluster.instances[0].node_type
         _take(read_status(text, file, found.cluster.node_types, head, found.notices), found, arithmetic)
     return found
@@ -169,6 +172,27 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
 class _Reader:
     def __init__(self, arithmetic: Arithmetic, notices: Notices) -> None:
         self._arithmetic, self._notices = arithmetic, notices
+
+    def fixed_cluster(self, status: Field) -> RayNodes:
+        """Return the nodes of ``ray status -v`` as a cluster that cannot grow."""
+        listed = status.list_of("instances")
+        if not listed:
+            raise ManifestError(
+                "a status without nodes", "a RayCluster or cluster YAML beside it", status.document.file
+            )
+        types: dict[str, NodeTypeConfig] = {}
+        for each in listed:
+            name = each.need("type", "a node type").string()
+            if (total := each.get("total")) is None:
+                raise each.error(
+                    "a RayCluster or cluster YAML beside it", "a pending node, whose resources are not shown"
+                )
+            count = types[name].max_workers + 1 if name in types else 1
+            types[name] = NodeTypeConfig(name, self._amounts(total), count, count)
+        text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
+        self._notices.general_caveat(Caveat("fixed size", text), status.document.file)
+        instances = tuple(self._node(kind, number) for kind in types.values() for number in range(kind.max_workers))
+        return RayNodes(types, len(listed), 300.0, instances, status, autoscales=False)
 
     # KubeRay
 

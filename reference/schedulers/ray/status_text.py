@@ -40,8 +40,11 @@ def is_status(text: str) -> bool:
     return _HEADER.search(text) is not None
 
 
-def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> Field:
-    """Convert ``text`` to a request. ``head`` is the head's node type. Raises ManifestError."""
+def read_status(text: str, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, notices: Notices) -> Field:
+    """Convert ``text`` to a request. ``head`` is the head's node type. Raises ManifestError.
+
+    Without ``types``, any node type is accepted.
+    """
     return _Status(file, types, head, notices).read(text)
 
 
@@ -72,7 +75,7 @@ def with_status(request: SchedulingRequest, root: Field, bundle: ReadBundle) -> 
 class _Status(Document):
     """Reads line by line, with a method for each section."""
 
-    def __init__(self, file: str, types: Mapping[str, NodeTypeConfig], head: str, notices: Notices) -> None:
+    def __init__(self, file: str, types: Mapping[str, NodeTypeConfig] | None, head: str, notices: Notices) -> None:
         self.file, self._types, self._head, self._notices = file, types, head, notices
         self._parts: dict[str, list[dict[str, Any]]] = {"instances": [], "requests": [], "gangs": [], "constraints": []}
         self._places: dict[Path, Position] = {}
@@ -143,6 +146,8 @@ class _Status(Document):
         return entry
 
     def _type(self, name: str) -> str:
+        if self._types is None:
+            return name
         if name not in self._types and re.fullmatch("node_[0-9a-f]{56}", name) and self._untyped in ("", name):
             self._untyped = name  # `ray start` gives the head no type
             return self._head
@@ -216,7 +221,7 @@ class _Status(Document):
         is_head = kind == self._head and self._listed[kind] == 1
         if kind == self._head and not is_head:
             self._warn("several nodes have the head's type: the first is assumed to be the head")
-        name, labels = name or f"node-{self._listed.total()}", dict(self._types[kind].labels)
+        name, labels = name or f"node-{self._listed.total()}", dict(self._types[kind].labels if self._types else {})
         self._node = self._add("instances", id=name, type=kind, head=is_head, labels=labels, total={}, available={})
 
     def _of_node(self) -> None:

@@ -1,0 +1,102 @@
+"""Objects and files that often lie beside the manifests of a gang."""
+
+import json
+
+import pytest
+from fix_objects import job, node, obj, pod, pod_spec, saved, volcano_job, volcano_queue
+
+import gangproof
+from gangproof.api.inputs import is_ray_input
+from gangproof.editing.source import Source
+from gangproof.whatif.changes import changed
+from reference.errors import InputError
+from reference.manifests import load
+
+NODES = [node(4), node(4, "n2", {"disk": "ssd"}), volcano_queue("default")]
+OWNED = {"ownerReferences": [{"kind": "DaemonSet", "name": "logs", "controller": True}]}
+AGENT = pod("logs-x", "default-scheduler", OWNED, nodeName="n1")
+
+
+def daemon_set(cpu=1, **more):
+    return obj("apps/v1", "DaemonSet", "logs", spec={"template": {"spec": pod_spec(cpu, **more)}})
+
+
+@pytest.mark.parametrize(
+    ("objects", "used", "is_in_doubt"),
+    [
+        ([daemon_set()], [1000, 1000], False),
+        ([daemon_set(nodeSelector={"disk": "ssd"})], [0, 1000], False),
+        ([daemon_set(), AGENT], [1000, 1000], False),
+        ([daemon_set(), node(4, "n3", unschedulable=True)], [1000, 1000, 1000], False),
+        ([daemon_set(), node(4, "n3", taints=[{"key": "a", "effect": "NoSchedule"}])], [1000, 1000, 0], False),
+        ([daemon_set(2), AGENT], [1000, 0], True),
+        ([daemon_set(5)], [0, 0], True),
+        ([daemon_set("${CPU}")], [0, 0], True),
+    ],
+)
+def test_a_daemon_set_takes_its_room(objects, used, is_in_doubt, tmp_path):
+    cluster = load(saved(tmp_path, [*NODES, *objects, volcano_job("x", 1)])).cluster
+    assert [each.occupied.amount("vcore") for each in cluster.nodes] == used
+    assert any(each.subject == "DaemonSet" for each in cluster.caveats) == is_in_doubt
+
+
+@pytest.mark.parametrize(("pods", "outlooks"), [(6, []), (7, ["never"])])
+def test_a_gang_gets_what_a_daemon_set_leaves(pods, outlooks, tmp_path):
+    report = gangproof.explain_pending(saved(tmp_path, [*NODES, daemon_set(), volcano_job("x", pods)]))
+    assert [each.outlook.value for each in report.pending] == outlooks
+
+
+def test_a_new_daemon_goes_with_its_node(tmp_path):
+    source = Source.read([str(saved(tmp_path, [*NODES, daemon_set(), volcano_job("x", 1)]))])
+    after = changed(source, [], [], {}, ["n1"], None)
+    assert (after.requeued, after.lost, [each.node for each in after.cluster.foreign]) == ((), (), ["n2"])
+
+
+def test_a_knative_service_is_reported(tmp_path):
+    service = obj("serving.knative.dev/v1", "Service", "llm", spec={"template": {"spec": pod_spec()}})
+    assert load(saved(tmp_path, [*NODES, service])).cluster.unread_work == ("Service",)
+
+
+@pytest.mark.parametrize("content", [{"properties": {"requests": {"type": "object"}}}, {"$schema": "", "requests": []}])
+def test_a_schema_is_not_ray_input(content, tmp_path):
+    (tmp_path / "values.schema.json").write_text(json.dumps(content))
+    assert not is_ray_input([str(tmp_path)])
+
+
+def test_a_custom_scheduler_name(tmp_path):
+    def cluster(name, **names):
+        config = obj("v1", "ConfigMap", "gangproof-schedulers", data=names)
+        return load(saved(tmp_path, [*NODES, job("x", 2, schedulerName=name), config])).cluster
+
+    assert cluster("night", night="volcano") == cluster("volcano") != cluster("night")
+    with pytest.raises(InputError, match="vulcan"):
+        cluster("night", night="vulcan")
+
+
+STATUS = """======== Autoscaler status: 2027-01-05 10:00:00.000000 ========
+Active:
+ 2 box
+Idle:
+Pending:
+Recent failures:
+Total Usage:
+From request_resources:
+Pending Demands:
+ {'CPU': 4.0} * COUNT (STRICT_SPREAD): 1+ pending placement groups
+Node: a (box)
+ Usage:
+  0.0/8.0 CPU
+ Activity:
+Node: b (box)
+ Usage:
+  6.0/8.0 CPU
+ Activity:
+"""
+
+
+@pytest.mark.parametrize(("count", "may_start"), [(2, True), (3, False)])
+def test_ray_status_alone_is_a_cluster_of_fixed_size(count, may_start, tmp_path):
+    (file := tmp_path / "status.txt").write_text(STATUS.replace("COUNT", str(count)))
+    report = gangproof.explain_pending(file)
+    assert ([each.outlook.value == "wait" for each in report.pending], report.to_launch) == ([may_start], ())
+    assert gangproof.review(file) is not None
