@@ -169,7 +169,7 @@ def what_if(
         )
     found = changed(source, manifests, files, add_nodes or {}, drained, whose)
     cluster, known = found.cluster, Durations(found.after, None if durations is None else os.fspath(durations))
-    named = [_one_gang(cluster, name) for name in asked]
+    named = [each for name in asked for each in cluster.gangs_of_owner(name) or [_one_gang(cluster, name)]]
     names = list(dict.fromkeys([*found.submitted, *named]))
     rollout = partial(_at_once, found) if (files or add_nodes) and not drained else None
     forecast = Forecast(replace(found.after, cluster=cluster), time_limit, rollout=rollout)

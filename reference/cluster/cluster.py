@@ -142,6 +142,11 @@ class Cluster(Viewed, has_full_repr=True):
                 return sorted(found)
         return []
 
+    def gangs_of_owner(self, name: str) -> list[str]:
+        """Return ``gangs_named`` if they have one owner, as the driver and executors of a SparkApplication do."""
+        found, owners = self.gangs_named(name), self.owners()
+        return found if found and found[0] in owners and len(set(map(owners.get, found))) == 1 else []
+
     def owners(self) -> dict[str, str]:
         """Return the owner of each gang that has one."""
         return {each.gang: each.owner for each in self.ownerships if each.owner}

@@ -7,6 +7,7 @@ from fix_objects import job, node, obj, pod, pod_spec, saved, volcano_job, volca
 
 import gangproof
 from gangproof.api.inputs import is_ray_input
+from gangproof.cli import run
 from gangproof.editing.source import Source
 from gangproof.whatif.changes import changed
 from reference.errors import InputError
@@ -99,4 +100,14 @@ def test_ray_status_alone_is_a_cluster_of_fixed_size(count, may_start, tmp_path)
     (file := tmp_path / "status.txt").write_text(STATUS.replace("COUNT", str(count)))
     report = gangproof.explain_pending(file)
     assert ([each.outlook.value == "wait" for each in report.pending], report.to_launch) == ([may_start], ())
-    assert gangproof.review(file) is not None
+    assert run(["review", str(file), "--json"]) != 2
+
+
+@pytest.mark.parametrize(("cores", "pending"), [(1, 0), (9, 1)])
+def test_the_name_of_a_spark_application_stands_for_its_pods(cores, pending, tmp_path):
+    role = {"cores": 1, "memory": "1g", "schedulerName": "yunikorn"}
+    spec = {"type": "Scala", "mode": "cluster", "driver": role, "executor": role | {"cores": cores, "instances": 2}}
+    path = saved(tmp_path, [node(8), obj("sparkoperator.k8s.io/v1beta2", "SparkApplication", "sum", spec=spec)])
+    report = gangproof.explain_pending(path, "sum")
+    assert ["executor" in each.gang for each in report.pending] == [True] * pending
+    assert len(gangproof.what_if(path, gangs=["sum"]).gangs) == 3
