@@ -118,13 +118,13 @@ def why_pending(
     time_limit: float = 10.0,
 ) -> PendingReport:
     """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
-    if gang is not None and (own := _waiting_parts(cluster, gang))[1:]:
+    if gang is not None and (parts := _waiting_parts(cluster, gang))[1:]:
         time_limit /= 2
         asked = get_policy(policy or default_policy(cluster)).name
         stay = {
-            each.gang for each in prospects(cluster, asked, options=options, gangs=own, time_limit=time_limit).pending
+            each.gang for each in prospects(cluster, asked, options=options, gangs=parts, time_limit=time_limit).pending
         }
-        gang = next((each for each in own if each in stay), own[0])
+        gang = next((each for each in parts if each in stay), parts[0])
     name = None if gang is None else waiting_gang(cluster, gang).name
     check_sizes([app for app in cluster.applications if app.name == name])
     chosen = get_policy(policy or default_policy(cluster)).name

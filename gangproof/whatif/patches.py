@@ -72,7 +72,7 @@ def _writes(patch: Field) -> Iterator[tuple[Path, Field]]:
         return
     for step in patch.elements():
         if step.mapping()["op"] != "test":
-            parts = jsonpatch.JsonPointer(step.mapping()["path"]).parts
+            parts = jsonpatch.JsonPointer(str(step.mapping()["path"])).parts
             parts = parts[:-1] if parts[-1:] == ["-"] else parts
             yield tuple(int(each) if each.isdecimal() and len(each) < 10 else each for each in parts), step
 
