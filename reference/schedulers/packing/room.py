@@ -294,7 +294,7 @@ class Room:
 
     def _counts(self, ask: Ask, domain: Mask | None) -> Row:
         """Return how many pods each node has room for, without regard to cards."""
-        counts = None
+        counts: Row | None = None
         for row, amount in ask.amounts:
             if row or self._limit_pods or len(ask.amounts) == 1:
                 each = self._free[row] // amount
@@ -302,7 +302,7 @@ class Room:
         assert counts is not None  # every pod asks for one of ``pods``
         if (allowed := self._admits(ask.constraints)) is not None:
             counts *= allowed
-        return counts if domain is None else counts * domain
+        return counts if domain is None else np.where(domain, counts, 0)
 
     def _admits(self, constraints: Constraints) -> Mask | None:
         """Return the nodes that a pod may use, or None for all."""
