@@ -63,7 +63,7 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", *_OF_COMPARISONS)
     show_default=True,
     help="Training steps per second, for a Gavel trace.",
 )
-@click.option("--throughputs", metavar="FILE", help="CSV with the steps per second of each type of a Gavel job.")
+@click.option("--throughputs", metavar="FILE", help="Steps per second of each type of a Gavel job: CSV or JSON.")
 @click.option("--gpu-type", metavar="NAME", help="GPU type in that table.  [default: the nodes' model]")
 @click.option(
     "--backend",

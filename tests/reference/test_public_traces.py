@@ -125,6 +125,23 @@ def test_an_archive_must_hold_one_trace(tmp_path):
         read_trace(path, CLUSTER)
 
 
+@pytest.mark.parametrize(
+    "line", ["A (b 8)\ttrain.py\t-n\t1\t100\t6.000000\t2\n", "A (b 8)\ttrain.py\tdir\t--steps\t0\t100\t2\t1\t-1.0\t6\n"]
+)
+def test_gavel_is_read_as_published(tmp_path, line):
+    table = tmp_path / "throughputs.json"
+    table.write_text("""{"v100": {"('A (b 8)', 2)": {"null": 2.5, "('B', 2)": [1, 1]}}, "v100_unconsolidated": {}}""")
+    (job,) = read(tmp_path, line, throughputs=read_throughputs(table, CLUSTER)).workload.jobs
+    assert (job.arrival, job.durations, job.application.members) == (6_000, (40_000,), 2)
+
+
+@pytest.mark.parametrize("jobs", ["1", '{"A": {"null": 1}}', """{"('A', 1)": {}}""", """{"('A', 1)": {"null": -1}}"""])
+def test_bad_throughputs_are_refused_with_their_line(tmp_path, jobs):
+    (table := tmp_path / "t.json").write_text(f'{{\n"v100": {jobs}}}')
+    with pytest.raises(InputError, match=r"t\.json:2"):
+        read_throughputs(table, CLUSTER)
+
+
 @pytest.mark.parametrize(("gpu_type", "durations"), [(None, [40_000, 10_000]), ("K80", [200_000])])
 def test_gavel_takes_durations_from_throughputs(tmp_path, gpu_type, durations):
     table = tmp_path / "throughputs.csv"

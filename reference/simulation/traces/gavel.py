@@ -1,4 +1,4 @@
-"""Reads Gavel traces (OSDI 2020): tab-separated job type, steps, arrival in seconds and scale factor.
+"""Reads Gavel traces (OSDI 2020): tab-separated job type, steps, arrival in seconds and scale factor, among others.
 
 A job is a gang of ``scale_factor`` workers with one GPU each. Its duration is its steps divided by its
 throughput, which comes from a table or is ``steps_per_second`` for all jobs.
@@ -22,11 +22,24 @@ from reference.simulation.traces.throughputs import Throughputs
 from reference.simulation.workload import Job, Workload
 
 COLUMNS = ("job_type", "steps", "arrival", "scale_factor")
+_PUBLISHED = (
+    "job_type command steps_flag needs_data steps arrival scale_factor",
+    "job_type command directory steps_flag needs_data steps scale_factor weight slo arrival",
+)
+"""The columns in Gavel's folders ``msr`` and ``physical_cluster``."""
 
 
 def is_gavel(text: str) -> bool:
-    """Return whether the first line has Gavel's number of columns."""
-    return text.partition("\n")[0].count("\t") == len(COLUMNS) - 1
+    """Return whether the first line has the columns of a Gavel trace."""
+    return _columns(text) is not None
+
+
+def _columns(text: str) -> tuple[str, ...] | None:
+    cells = text.partition("\n")[0].split("\t")
+    for columns in map(str.split, _PUBLISHED):
+        if len(cells) == len(columns) and cells[columns.index("steps_flag")].startswith("-"):
+            return tuple(columns)
+    return COLUMNS if len(cells) == len(COLUMNS) else None
 
 
 def read_gavel(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Workload:
@@ -65,14 +78,15 @@ def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Through
 
 
 def _rows(file: str, text: str) -> Iterator[tuple[int, Field]]:
+    columns = _columns(text) or COLUMNS
     for line, content in enumerate(text.split("\n"), 1):
         cells = content.split("\t")
         if not content.strip() or (line == 1 and tuple(cells) == COLUMNS):
             continue
-        if len(cells) != len(COLUMNS):
-            expected = f"{len(COLUMNS)} values with tabs between them: {', '.join(COLUMNS)}"
+        if len(cells) != len(columns):
+            expected = f"{len(columns)} values with tabs between them: {', '.join(columns)}"
             raise InputError(f"{len(cells)} values", expected, file, line)
-        yield line, row_field(file, line, dict(zip(COLUMNS, cells, strict=True)))
+        yield line, row_field(file, line, dict(zip(columns, cells, strict=True)))
 
 
 def _whole(row: Field, column: str) -> int:

@@ -116,6 +116,6 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
-    expected = "a trace: SWF, Helios, Acme, Alibaba's spot GPU jobs, openb's pod list, Gavel's four columns, "
+    expected = "a trace: SWF, Helios, Acme, Alibaba's spot GPU jobs, openb's pod list, Gavel's jobs, "
     expected += "or CSV or JSON as described in docs/designers/traces.md"
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)
