@@ -141,7 +141,7 @@ def vacuity(
     if budget is None and undecided:
         # The overall limit may have cut the last mutants short.
         budget = bounds.over() or _cut_short(max(inconclusive[name] for name in undecided))
-    names = [p.name for p in verdict.properties if p.name in variables]
+    failing = [p.name for p in verdict.properties if p.name in variables and p.outcome is not Outcome.HOLDS]
     trivial = [p.name for p in verdict.properties if p.how.startswith(CHECKS_NOTHING)]
     return Vacuity(
         mutants,
@@ -149,7 +149,7 @@ def vacuity(
         tuple(broken[name] for name in candidates if name in broken),
         (*trivial, *(name for name in left if name not in undecided)),
         tuple(undecided),
-        tuple(name for name in names if name not in (*candidates, *trivial)),
+        tuple(name for name in failing if name not in trivial),
         tuple(unchanged),
         budget,
         time.perf_counter() - started,

@@ -12,11 +12,16 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof.sweeps import points
-from model.language import Machine, ite
+from model.language import Machine, Sort, ite
 from model.lowering import validity
 from model.lowering.grounding import Grounder
 from model.semantics import Semantics
 from model.verdict import Outcome
+
+
+class Job(Sort):
+    pass
+
 
 SPEC = """
 from model.language import *
@@ -138,6 +143,27 @@ def test_a_variation_can_make_a_block_dead(spec):
     new = gangproof.vary(spec(block="with when(last == j):\n    extra[j] = True"))
     new.add_guard("start", lambda j: new.state.last != j)
     assert gangproof.check(new).never_entered
+
+
+def test_vacuity_skips_only_the_properties_that_do_not_hold():
+    def token():
+        m = Machine("token")
+        m.sort(Job, 2)
+        holder, load = m.element("holder", Job, init=0), m.variable("load", Job, range(3), init=0)
+
+        @m.action
+        def work():
+            load[holder] = (load[holder] + 1) % 3
+
+        @m.always
+        def light():
+            return load[holder] < 2
+
+        return m
+
+    found = gangproof.check(token, vacuity=True)
+    assert found["work_is_well_defined"].outcome is Outcome.HOLDS
+    assert found.vacuity.not_asked == ("light",)
 
 
 def test_vacuity_needs_no_mutant_for_built_in_and_intended_properties():
