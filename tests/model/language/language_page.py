@@ -196,7 +196,7 @@ def _described(word: object) -> str:
 def _paragraph(text: str) -> str:
     lines = text.splitlines()
     if all(line.startswith("    ") for line in lines) or lines[0].startswith("@"):
-        return "```python\n" + inspect.cleandoc(text) + "\n```"
+        return "```python\n" + inspect.cleandoc("\n" + text) + "\n```"
     plain = re.sub(r"`+([^`]+)`+", r"`\1`", "\n".join(lines))
     plain = re.sub(r"`(data)\.(\w+)`", r"[\1.\2](../../model/language/\1/\2.py)", plain)
     return plain.replace("see `fairness`", "see [fairness](../../model/language/fairness.py)")
