@@ -30,7 +30,7 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
     where = f"({claim.at}). {HOW_TO_MARK}"
     if is_met_initially:
         return replace(verdict, outcome=Outcome.VACUOUS, how=f"{CHECKS_NOTHING}true before any step {where}")
-    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY):
+    if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or _reads_guards(claim):
         return verdict
     valid = is_valid(_condition(machine, claim))
     if valid is None:
@@ -38,6 +38,12 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
         return replace(verdict, outcome=Outcome.UNKNOWN, how=how)
     how = f"{CHECKS_NOTHING}true for all values of the variables {where}"
     return replace(verdict, outcome=Outcome.VACUOUS, how=how) if valid else verdict
+
+
+def _reads_guards(claim: Property) -> bool:
+    """A property with ``enabled()`` depends on the actions, even if their guards make it true for all values."""
+    roots = (each for each in (claim.trigger, claim.condition) if each is not None)
+    return any(each.stands_for for root in roots for each in walk(root))
 
 
 def _condition(machine: Machine, claim: Property) -> Node:

@@ -175,7 +175,7 @@ def test_the_closed_form_is_proportions_loop(weights: tuple[int, int]) -> None:
     s, everyone = machine.attached(State), sum(weights)
 
     @machine.always
-    def closed_form() -> Expr:
+    def closed_form() -> Expr:  # intended: an identity
         """For every pair of requests that there is."""
         whole = s.session == s.session  # intended: the empty conjunction
         for mine, other in itertools.product((0, 2, 4), repeat=2):

@@ -116,7 +116,7 @@ def test_a_premise_that_is_true_at_the_start_is_not_vacuous() -> None:
         y.next += 1
 
     @m.always
-    def three_is_not_one() -> Expr:
+    def three_is_not_one() -> Expr:  # intended: only its premise matters here
         return implies((x == 3) & (y == 0), x != 1)
 
     for samples in (1, 100):
