@@ -21,6 +21,8 @@ class Watch:
         self.stopped = False
         self.phase = "weight"
         """The objective that the reported values belong to."""
+        self.max_weight: int | None = None
+        """No reported bound on the admitted weight exceeds this."""
         self._tell = tell
         self._running: cp_model.CpSolver | None = None
 
@@ -32,6 +34,8 @@ class Watch:
 
     def tell(self, weight: int, bound: int) -> None:
         """Report the best value so far and its bound."""
+        if self.max_weight is not None and self.phase in ("weight", "admission"):
+            bound = min(bound, self.max_weight)
         if self._tell is not None:
             self._tell(weight, bound)
 

@@ -213,6 +213,8 @@ def solve(
     check_sizes(cluster.applications)
     offered = offer(cluster, "moves" in objectives)
     names = _objectives(objectives, bool(offered.types))
+    if watch:
+        watch.max_weight = pooled_weight(offered.cluster, offered.cluster.applications)
     effort = Effort(
         began + time_limit, workers, seed, fewest_nodes=fewest_nodes, gap=gap, steps=steps, watch=watch or Watch()
     )
