@@ -15,6 +15,7 @@ from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.diagnosis import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders
 from gangproof.analysis.inquiry import Attempt, investigate
+from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.one_order import POD_LOSS, failing_starts
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.support import exceeds_limit, is_permanent
@@ -42,7 +43,7 @@ class Outlooks:
         analysis.contradictions(self._budget)
         self._support, self._holders = analysis.support, Holders(self._present)
         self._holds, self._first = analysis.cluster.on_hold(), analysis.model.snapshot.gangs
-        self._blockers = Blockers(analysis, self._budget)
+        self._blockers, self._pools = Blockers(analysis, self._budget), NodePools(analysis, self._budget)
         self._sure: set[str] = set()
         """The gangs that are proved to start without a search."""
         self._overtaken: dict[str, State] = {}
@@ -150,6 +151,8 @@ class Outlooks:
     def _diagnosis(self, name: str, reason: Reason, answer: Answer) -> Diagnosis:
         gang = self._first[name]
         found = self._holders.of(self._present.gangs.get(name, gang), reason)[:MAX_HOLDERS]
+        if answer.outlook in (Outlook.NEVER, Outlook.STUCK):
+            reason = self._pools.explained(name, reason, alone=answer.outlook is Outlook.NEVER)
         return Diagnosis(
             name,
             reason,
@@ -212,6 +215,8 @@ class Outlooks:
                 return Answer(Outlook.EXTERNAL, advice.next_step(hold))
             return Answer(Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}.")
         if outlook in (Outlook.NEVER, Outlook.STUCK):
+            if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
+                return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
             if doubt := self._support.against_refusal(name, cause, is_hopeless=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Unknown. In the model it stays pending, but {doubt}.")
             ending = advice.end_of_wait(self._timers_of(name), self._first[name].definition.style)

@@ -29,7 +29,7 @@ UNKNOWN = 3
     type=(click.IntRange(1), str),
     multiple=True,
     metavar="COUNT NODE",
-    help="Add copies of a node, given by name or as KEY=VALUE.",
+    help="Add copies of a node, given by name, as KEY=VALUE, or as a file with its manifest.",
 )
 @click.option("--drain", multiple=True, metavar="NODE", help="Remove a node, or all with the label KEY=VALUE.")
 @click.option("--gang", "gangs", multiple=True, metavar="NAME", help="Say when this gang starts, and after which work.")

@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.slots import room
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.editing.edits import END, address
@@ -25,7 +26,6 @@ from gangproof.fixes.forecast import Forecast, Prospect
 from gangproof.fixes.parts import Part
 from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.fixes.trials import Goal, Obstacle, OutOfTime, Trial, Trials
-from gangproof.remedies.nodes import room
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting
 from reference.errors import InputError, sample

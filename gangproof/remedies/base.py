@@ -10,7 +10,7 @@ from gangproof.analysis.verification.results import Question
 from gangproof.editing.edits import Edit
 from gangproof.editing.source import Source
 from gangproof.editing.steps import Phase, Step
-from gangproof.remedies import namespaces, nodes, pods, workloads
+from gangproof.remedies import namespaces, node_pools, nodes, pods, workloads
 from gangproof.remedies.scope import Scope, is_small
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting, one_of
 from reference.cluster import Application, Cluster, Node, ReasonCode, TaskGroup
@@ -50,13 +50,14 @@ class Remedies:
             yield [*more, *nodes.back_in_service(scope), *limits]
             return
         yield list(nodes.back_in_service(scope))
+        pools = list(node_pools.opened_pools(scope, self.as_placed)) if scope.is_about_starting else []
+        yield from pools
         if scope.is_about_starting:
             for propose in (workloads.leaked_groups, workloads.references, workloads.releases, workloads.lower_minimum):
                 yield list(propose(scope))
             yield list(workloads.rollouts(scope))
-            yield list(nodes.labels(scope, groups))
-            yield list(pods.selectors(scope, short))
-            yield list(pods.tolerations(scope, short))
+            for moves in (nodes.labels(scope, groups), pods.selectors(scope, short), pods.tolerations(scope, short)):
+                yield list(map(node_pools.as_move, moves) if pools else moves)
             yield list(nodes.taints(scope, groups))
             yield list(pods.smaller_pods(scope, short))
             yield list(pods.rules_between_pods(scope))

@@ -8,6 +8,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
+from gangproof.analysis.slots import room, slots
 from gangproof.editing.edits import Addition, Edit, assign, remove
 from gangproof.editing.steps import Phase, Step
 from gangproof.remedies.scope import Scope, is_small
@@ -33,19 +34,6 @@ _MAX_NEW_NODES: Final = 512
 
 Join = Callable[[Node, Sequence[str]], tuple[str, Sequence[Edit]]]
 """Given a node and the names of its copies, returns the words and the edits that put them into its topology."""
-
-
-def slots(node: Node, group: TaskGroup) -> int:
-    """Return how many of a group's pods fit a node without other gangs, whatever its labels and taints."""
-    request = node.counted(group.pod_resource)
-    return min(
-        (max(node.available.amount(name), 0) // n for name, n in request.items() if n > 0), default=group.max_pods
-    )
-
-
-def room(nodes: Sequence[Node], group: TaskGroup) -> int:
-    """Return how many of a group's pods fit the nodes that it may use."""
-    return sum(slots(node, group) for node in nodes if node.admits(group.constraints))
 
 
 def short_groups(
@@ -156,7 +144,7 @@ def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterato
     nodes = sorted(cluster.nodes, key=lambda n: (sum(map(is_gpu, n.capacity)), n.capacity.amount(VCORE)))
     for group in groups:
         for node in (*models.values(), *nodes):
-            if node.admits(group.constraints) and (each := slots(_fresh(scope, node), group)):
+            if node.admits(group.constraints) and (each := slots(fresh_node(scope, node), group)):
                 models[node.name] = node
                 needed[node.name] = needed.get(node.name, 0) - (-group.max_pods // each)
                 break
@@ -171,7 +159,7 @@ def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterato
         yield Setting(most, partial(added_nodes, scope, node, join), min(needed[node.name], most))
 
 
-def _fresh(scope: Scope, node: Node) -> Node:
+def fresh_node(scope: Scope, node: Node) -> Node:
     """Return a node with only its DaemonSet and static pods, which a new node of this type would run too."""
     pods = (*scope.cluster.running, *scope.cluster.foreign)
     return replace(
@@ -179,10 +167,30 @@ def _fresh(scope: Scope, node: Node) -> Node:
     )
 
 
-def _copies(scope: Scope, node: Node, count: int) -> list[Addition]:
+def new_names(scope: Scope, stem: str, count: int) -> list[str]:
+    """Return names for nodes that the input does not have."""
+    names = (name for i in itertools.count(1) if (name := f"{stem}-new-{i}") not in scope.source.collection.nodes)
+    return list(itertools.islice(names, count))
+
+
+def node_object(
+    name: str, labels: Mapping[str, str], taints: Sequence[Taint], allocatable: Mapping[str, str]
+) -> dict[str, Any]:
+    """Return a Node that is ready."""
+    kept = [each for each in taints if not each.key.startswith(_STATE)]
+    return {
+        "apiVersion": "v1",
+        "kind": "Node",
+        "metadata": {"name": name, "labels": {**labels, HOSTNAME: name}},
+        "spec": {"taints": [{"key": t.key, "value": t.value, "effect": t.effect.value} for t in kept]},
+        "status": {"allocatable": dict(allocatable), "conditions": [{"type": "Ready", "status": "True"}]},
+    }
+
+
+def _copies(scope: Scope, node: Node, count: int, manifest: Field | None) -> list[Addition]:
     collection = scope.source.collection
-    field = collection.node_fields[node.name]
-    status, fresh = section(field, "status"), _fresh(scope, node)
+    field = manifest or collection.node_fields[node.name]
+    status, fresh = section(field, "status"), fresh_node(scope, node)
     stated = {key: each.scalar() for key, each in (status.get("allocatable") or section(status, "capacity")).members()}
     if not stated:  # a node of a REST dump
         stated = {resource_name(name): exact(name, amount) for name, amount in node.capacity.items()}
@@ -192,24 +200,15 @@ def _copies(scope: Scope, node: Node, count: int) -> list[Addition]:
         else text
         for key, text in stated.items()
     }
-    kept = [each for each in node.taints if not each.key.startswith(_STATE)]
-
-    def copy(name: str) -> dict[str, Any]:
-        return {
-            "apiVersion": "v1",
-            "kind": "Node",
-            "metadata": {"name": name, "labels": {**collection.nodes[node.name].labels, HOSTNAME: name}},
-            "spec": {"taints": [{"key": t.key, "value": t.value, "effect": t.effect.value} for t in kept]},
-            "status": {"allocatable": dict(usable), "conditions": [{"type": "Ready", "status": "True"}]},
-        }
-
-    names = (name for i in itertools.count(1) if (name := f"{node.name}-new-{i}") not in collection.nodes)
-    return [Addition(field.document.file, copy(name)) for name in itertools.islice(names, count)]
+    labels = (node if manifest else collection.nodes[node.name]).labels
+    copies = [node_object(name, labels, node.taints, usable) for name in new_names(scope, node.name, count)]
+    file = scope.source.addition(copies[0]).file if manifest else field.document.file
+    return [Addition(file, each) for each in copies]
 
 
-def added_nodes(scope: Scope, node: Node, join: Join, count: int) -> Change:
-    """Return the change that adds nodes like ``node``."""
-    additions = _copies(scope, node, count)
+def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Field | None = None) -> Change:
+    """Return the change that adds nodes like ``node``, which is in the input unless it comes with its ``manifest``."""
+    additions = _copies(scope, node, count, manifest)
     shown = [name for name in (VCORE, "memory", *filter(is_gpu, node.capacity)) if name in node.capacity]
     size = ", ".join(f"{resource_name(name)} {show(name, node.capacity[name])}" for name in shown)
     names = [each.value["metadata"]["name"] for each in additions]

@@ -6,11 +6,12 @@ import difflib
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.slots import slots
 from gangproof.editing.edits import END, Edit, assign, remove
 from gangproof.editing.work import Work, mappings
-from gangproof.remedies.nodes import HOSTNAME, slots, unmet_labels, untolerated
+from gangproof.remedies.nodes import HOSTNAME, unmet_labels, untolerated
 from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Risk, Setting, one_of
+from gangproof.remedies.setting import Change, Risk, Setting, one_of
 from reference.cluster import Application, Node, Taint, TaskGroup
 from reference.cluster.amounts import exact, resource_name, show
 from reference.manifests.core.amounts import amount_of
@@ -60,9 +61,15 @@ def tolerations(scope: Scope, groups: Groups) -> Iterator[Setting]:
     for name, taint in dict.fromkeys(
         (g.name, t) for g, own in groups for t in blocking_taints(scope.cluster.nodes, own)
     ):
-        work, new = scope.work(name), toleration(taint)
-        if edits := [assign(each, ("tolerations", END), new) for each in _specs(work)]:
-            yield one_of(scope.resubmit(work, f"let {work.title} tolerate the taint {taint.key}", Risk.CAUSE, edits))
+        if (change := tolerating(scope, name, taint)).edits:
+            yield one_of(change)
+
+
+def tolerating(scope: Scope, gang: str, taint: Taint) -> Change:
+    """Return the change that lets all pods of a gang's workload tolerate a taint."""
+    work, new = scope.work(gang), toleration(taint)
+    edits = [assign(each, ("tolerations", END), new) for each in _specs(work)]
+    return scope.resubmit(work, f"let {work.title} tolerate the taint {taint.key}", Risk.CAUSE, edits)
 
 
 def selectors(scope: Scope, groups: Groups) -> Iterator[Setting]:

@@ -146,6 +146,7 @@ def what_if(
     """Say what happens to a snapshot if manifests are submitted, objects are patched, or nodes are added or drained.
 
     ``add_nodes`` gives the number of copies of each node, and ``drain`` the nodes to remove, by name or ``key=value``.
+    A node to add can also be a file with a Node manifest.
     A patch is ``FILE`` or ``KIND/NAME=FILE``. The ``gangs`` also get the work that they wait for, and a start time if
     ``durations`` or the snapshot tell it. With ``moves``, a gang that does not start gets the fewest pods to move.
     The result's ``is_acceptable()`` allows a gang that only has to wait with ``may_wait``, and no gang that evicts

@@ -24,6 +24,7 @@ from reference.cluster import Cluster, Node
 from reference.dynamics import Action, Event, Model, State
 from reference.errors import InputError, sample
 from reference.manifests import PlaceOf, System
+from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import text_at
 from reference.parsing.document import Field
@@ -76,7 +77,8 @@ def changed(
         scope = Scope(source, None, {})
         if not 1 <= count <= MAX_NEW_NODES:
             raise UsageError(f"`add_nodes` takes 1 to {MAX_NEW_NODES:,} nodes like {like}, not {count}")
-        change = added_nodes(scope, _nodes(source.cluster, like)[0], remedies_of(source.cluster)(scope).join, count)
+        model, manifest = _model_node(source, like)
+        change = added_nodes(scope, model, remedies_of(source.cluster)(scope).join, count, manifest)
         edits, additions, texts = [*edits, *change.edits], [*additions, *change.additions], [*texts, change.text]
     is_reconfigured = bool(edits or additions or more or drain)
     manifests = _submitted(submit)
@@ -261,6 +263,18 @@ def _value_in(documents: Sequence[Field], source: Documents, obj: Object) -> Any
     for step in obj.field.path:
         value = value[step]
     return value
+
+
+def _model_node(source: Source, like: str) -> tuple[Node, Field | None]:
+    """Return a node of the input, or the one in a file together with its manifest."""
+    if like in source.collection.nodes or not (like == "-" or Path(like).exists()):
+        return _nodes(source.cluster, like)[0], None
+    first, *others = (each for root in _documents([like]) for each in _objects(root))
+    if others:
+        raise others[0].invalid("the file must have one Node and nothing else")
+    if (kind := first.need("kind", "the kind Node")).value != "Node":
+        raise kind.error("the kind Node")
+    return read_node(first, source.collection.notices), first
 
 
 def _nodes(cluster: Cluster, name: str) -> list[Node]:

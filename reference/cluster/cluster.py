@@ -12,6 +12,7 @@ from reference.cluster.controller import Controller, ResourceQuota
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
 from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
+from reference.cluster.node_pool import NodePool
 from reference.cluster.node_type import NodeType
 from reference.cluster.owners import Ownership
 from reference.cluster.queue import QueueTree
@@ -114,6 +115,8 @@ class Cluster(Viewed, has_full_repr=True):
     No scheduler places them. Each has one task group and a name that describes it, and no queue if it is outside them.
     A replacement has the name of the bound pod as its ``application_id``.
     """
+    node_pools: tuple[NodePool, ...] = ()
+    """Where a node autoscaler may add nodes."""
 
     def gangs(self) -> dict[str, GangStatus]:
         """Return every gang by name, in any state.

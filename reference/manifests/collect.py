@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Caveat, Effect
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
+from reference.manifests.autoscalers import karpenter
 from reference.manifests.core.admission import admitted, note_node, rejection
 from reference.manifests.core.index import Index
 from reference.manifests.core.nodes import read_node
@@ -42,6 +43,8 @@ _COMMON_KINDS: Final = (
     *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
     ("scheduling.k8s.io", "PriorityClass"),
     ("policy", "PodDisruptionBudget"),
+    karpenter.NODE_POOL,
+    karpenter.NODE_CLAIM,
 )
 _CLUSTER_INFO: Final = (
     "`kubectl cluster-info dump` omits queues, PodGroups, Jobs and ConfigMaps, and without --all-namespaces most pods; "
@@ -90,6 +93,8 @@ class Collection:
         """The manifests of DaemonSets. Those of a live cluster are known by their pods."""
         self.daemon_pods: list[Pod] = []
         """The pods that they add, once a cluster is read."""
+        self.hides_node_pools = False
+        """Whether a snapshot could not list Karpenter's objects."""
         self.named_files: set[str] = set()
         self.taken_at: int | None = None
         """The time of the latest snapshot in the input."""
@@ -221,7 +226,10 @@ class Collection:
         missing = metadata.get(NOT_COLLECTED) if metadata else None
         if missing is not None:
             names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
-            self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}"))
+            are_pools = [resource.endswith(f".{karpenter.GROUP}") for resource in missing.mapping()]
+            self.hides_node_pools |= any(are_pools)
+            effects = Effect.NONE if all(are_pools) else Effect.BLOCKS
+            self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
             self.notices.caveat(root, Caveat("partial list", text))

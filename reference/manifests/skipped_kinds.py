@@ -17,7 +17,7 @@ IRRELEVANT_KINDS: Final = frozenset({
     "ComponentStatus", "ControllerRevision", "CustomResourceDefinition", "EndpointSlice", "Endpoints", "Event",
     "FlowSchema", "Gateway", "GatewayClass", "HTTPRoute", "Ingress", "IngressClass", "Issuer", "Lease", "NetworkPolicy",
     "NodeMetrics", "PodMetrics", "PodMonitor", "PodTemplate", "PriorityLevelConfiguration", "PrometheusRule", "Role",
-    "RoleBinding", "Secret", "Service", "ServiceAccount", "ServiceMonitor",
+    "RoleBinding", "Secret", "Service", "ServiceAccount", "ServiceMonitor", "AKSNodeClass", "EC2NodeClass",
 })  # fmt: skip
 
 

@@ -14,6 +14,7 @@ from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
+from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
 QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
 
-AUTOSCALER: Final = "cluster-autoscaler"
+AUTOSCALER: Final = cluster_autoscaler.AUTOSCALER
 _MAX_SKIPPED: Final = 30
 _ONE_NAMESPACE: Final = Caveat(
     "missing pods",
@@ -109,13 +110,13 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
         builder.system = system.value
     note_executor_quota(builder)
     builder.resource_quotas = tuple(refusing_quotas(builder))
-    if builder.has_waiting_gangs():
-        _note_autoscaler(builder)
+    node_pools = read_node_pools(builder)
     cluster = builder.cluster(read_budgets(builder))
     for caveat in devices.caveats(cluster):
         collection.notices.general_caveat(caveat)
     return replace(
         cluster,
+        node_pools=node_pools,
         caveats=tuple(sorted(collection.notices.caveats)),
         unread_work=tuple(sorted(collection.notices.unread_work)),
         release=running_tag(collection.index, cluster.system),
@@ -168,21 +169,6 @@ def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed:
         elif not set(own).isdisjoint(claimed):
             text = f"pods name the scheduler {name}: it is assumed to be another name of the scheduler of their gang"
             collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", text))
-
-
-def _note_autoscaler(builder: ClusterBuilder) -> None:
-    """GKE and AKS run the cluster autoscaler out of sight, but it still writes its status to a ConfigMap."""
-    names = [each.name for each in builder.index.of(CORE, "ConfigMap")]
-    names += [pod.name for pod in builder.pods if "ray.io/cluster" not in pod.labels]  # such as raycluster-autoscaler
-    if any(key.startswith("karpenter.sh/") for node in builder.nodes.values() for key in node.labels):
-        name = "Karpenter"
-    elif any(AUTOSCALER in each for each in names):
-        name = "the cluster autoscaler"
-    else:
-        return
-    builder.notices.caveats[
-        Caveat("node autoscaler", f"{name} may add nodes, but only existing nodes count", effects=Effect.NONE)
-    ] = None
 
 
 def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import contextlib
 from collections import Counter
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from functools import partial
 
+from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.support import Support, is_deliberate, is_permanent, unhealthy_nodes
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
@@ -36,7 +36,7 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     if Verdict.HOLDS in (result.verdict, result.likely):
         doubt = next(_against_holding(question, analysis, rules, holds, budget), "")
     else:
-        doubt = _against_violation(result, analysis.support, partial(_is_hopeless, analysis, budget))
+        doubt = _against_violation(result, analysis, budget)
     if doubt:
         result = Result(question, Verdict.UNKNOWN, doubt, caveats=result.caveats)
     if refused and question is Question.NEVER_STARTS:
@@ -112,19 +112,28 @@ def _is_hopeless(analysis: Analysis, budget: Budget, name: str) -> bool:
     return False
 
 
-def _against_violation(result: Result, support: Support, is_hopeless: Callable[[str], bool]) -> str:
-    if result.question is not Question.NEVER_STARTS or not result.violations:
+def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> str:
+    """Return a doubt if there is one about every violation, and about every gang that cannot start."""
+    if result.question is Question.NEVER_STARTS:
+        reasons = (pair for each in result.violations for pair in each.reasons.items())
+        support = analysis.support
+        doubts = (_against_refusal(name, why, analysis, support, budget) for name, why in reasons)
+    else:
+        violations = result.violations if result.question is not Question.QUOTA else ()
+        doubts = (NodePools(analysis, budget).against(each) for each in violations)
+    first = next(doubts, "")
+    return first if first and all(doubts) else ""
+
+
+def _against_refusal(name: str, why: Reason, analysis: Analysis, support: Support, budget: Budget) -> str:
+    if not (support.against_refusal(name, why) or analysis.cluster.node_pools):
         return ""
-    reasons = (pair for each in result.violations for pair in each.reasons.items())
-    doubts = []
-    for name, why in reasons:
-        if not (
-            support.against_refusal(name, why)
-            and (doubt := support.against_refusal(name, why, is_hopeless=is_hopeless(name)))
-        ):
-            return ""
-        doubts.append(doubt)
-    return next(iter(doubts), "")
+    is_hopeless = _is_hopeless(analysis, budget, name)
+    try:
+        awaited = NodePools(analysis, budget).awaited(name, alone=is_hopeless)
+    except Exhausted as error:
+        return f"an autoscaler may add nodes, and {error}"
+    return awaited or support.against_refusal(name, why, is_hopeless=is_hopeless)
 
 
 def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: set[str]) -> Iterator[Caveat]:

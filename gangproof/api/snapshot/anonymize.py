@@ -34,15 +34,20 @@ _RESERVED: Final = frozenset(
     ray metrics pytorchjob tfjob xgboostjob jaxjob port singleuser
     train build inference non preemptible true false t f yes no enabled disabled hard soft
     linux windows amd64 arm64
+    karpenter eks gke gk3 nap grp vmss
     """.split()  # noqa: SIM905 - a table of words
 )
 """The words of names and label values that mean something to a scheduler, a controller or a reader."""
+_BOUNDS: Final = frozenset({"root", "main", "g", "h", "p", "q"})
+"""A replacement is on the same side of each. So it keeps the initial g or p of an instance type with GPUs."""
 _PUBLIC_KEY: Final = re.compile(
     r"(?!node-r(ole|estriction)\.|feature\.node\.)"
     r"([\w.-]+\.)?(kubernetes\.io|k8s\.io|x-k8s\.io|volcano\.sh|yunikorn\.apache\.org"
     r"|kai\.scheduler|run\.ai|runai|ray\.io|kubeflow\.org|codeflare\.dev|gangproof\.dev|istio\.io|linkerd\.io"
-    r"|nvidia\.com|amd\.com|google\.com|gke\.io|amazon(aws)?\.com|eksctl\.io|azure\.com|karpenter\.sh)/.*"
+    r"|nvidia\.com|amd\.com|google\.com|gke\.io|amazon(aws)?\.com|eksctl\.io|azure\.com"
+    r"|aws\.com|k8s\.aws|karpenter\.(sh|k8s\.\w+))/.*"
     r"|queue|applicationId|project|priorityClassName|component|job-name|controller-uid|istio-injection|metadata\.name"
+    r"|ToBeDeletedByClusterAutoscaler|DeletionCandidateOfClusterAutoscaler"
     r"|spark-role|spark-app-selector|pod-template-hash|controller-revision-hash|pod-group\.scheduling\.sigs\.k8s\.io"
 )
 _OF_A_CLASS: Final = re.compile(
@@ -52,7 +57,7 @@ _OF_A_CLASS: Final = re.compile(
 _STANDARD_RESOURCES: Final = """
     cpu vcore memory gpu tpu pods storage ephemeral-storage hugepages- object_store_memory podgroups workloads
     services services.nodeports services.loadbalancers configmaps secrets persistentvolumeclaims
-    replicationcontrollers resourcequotas
+    replicationcontrollers resourcequotas nodes
     """.split()  # noqa: SIM905 - a table of words
 _BUILT_IN_GROUPS: Final = ("", "apps", "batch", "policy", "autoscaling")
 _CONDITIONS: Final = frozenset(
@@ -141,7 +146,7 @@ class _Pseudonyms(_Anonymous):
         kept = {word for word in words if word in _RESERVED or (word.isdecimal() and len(word) <= _LONGEST_INDEX)}
         numbers = (words & names) - kept
         numbers = {word for word in numbers if word.isascii() and word.isdecimal()}
-        self._words = dict(_numbers(numbers)) | dict(_in_order(words - kept - numbers, kept | {"root", "main"}))
+        self._words = dict(_numbers(numbers)) | dict(_in_order(words - kept - numbers, kept | _BOUNDS))
 
     def name(self, text: str, population: Population = "") -> str:
         return _WORD.sub(self._word, text)

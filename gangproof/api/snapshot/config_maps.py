@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import gzip
+import json
 import re
 from typing import Any, Final
 
@@ -12,8 +13,8 @@ import yaml
 from gangproof.api.snapshot.kept import configuration, rule_of
 from gangproof.api.snapshot.rules import Names, Rule
 from reference.errors import InputError
+from reference.manifests.autoscalers.cluster_autoscaler import AUTOSCALER, NodeGroup, node_groups
 from reference.manifests.collect import SCHEDULER_CONFIGURATION
-from reference.manifests.systems import AUTOSCALER
 from reference.manifests.yunikorn.queue_source import CONFIG_MAPS, carried_config, unpacked_text
 from reference.parsing.document import Field, value_field, yaml_fields
 from reference.parsing.pruning import REMOVED
@@ -35,6 +36,9 @@ def reduce_config_map(obj: dict[str, Any], names: Names) -> dict[str, Any] | Non
         for key, text in (obj.get("data") or {}).items():
             if name in CONFIG_MAPS and key in configuration.SHIM_OPTIONS:
                 parts.setdefault("data", {})[key] = configuration.SHIM_OPTIONS[key].apply(text, names)
+            elif AUTOSCALER in name and key == "status":
+                groups = [_group_status(each, names) for each in node_groups(text)]
+                parts.setdefault("data", {})[key] = json.dumps({"nodeGroups": groups})
             elif rule := rule_of_text(key, text):
                 own = key if rule is configuration.KUEUE else _file_name(key, names)
                 parts.setdefault("data", {})[own] = _reduce(text, rule, names)
@@ -49,6 +53,15 @@ def reduce_config_map(obj: dict[str, Any], names: Names) -> dict[str, Any] | Non
     except InputError:
         raise InvalidConfiguration from None  # the parser's message can quote the text
     return rule_of(obj).apply(obj, names) | parts if parts or name in CONFIG_MAPS or AUTOSCALER in name else None
+
+
+def _group_status(group: NodeGroup, names: Names) -> dict[str, Any]:
+    counts = {"registered": {"ready": group.ready}}
+    return {
+        "name": names.name(group.name),
+        "health": {"nodeCounts": counts, "cloudProviderTarget": group.target, "maxSize": group.maximum},
+        "scaleUp": {"status": "Backoff"} if group.is_backing_off else {},
+    }
 
 
 def rule_of_text(key: str, text: str) -> Rule | None:

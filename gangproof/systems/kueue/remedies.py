@@ -9,13 +9,14 @@ from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any, Final
 
+from gangproof.analysis.slots import slots
 from gangproof.analysis.verification.results import Question
 from gangproof.editing.edits import END, Edit, assign, delete, remove
 from gangproof.editing.steps import Phase, Step, create, kubectl, merge, target
 from gangproof.editing.work import mappings
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.namespaces import selected_by
-from gangproof.remedies.nodes import HOSTNAME, slots
+from gangproof.remedies.nodes import HOSTNAME
 from gangproof.remedies.pods import blocking_taints, closest, intended, toleration
 from gangproof.remedies.scope import is_small
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting, number, one_of, quantity, switch, unit_of

@@ -22,6 +22,7 @@ from gangproof.api.snapshot.kept.pods import (
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
     API_VERSION,
+    GROUP,
     KEY,
     NAME,
     PRESENCE,
@@ -52,6 +53,13 @@ _COMPONENT: Final = fields(podSets=fields("replicas path"), template=_OTHER)
 _DEVICE: Final = only(
     attributes=only(type=only(string=NAME)),
     **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
+)
+
+
+_NEW_NODE: Final = only(
+    requirements=only("operator", key=KEY, values=NAME),
+    taints=TAINT,
+    nodeClassRef=only(group=GROUP, apiVersion=API_VERSION),
 )
 
 
@@ -130,6 +138,13 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     ("policy", "PodDisruptionBudget"): _HEADER.plus(
         spec=fields("minAvailable maxUnavailable unhealthyPodEvictionPolicy", selector=SELECTOR),
         status=only("disruptionsAllowed currentHealthy desiredHealthy expectedPods"),
+    ),
+    ("karpenter.sh", "NodePool"): _HEADER.plus(
+        spec=only("replicas", limits=AMOUNTS, template=only(metadata=only(labels=LABELS), spec=_NEW_NODE)),
+        status=only(resources=AMOUNTS, conditions=conditions()),
+    ),
+    ("karpenter.sh", "NodeClaim"): _LABELLED.plus(
+        spec=_NEW_NODE, status=only(nodeName=NAME, allocatable=AMOUNTS, conditions=conditions())
     ),
     ("scheduling.k8s.io", "PriorityClass"): _PRIORITY_CLASS,
     ("kueue.x-k8s.io", "WorkloadPriorityClass"): _PRIORITY_CLASS,

@@ -1,0 +1,156 @@
+"""Remedies that let a node autoscaler add the nodes that a gang lacks.
+
+A change is verified with the nodes that it asks the autoscaler for, and its text names them.
+"""
+
+from __future__ import annotations
+
+import itertools
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, Final, NamedTuple
+
+from gangproof.analysis.node_pools import is_for_nodes, requirement_text
+from gangproof.analysis.slots import room, slots
+from gangproof.editing.edits import END, assign
+from gangproof.editing.steps import Phase, Step
+from gangproof.remedies.nodes import HOSTNAME, fresh_node, new_names, node_object
+from gangproof.remedies.pods import intended, tolerating
+from gangproof.remedies.scope import Scope
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting, one_of
+from reference.cluster import Application, Operator, Reason, Requirement, Resources, TaskGroup, total
+from reference.cluster.amounts import exact, resource_name, show
+from reference.cluster.node_pool import NODES, NodePool
+from reference.manifests.autoscalers.karpenter import NODE_POOL, POOL_LABEL
+from reference.manifests.core.amounts import largest
+from reference.manifests.core.objects import Object
+from reference.manifests.core.templates import section, text_at
+
+_MAX_POOLS: Final = 2
+_MAX_NODES: Final = 512
+_ONE_NODE: Final = Resources({NODES: 1})
+_Groups = Sequence[tuple[Application, TaskGroup]]
+
+
+class _NewNode(NamedTuple):
+    group: TaskGroup
+    allocatable: Resources
+    charge: Resources
+
+
+def opened_pools(scope: Scope, as_placed: Callable[[Application], Sequence[TaskGroup]]) -> Iterator[Remedy]:
+    """Yield, for the pools that come closest, the label, toleration or limit that lets them add nodes."""
+    pools = [p for p in scope.cluster.node_pools if p.requirements is not None and not (p.is_launching or p.is_stopped)]
+    names = {gang.name for gang in scope.gangs if pools and _is_seen(scope, gang.name, scope.causes[gang.name])}
+    owners = scope.cluster.owners() if names else {}
+    related = {owners[name] for name in names if name in owners}  # a driver's executors need nodes next
+    gangs = [each.definition for name, each in scope.statuses.items() if name in names or owners.get(name) in related]
+    groups = [(gang, group) for gang in gangs for group in as_placed(gang)]
+    groups.sort(key=lambda pair: (room(scope.cluster.nodes, pair[1]) >= pair[1].max_pods, pair[0].name not in names))
+    if groups:
+        first = groups[0][1]
+        missing = max(first.max_pods - room(scope.cluster.nodes, first), 1)
+        if sum(each.slots(first) for each in scope.cluster.node_pools) < missing:
+            yield from sorted(filter(None, (_remedy(scope, pool, groups) for pool in pools)), key=len)[:_MAX_POOLS]
+
+
+def _is_seen(scope: Scope, gang: str, cause: Reason) -> bool:
+    """A gang that Volcano has not enqueued or Kueue has not admitted has no pods for an autoscaler to see."""
+    volcano = scope.cluster.settings.volcano
+    has_no_pods = volcano and any(each.name == gang and each.awaits_enqueue for each in volcano.pod_groups)
+    is_hidden = "flavor" in cause.details or (has_no_pods and "refused_by" in cause.details)
+    return is_for_nodes(scope.cluster, cause) and not is_hidden
+
+
+def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
+    """Open the pool to the first group. Other groups that it then suits get nodes too."""
+    obj, first = scope.index.find(*NODE_POOL, pool.name) if pool.kind == "NodePool" else None, groups[0][1]
+    changes = []
+    for rule in pool.unmet(first.constraints):
+        if obj is None or (found := _with_label(pool, obj, rule)) is None:
+            return []
+        pool, change = found
+        changes.append(change)
+    if pool.too_small(first.pod_resource) or pool.unmet(first.constraints):
+        return []
+    suited = [(g, own) for g, own in groups if not (pool.unmet(own.constraints) or pool.too_small(own.pod_resource))]
+    taints = dict.fromkeys((g.name, taint) for g, own in suited for taint in pool.untolerated(own.constraints))
+    tolerations = [tolerating(scope, name, taint) for name, taint in taints]
+    kinds = (_NewNode(own, *_size(scope, pool, own)) for _, own in suited)
+    nodes = list(itertools.islice((each for each in kinds for _ in range(each.group.max_pods)), _MAX_NODES))
+    if not (changes or tolerations or _over_limits(pool, nodes)) or not all(each.edits for each in tolerations):
+        return []
+    launch = Setting(len(nodes), partial(_launched, scope, pool, obj, changes, nodes), len(nodes))
+    return [*map(one_of, tolerations), launch]
+
+
+def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePool, Change] | None:
+    """A label with another value describes other nodes, unless it is misspelled or one of several choices."""
+    if rule.operator not in (Operator.IN, Operator.EXISTS) or rule.key in (POOL_LABEL, HOSTNAME):
+        return None
+    template, value = section(obj.spec, "template"), rule.values[0] if rule.values else "true"
+    label, old = Requirement(rule.key, Operator.IN, (value,)), text_at(template, "metadata", "labels", rule.key)
+    stated = [each for each in section(template, "spec").list_of("requirements") if text_at(each, "key") == rule.key]
+    if stated and not old and all(text_at(each, "operator") == "In" for each in stated):
+        edits = tuple(assign(each, ("values", END), value) for each in stated)
+        text = f"allow {requirement_text(label)} in the requirements of {pool.title}"
+    elif not stated and (not old or (intended(value, [old]) and not pool.members)):
+        edits = (assign(template, ("metadata", "labels", rule.key), value),)
+        text = f"set the label {requirement_text(label)} in the template of {pool.title}"
+    else:
+        return None
+    others = (each for each in pool.requirements or () if each.key != rule.key)
+    return replace(pool, requirements=(*others, label)), Change(text, Risk.CAUSE, edits)
+
+
+def _size(scope: Scope, pool: NodePool, group: TaskGroup) -> tuple[Resources, Resources]:
+    """Return what a new node offers, and what it counts for. Limits count whole nodes, so copy one if there is any."""
+    own = (fresh_node(scope, each) for each in scope.cluster.nodes if each.name in pool.members)
+    if model := next((each for each in own if slots(each, group)), None):
+        return model.available, largest(pool.members[model.name], _ONE_NODE)
+    return group.pod_resource.without_pods(), group.pod_resource + _ONE_NODE
+
+
+def _over_limits(pool: NodePool, nodes: Sequence[_NewNode]) -> dict[str, int]:
+    used = total([pool.used, *(each.charge for each in nodes)])
+    return {name: used.amount(name) for name, limit in pool.limits.items() if used.amount(name) > limit}
+
+
+def _launched(
+    scope: Scope, pool: NodePool, obj: Object | None, changes: Sequence[Change], nodes: Sequence[_NewNode], count: int
+) -> Change:
+    nodes, texts, edits = nodes[:count], [each.text for each in changes], [e for each in changes for e in each.edits]
+    steps = []
+    for name, amount in _over_limits(pool, nodes).items():
+        limit = f"limits.{resource_name(name)}" if obj else "the maximum size"
+        texts.append(f"raise {limit} of {pool.title} from {show(name, pool.limits[name])} to {exact(name, amount)}")
+        if obj:
+            edits.append(assign(obj.spec, ("limits", resource_name(name)), exact(name, amount)))
+        else:
+            steps.append(Step(Phase.PATCH, by_hand=texts[-1]))
+    size = ", ".join(f"{resource_name(n)} {show(n, amount)}" for n, amount in nodes[0].group.min_resource.items())
+    what = f"{count} node{'s' * (count > 1)} of {pool.title}"
+    launch = f"wait until {pool.autoscaler} has launched {what}" + f" with at least {size}" * bool(size)
+    names = new_names(scope, pool.name, count)
+    additions = (scope.source.addition(_node(pool, name, each)) for name, each in zip(names, nodes, strict=True))
+    steps.append(Step(Phase.GROW, by_hand=launch))
+    return Change(", and ".join([*texts, launch]), Risk.CAUSE, tuple(edits), tuple(additions), tuple(steps))
+
+
+def _node(pool: NodePool, name: str, new: _NewNode) -> dict[str, Any]:
+    asked = pool.closest(new.group.constraints)
+    keys = sorted({each.key for each in (*asked, *(pool.requirements or ()))})
+    labels = {key: value for each in keys for key, value in (pool.labels(asked, each) or {}).items()}
+    allocatable = {resource_name(n): exact(n, max(amount, 0)) for n, amount in new.allocatable.items()}
+    return node_object(name, labels, pool.taints, {"pods": "110"} | allocatable)
+
+
+def as_move(setting: Setting) -> Setting:
+    """Return a setting that puts work on other nodes, where the cause is that its own pool cannot grow."""
+
+    def at(step: int) -> Change:
+        change = setting.at(step)
+        return replace(change, risk=Risk.WORKLOAD) if change.risk is Risk.CAUSE else change
+
+    return replace(setting, at=at)

@@ -1,0 +1,21 @@
+"""Reads the pools from which Karpenter and the cluster autoscaler may add nodes."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from reference.cluster import Caveat, Effect
+from reference.cluster.node_pool import NodePool
+from reference.manifests.autoscalers import cluster_autoscaler, karpenter
+
+if TYPE_CHECKING:
+    from reference.manifests.assembly.builder import ClusterBuilder
+
+
+def read_node_pools(builder: ClusterBuilder) -> tuple[NodePool, ...]:
+    """Return the pools of both autoscalers, and note that placements leave them out."""
+    pools = (*karpenter.read_pools(builder), *cluster_autoscaler.read_pools(builder))
+    if pools and builder.has_waiting_gangs():
+        text = f"{pools[0].autoscaler} may add nodes, but only existing nodes count"
+        builder.notices.caveats[Caveat("node autoscaler", text, effects=Effect.NONE)] = None
+    return pools
