@@ -8,6 +8,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
+from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import paragraph
@@ -62,7 +63,7 @@ def _summary(report: PendingReport) -> Iterator[str]:
 def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
     if found.status is Status.UNKNOWN and report.pending:
         yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
-        yield from (paragraph(line, indent="  ") for line in _evidence(report.pending[0]))
+        yield from (paragraph(line, indent="  ") for line in evidence(report.pending[0]))
         yield paragraph(f"Will it start? {report.pending[0].advice}", indent="  ")
         return
     if found.status is Status.UNKNOWN:
@@ -124,17 +125,12 @@ def _item(gang: Diagnosis) -> str:
     text = f"{gang.gang}{_progress(gang)}: {gang.reason}"
     has_timeout = gang.after_timeouts or gang.times_out
     if gang.outlook is Outlook.UNKNOWN:
-        return " ".join([f"{text}. {gang.advice}", *_evidence(gang)])
+        return " ".join([f"{text}. {gang.advice}", *evidence(gang)])
     if gang.depends_on_order or has_timeout or gang.outlook is Outlook.STUCK:
         return f"{text}. {gang.advice}"
     if gang.holders and "holder" not in gang.reason.details:
         return f"{text}. Held by {_holders(gang, 2)}."
     return text
-
-
-def _evidence(gang: Diagnosis) -> list[str]:
-    """Return the scheduler's own message, unless the reason quotes it."""
-    return [] if gang.message in str(gang.reason) else [f"The cluster reports: {gang.message}"]
 
 
 def _progress(gang: Diagnosis) -> str:

@@ -6,7 +6,9 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
+from gangproof.render.messages import evidence
 from gangproof.render.placement import caveats_text, snapshot_text
 from gangproof.render.text import paragraph, percent, table
 from gangproof.review.actions import actions
@@ -148,10 +150,12 @@ def _details(review: Review) -> str:
         parts += ["", f"Violation of '{check.title}':", *_first_lines(lines)] if lines else []
     pending = [
         f"{line(each.gang.name, now.reason)}. Will waiting help? {now.advice}"
+        + "".join(f" {text}" for text in evidence(now) if _is_reported(now))
         if (now := each.diagnosis)
         else line(each.gang.name, each.greedy)
         for each in review.waiting
-        if each.gang.name not in placed.greedy.admitted or (placed.run is None and each.diagnosis)
+        if each.gang.name not in placed.greedy.admitted
+        or (each.diagnosis and (placed.run is None or _is_reported(each.diagnosis)))
     ]
     parts += ["", f"Pending under {placed.policy}:", *_first_lines(pending)] if pending else []
     notes = [f"{placed.gap_text} {_TERMS}"] if placed.gap and placed.gap_text else []
@@ -192,3 +196,8 @@ def effects_text(changed: Changes) -> str:
 def _first_lines(lines: list[str]) -> list[str]:
     rest = [f"... and {len(lines) - LINES} more; --json has them all"] if len(lines) > LINES else []
     return [paragraph(line, indent="  ") for line in lines[:LINES]] + rest
+
+
+def _is_reported(gang: Diagnosis) -> bool:
+    """Without an answer of ours, the real scheduler's message is the best evidence."""
+    return gang.outlook is Outlook.UNKNOWN and bool(gang.message)

@@ -6,7 +6,9 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question
+from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph
@@ -81,6 +83,8 @@ def _gang(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> Iterator[
     else:
         yield _line(f"{name} {'does' if s else 'do'} not start now: {answer.diagnosis.reason}.")
         yield _line(f"Will waiting help? {answer.diagnosis.advice}")
+    if answer.diagnosis and answer.diagnosis.outlook is Outlook.UNKNOWN:
+        yield from map(_line, evidence(answer.diagnosis))
     lost = Counter[tuple[str, int]]()
     for victim in (victim for each in alike for victim in each.evicts):
         lost[victim.name, victim.running] += victim.pods

@@ -37,11 +37,13 @@ _VOLCANO: Final = """
     # node(s) resource fit failed | Pod @ can possibly be assigned to @ | once minAvailable is satisfied
     once resource is released and minAvailable is satisfied | queue resource quota insufficient
     Not enough valid tasks for gang-scheduling, valid: #, min: # | Not enough valid pods of each task
-    Task @ with role spec @ has already predicated failed, skip
+    Task @ with role spec @ has already predicated failed, skip | tasks in gang are ready to be scheduled
+    # hami-vgpuDeviceSharing error
 """
 _YUNIKORN: Final = """
     request is waiting for cluster resources become available | Scheduling has timed out due to insufficient resources
     queue @ cannot fit application @ | queue @ cannot run application @ with task group request
+    @ is queued and waiting for allocation
 """
 _KUEUE: Final = """
     Can admit new workloads | Can't admit new workloads | Can submit new workloads to localQueue | is stopped
@@ -57,6 +59,9 @@ _KUEUE: Final = """
     previously considered podsets requests (#) + current podset request (#) > maximum capacity (#)
     flavor @ doesn't match node affinity | untolerated taint | in flavor @ | no topology domains at level: @
     topology @ allows to fit only # out of # pod(s) | topology @ doesn't allow to fit any of # pod(s)
+    topology @ allows to fit only # out of # slice(s) | topology @ doesn't allow to fit any of # slice(s)
+    The admission check is active | Capacity is not found, CA will try to find it later
+    Capacity is found in the cluster
     Total nodes: # | excluded: | nodeSelector: # | affinity: # | resource @: # | taint @: #
     workload namespace doesn't match ClusterQueue selector | Pending the preemption of # workload(s)
     Workload no longer fits after processing another workload | Exceeded the PodsReady timeout @
@@ -72,6 +77,15 @@ _DEVICES: Final = """
     Not found: "DeviceClass @ is not mapped in DRA configuration for podset @ | ResourceClaim is in use
     DeviceClass @ is not mapped in DRA configuration | DeviceClass is not mapped in DRA configuration
     failed to get claim spec | CEL compilation failed | device class @ does not exist | resourceclaim @ not found
+    DeviceClass @ is not mapped in DRA configuration for workload @ podset @ | request @: device class @ does not exist
+    KueueDRAIntegration feature does not support use of resource claims | DRA resource claims not supported
+    Workload uses DRA resources but the KueueDRAIntegration feature gate is not enabled
+    failed to get claim spec for ResourceClaimTemplate @ in podset @ | FirstAvailable device selection is not supported
+    AllocationMode 'All' is not supported | DeviceClass @ has invalid CEL selector | Invalid value | Internal error
+    insufficient matching devices for CEL selector in DeviceClass @ | # device(s) match in the cluster but # requested
+    insufficient matching devices for capacity driver | insufficient matching devices for counter driver
+    # device(s) match but # requested | resourceclaim in use | # resourceclaim not available on the node
+    resource claim @ is in the process of being allocated
 """
 _POD_GROUPS: Final = """
     pod group is unschedulable | minCount (#) cannot be satisfied | # scheduled | # remaining
@@ -81,6 +95,13 @@ _POD_GROUPS: Final = """
     PodGroup @ gets rejected due to Pod @ is unschedulable even after PostFilter | optimistic rejection in PostFilter
     rejection in Unreserve | Pod @ is rejected in PreFilter because ElasticQuota @ is more than Max
     Pod @ is rejected in PreFilter because total ElasticQuota used is more than min
+    #/# placements are available, first placement status | waiting for composite pod group @ tree to meet quorum
+    for incoming preemptor | No preemption victims found | profile not found for scheduler name @
+    all pods in a single pod group should have the same .spec.schedulerName set, got: @ and @
+    all pods in a single pod group should have the same priority as the pod group's priority, got # and #
+    all pods in a single pod group should have the same preemption policy | podGroup @ failed recently
+    pre-filter pod @ cannot proceed due to gated pods in the same PodGroup | resource gap | PodGroup not found
+    can not find pod group
 """
 _KAI: Final = """
     NonPreemptibleOverQuota | OverLimit | PodSchedulingErrors | Unable to schedule pod | Unable to schedule podgroup
@@ -101,9 +122,15 @@ _KAI: Final = """
     Resources were found for # pods while # are required for gang scheduling
     Resources were found for # pods from all sub-groups while sub-group @ requires # pods for gang scheduling
     Additional pods cannot be scheduled due to | Additional pods cannot be scheduled in this sub-group due to
-    node-group @ can allocate only # of # required pods | topology @, requirement @ couldn't be satisfied for job
-    not enough resources in the cluster to allocate the job | # node is not ready for fractional GPU scheduling
-    # non MIG jobs cant run on a node with MigStrategy='mixed'
+    node-group @ can allocate only # of # required pods | topology @, requirement @ couldn't be satisfied for job <@>
+    not enough resources in the cluster to allocate the job | not enough resources in @ to allocate the job
+    Requested topology @ does not exist | subgroup @ | # node(s) didn't have enough of mig profile: @
+    # node-group(s) didn't have enough resources: GPUs | # node-group(s) didn't have enough resources: CPU cores
+    # node-group(s) didn't have enough resources: @ | # node-group(s) didn't have enough resources: memory
+    # non MIG jobs cant run on a node with MigStrategy='mixed' | # MIG job cannot be scheduled on non-MIG node
+    # only whole gpu jobs can run on a node with MigStrategy='single' | # node does not have enough capacity
+    # device-plugin GPU requests cannot be scheduled on DRA-only nodes
+    # node is not a gpu node or the gpu memory count on the node was not synced yet
 """
 _NUMBER: Final = r"\d{1,13}(?:\.\d{1,3})?(?:[mkMGTPE]|[KMGTPE]i)?"
 _NAMES: Final = rf"""({REMOVED}|[\w"\[/](?:[\w"\[\]/.,=:-]{{0,511}}[\w"\]])?)"""

@@ -6,11 +6,15 @@ from fix_objects import node, pod, saved
 from gangproof.cli import run
 
 
-@pytest.mark.parametrize("arguments", [[], ["p"], ["p", "--alone"]])
-def test_the_message_is_shown_once(arguments, tmp_path, capsys):
+@pytest.mark.parametrize(
+    "command", ["explain-pending", "explain-pending p", "explain-pending p --alone", "what-if --gang p", "review"]
+)
+def test_the_message_is_shown_once(command, tmp_path, capsys, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    name, *arguments = command.split()
     waiting = pod("p", "default-scheduler", {})
-    waiting["spec"]["resourceClaims"] = [{"name": "c", "resourceClaimName": "c"}]
+    waiting["spec"]["futureRule"] = True
     condition = {"type": "PodScheduled", "status": "False", "message": "no-card-left"}
     waiting["status"] = {"phase": "Pending", "conditions": [condition]}
-    assert run(["explain-pending", str(saved(tmp_path, [node(4), waiting])), *arguments]) == 3
+    assert run([name, str(saved(tmp_path, [node(4), waiting])), *arguments]) == 3
     assert capsys.readouterr().out.count("no-card-left") == 1

@@ -17,6 +17,11 @@ MESSAGES = [
     'spec.podSets[1].template.spec.resourceClaims[0].resourceClaimTemplateName: Not found: "DeviceClass NAME.acme.io '
     'is not mapped in DRA configuration for podset main"',
     "pre-filter pod NAME-0 cannot find enough sibling pods, current pods number: 2, minMember of group: 4",
+    "topology main, requirement acme.io/w couldn't be satisfied for job <ml/NAME>, subgroup w: not enough resources in "
+    "the cluster to allocate the job",
+    '0/2 placements are available, first placement status: waiting for composite pod group "NAME" tree to meet quorum',
+    "insufficient matching devices for CEL selector in DeviceClass NAME: 1 device(s) match in the cluster "
+    "but 2 requested",
 ]
 
 
