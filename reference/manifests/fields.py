@@ -1,6 +1,7 @@
 """The fields of each kind: modelled, irrelevant to scheduling, or not modelled.
 
-A gang that uses a field that is not modelled, or that this table does not know, carries a caveat.
+A gang that uses a field that is not modelled, or that this table does not know, carries a caveat. In a manifest, a
+misplaced or misspelled field only gets a warning.
 """
 
 from __future__ import annotations
@@ -12,8 +13,9 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from reference.cluster import Caveat, Effect
-from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.templates import mapping_at, section
+from reference.manifests.dropped_fields import dropped, dropped_in_pod, is_mistake
 from reference.manifests.workloads.cron import RUN_KINDS
 from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.document import Field
@@ -238,6 +240,11 @@ def pod_caveats(pod: Field) -> Iterator[Caveat]:
     return _caveats(pod, TABLE[CORE, "Pod"])
 
 
+def pod_warnings(pod: Field) -> Iterator[str]:
+    """Yield the other fields of a new pod that the API server drops."""
+    return dropped_in_pod(pod, _all_names())
+
+
 def template_caveats(template: Field) -> Iterator[Caveat]:
     """Yield a caveat for each rule between pods that depends on a label that only the created pods have."""
     spec, labels = section(template, "spec"), section(template, "metadata", "labels").mapping()
@@ -276,8 +283,15 @@ def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
             effects = _EFFECTS.get(consequence, Effect.BLOCKS)
             yield Caveat(f"spec.{path}", f"spec.{rule} {extent}: {consequence}", effects=effects)
     for key in unknown:
-        if spec[key]:
+        if spec[key] and not is_stored(obj) and is_mistake(key, row.names(), _all_names()):
+            yield Caveat(f"spec.{key}", dropped("spec", key, row.names()), effects=Effect.NONE)
+        elif spec[key]:
             yield Caveat(f"spec.{key}", f"spec.{key} is not a known field and is ignored")
+
+
+@functools.cache
+def _all_names() -> frozenset[str]:
+    return frozenset().union(*(row.names() for row in TABLE.values()))
 
 
 @functools.lru_cache(maxsize=1024)

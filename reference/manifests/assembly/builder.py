@@ -45,7 +45,7 @@ from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
 from reference.manifests.core.templates import text_at
 from reference.manifests.core.volumes import ExclusiveClaims, volume_ties
-from reference.manifests.fields import object_caveats, pod_caveats, template_caveats
+from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
 from reference.records import record
@@ -357,6 +357,8 @@ class ClusterBuilder:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
                 found += [(pod.source, each) for each in self._exclusive_claims.caveats(pod)]
                 if not is_stored(pod.source):
+                    for text in pod_warnings(pod.source):
+                        self.notices.add(pod.source, text, text)
                     found += [(pod.source, each) for each in admission_caveats(pod.spec, self.index)]
                     marks = {**pod.annotations.raw, **pod.labels.raw}
                     found += [(pod.source, each) for each in namespace_caveats(pod.namespace, marks, self.index)]

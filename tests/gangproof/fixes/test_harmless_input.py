@@ -3,7 +3,7 @@
 import json
 
 import pytest
-from fix_objects import job, node, obj, pod, pod_spec, saved, volcano_job, volcano_queue
+from fix_objects import job, node, obj, pod, pod_spec, saved, stored, volcano_job, volcano_queue
 
 import gangproof
 from gangproof.api.inputs import is_ray_input
@@ -111,3 +111,30 @@ def test_the_name_of_a_spark_application_stands_for_its_pods(cores, pending, tmp
     report = gangproof.explain_pending(path, "sum")
     assert ["executor" in each.gang for each in report.pending] == [True] * pending
     assert len(gangproof.what_if(path, gangs=["sum"]).gangs) == 3
+
+
+@pytest.mark.parametrize(
+    ("place", "key", "is_live", "starts"),
+    [
+        ("job", "restartPolicy", False, True),
+        ("job", "paralelism", False, True),
+        ("pod", "backoffLimit", False, True),
+        ("pod", "nodeselector", False, True),
+        ("pod", "volumeMounts", False, True),
+        ("template", "nodeSelector", False, True),
+        ("container", "nodeSelector", False, True),
+        ("resources", "nvidia.com/gpu", False, True),
+        ("pod", "futureRule", False, False),
+        ("pod", "schedulingGatesPolicy", False, False),
+        ("job", "restartPolicy", True, False),
+    ],
+)
+def test_a_field_that_the_api_server_drops_is_only_a_warning(place, key, is_live, starts, tmp_path):
+    own = job("x", 1, schedulerName="volcano")
+    template = own["spec"]["template"]
+    [container] = template["spec"]["containers"]
+    places = {"job": own["spec"], "template": template, "pod": template["spec"], "container": container}
+    places.get(place, container["resources"])[key] = {"disk": "none"}
+    path = saved(tmp_path, [*NODES, stored(own) if is_live else own])
+    assert bool(gangproof.explain_pending(path).starting) == starts
+    assert [each for each in load(path).warnings if key in each.text]
