@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import http.client
 import json
+import re
 import ssl
 import threading
 import time
@@ -42,7 +43,7 @@ def make(api_version: str, kind: str, name: str, namespace: str | None = None, *
 
 def collection(api_version: str, kind: str, namespace: str | None = None) -> str:
     """Return the path of the objects of a kind."""
-    plural = kind.lower().replace("topology", "topologie") + ("es" if kind.endswith("s") else "s")
+    plural = re.sub("y$", "ie", kind.lower()) + ("es" if kind.endswith("s") else "s")
     scope = f"/namespaces/{namespace}" if namespace else ""
     return f"/{'apis' if '/' in api_version else 'api'}/{api_version}{scope}/{plural}"
 

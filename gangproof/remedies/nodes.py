@@ -194,6 +194,9 @@ def _copies(scope: Scope, node: Node, count: int, manifest: Field | None) -> lis
     stated = {key: each.scalar() for key, each in (status.get("allocatable") or section(status, "capacity")).members()}
     if not stated:  # a node of a REST dump
         stated = {resource_name(name): exact(name, amount) for name, amount in node.capacity.items()}
+    # Devices and attachment limits come from other objects, which a copy lacks.
+    own = (node if manifest else collection.nodes[node.name]).capacity
+    stated |= {name: exact(name, amount) for name, amount in node.capacity.items() if amount != own.get(name, 0)}
     usable = {
         key: exact(name, max(fresh.available.amount(name), 0))
         if fresh.occupied.amount(name := base_name(key))

@@ -22,6 +22,8 @@ _PROVIDED: Final = re.compile(
     r"|([\w.-]+\.)?(k8s\.aws|aws\.com|amazonaws\.com|azure\.com|gke\.io|google\.com)/.*"
 )
 """The labels that the cloud provider sets, so that a pod can ask for them although no pool lists them."""
+_FROM_DRIVERS: Final = ("attachable-volumes-csi-", "deviceclass.resource.kubernetes.io/")
+"""The drivers of a new node publish these later, so its size does not list them."""
 _UNIQUE: Final = ("kubernetes.io/hostname", "gangproof.dev/node-name")
 _UNNAMED: Final = "new"
 
@@ -93,6 +95,7 @@ class NodePool:
     def too_small(self, request: Resources) -> list[str]:
         """Return the resources of which a pod asks more than any new node has."""
         asked = ((name, amount) for name, amount in request.without_pods().items() if amount > 0)
+        asked = (each for each in asked if not each[0].startswith(_FROM_DRIVERS))
         return [n for n, amount in asked if n in self.lacks or (self.size is not None and amount > self.size.amount(n))]
 
     def slots(self, group: TaskGroup, idle: Collection[str] = ()) -> int:

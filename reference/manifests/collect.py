@@ -50,6 +50,10 @@ _CLUSTER_INFO: Final = (
     "`kubectl cluster-info dump` omits queues, PodGroups, Jobs and ConfigMaps, and without --all-namespaces most pods; "
     "`gangproof snapshot` collects them"
 )
+_ONLY_FOR_CLAIMS: Final = (
+    *(f"{name}.storage.k8s.io" for name in ("csidrivers", "csinodes", "csistoragecapacities", "volumeattachments")),
+    *(f"{name}.resource.k8s.io" for name in ("resourceclaims", "resourceclaimtemplates")),
+)
 NOT_COLLECTED: Final = "gangproof.dev/not-collected"
 """The key in a List's metadata under which ``gangproof snapshot`` records what it could not list."""
 TAKEN_AT: Final = "gangproof.dev/taken-at"
@@ -95,6 +99,8 @@ class Collection:
         """The pods that they add, once a cluster is read."""
         self.hides_node_pools = False
         """Whether a snapshot could not list Karpenter's objects."""
+        self.unlisted: list[str] = []
+        """The resources that a snapshot could not list, and that matter only to pods with claims."""
         self.named_files: set[str] = set()
         self.taken_at: int | None = None
         """The time of the latest snapshot in the input."""
@@ -228,7 +234,8 @@ class Collection:
             names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
             are_pools = [resource.endswith(f".{karpenter.GROUP}") for resource in missing.mapping()]
             self.hides_node_pools |= any(are_pools)
-            effects = Effect.NONE if all(are_pools) else Effect.BLOCKS
+            self.unlisted += (own := [each for each in missing.string_map() if each in _ONLY_FOR_CLAIMS])
+            effects = Effect.NONE if len(own) + sum(are_pools) == len(are_pools) else Effect.BLOCKS
             self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
@@ -318,6 +325,9 @@ class Collection:
             self.index.replace(live)
             text = f"{name} already exists in the cluster: its manifest is ignored; rename it to add a second one"
             self.notices.caveat(manifest.field, Caveat("duplicate object", text, effects=Effect.ASSUMES))
+        elif _is_bound(live):
+            self.index.replace(live)
+            self.notices.add(manifest.field, f"{name} is already bound in the cluster: its manifest is ignored")
         else:
             self.notices.add(manifest.field, f"this manifest replaces the cluster's {name}")
             self._replace(live, manifest)
@@ -360,6 +370,16 @@ class Collection:
 
 def _has_pods(obj: Object) -> bool:
     return obj.kind == "Pod" or (obj.group, obj.kind) in ADAPTERS
+
+
+def _is_bound(obj: Object) -> bool:
+    """Applying a manifest again does not undo the binding of a claim or a volume."""
+    paths = {
+        "PersistentVolumeClaim": ("spec", "volumeName"),
+        "PersistentVolume": ("spec", "claimRef"),
+        "ResourceClaim": ("status", "allocation"),
+    }
+    return obj.kind in paths and bool(obj.field.peek(*paths[obj.kind]))
 
 
 def _resource_version(obj: Object) -> tuple[int, str]:

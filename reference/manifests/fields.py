@@ -61,15 +61,12 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     (CORE, "Pod"): Fields(
         "containers initContainers resources overhead nodeName nodeSelector affinity tolerations hostNetwork "
         "topologySpreadConstraints schedulerName priority priorityClassName preemptionPolicy runtimeClassName "
-        "schedulingGates schedulingGroup workloadRef",
+        "schedulingGates schedulingGroup workloadRef resourceClaims",
         "ephemeralContainers restartPolicy terminationGracePeriodSeconds activeDeadlineSeconds dnsPolicy dnsConfig "
         "serviceAccountName serviceAccount automountServiceAccountToken hostPID hostIPC hostUsers hostAliases os "
         "shareProcessNamespace securityContext imagePullSecrets hostname hostnameOverride subdomain "
         "setHostnameAsFQDN readinessGates enableServiceLinks evictionResponders",
         {
-            "resourceClaims": _CLAIMS,
-            "volumes.persistentVolumeClaim": _VOLUMES,
-            "volumes.ephemeral": _VOLUMES,
             **{
                 f"volumes.{disk}": "attachment limits and conflicts are ignored"
                 for disk in ("awsElasticBlockStore", "gcePersistentDisk", "azureDisk", "cinder", "iscsi", "rbd")
@@ -89,14 +86,14 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ),
     ("apps", "ReplicaSet"): Fields("template replicas selector", _ROLLOUT, {}),
     ("apps", "StatefulSet"): Fields(
-        "template replicas selector",
-        f"serviceName updateStrategy ordinals persistentVolumeClaimRetentionPolicy {_ROLLOUT}",
-        {"volumeClaimTemplates": _VOLUMES, "podManagementPolicy=OrderedReady": _ORDER},
+        "template replicas selector volumeClaimTemplates ordinals",
+        f"serviceName updateStrategy persistentVolumeClaimRetentionPolicy {_ROLLOUT}",
+        {"podManagementPolicy=OrderedReady": _ORDER},
     ),
     ("batch.volcano.sh", "Job"): Fields(
-        "tasks schedulerName minAvailable queue priorityClassName networkTopology",
+        "tasks schedulerName minAvailable queue priorityClassName networkTopology volumes",
         "policies plugins maxRetry minSuccess runningEstimate ttlSecondsAfterFinished",
-        {"volumes": _VOLUMES, "tasks.dependsOn": _STAGED, "tasks.topologyPolicy": "NUMA topology is ignored"},
+        {"tasks.dependsOn": _STAGED, "tasks.topologyPolicy": "NUMA topology is ignored"},
     ),
     ("jobset.x-k8s.io", "JobSet"): Fields(
         "replicatedJobs suspend",
@@ -112,7 +109,7 @@ TABLE: Final[dict[tuple[str, str], Fields]] = {
     ("leaderworkerset.x-k8s.io", "LeaderWorkerSet"): Fields(
         "replicas leaderWorkerTemplate startupPolicy",
         "rolloutStrategy networkConfig",
-        {"leaderWorkerTemplate.volumeClaimTemplates": _VOLUMES},
+        {},
     ),
     ("ray.io", "RayCluster"): Fields(
         "headGroupSpec workerGroupSpecs suspend enableInTreeAutoscaling autoscalerOptions",

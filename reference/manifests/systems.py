@@ -10,21 +10,21 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.claims import Claims
 from reference.manifests.assembly.expected import mark_tainted
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
-from reference.manifests.core.devices import Devices
 from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
-from reference.manifests.core.volumes import CLAIM, unusable_claim, with_volumes
 from reference.manifests.kai.system import KAI
 from reference.manifests.kubernetes.resource_quotas import note_executor_quota, refusing_quotas
 from reference.manifests.kubernetes.system import KUBERNETES
+from reference.manifests.kueue.claims import add_stand_ins
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.yunikorn.system import YUNIKORN
@@ -84,11 +84,12 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     claims = _claims(collection, pods, named)
     detected = named or _choose(collection, claims)
     chosen = detected or YUNIKORN
-    _apply_volumes(collection, pods, restricts_nodes=chosen is not KUEUE)
     _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
-    builder, devices = ClusterBuilder(collection, pods), Devices(collection.index, pods)
-    builder.nodes = {name: devices.added_to(node) for name, node in builder.nodes.items()}
+    builder = ClusterBuilder(collection, pods)
     builder.system = detected.system.value if detected else ""
+    if chosen is KUEUE:
+        add_stand_ins(builder)
+    claimed_objects = Claims(builder)
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
     # The fairness objective reads these under any scheduler.
     for quota in builder.index.of(CORE, "ResourceQuota"):
@@ -112,14 +113,14 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     builder.resource_quotas = tuple(refusing_quotas(builder))
     node_pools = read_node_pools(builder)
     cluster = builder.cluster(read_budgets(builder))
-    for caveat in devices.caveats(cluster):
+    cluster = replace(cluster, release=running_tag(collection.index, cluster.system))
+    for caveat in claimed_objects.caveats(cluster):
         collection.notices.general_caveat(caveat)
     return replace(
         cluster,
         node_pools=node_pools,
         caveats=tuple(sorted(collection.notices.caveats)),
         unread_work=tuple(sorted(collection.notices.unread_work)),
-        release=running_tag(collection.index, cluster.system),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
     )
 
@@ -140,16 +141,6 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
     if collection.daemon_sets:
         collection.daemon_pods = daemon_pods(collection.daemon_sets, collection.nodes, pods, collection.index)
     return pods + collection.daemon_pods
-
-
-def _apply_volumes(collection: Collection, pods: Sequence[Pod], *, restricts_nodes: bool) -> None:
-    index = collection.index
-    for pod in pods if index.of(*CLAIM) else ():
-        if pod.is_waiting:
-            pod.hold = pod.hold or unusable_claim(pod.source, pod.namespace, index)
-            source = with_volumes(pod.source, pod.namespace, index, restricts_nodes=restricts_nodes)
-            if source is not pod.source:
-                pod.source, pod.spec, pod.stated_spec = source, source.need("spec", "the pod's spec"), pod.spec
 
 
 def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:

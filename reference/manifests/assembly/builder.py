@@ -38,13 +38,13 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
+from reference.manifests.core.claimed import both
 from reference.manifests.core.constraints import NODE_NAME, on_node
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
 from reference.manifests.core.templates import text_at
-from reference.manifests.core.volumes import ExclusiveClaims, volume_ties
 from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
@@ -99,9 +99,10 @@ class ClusterBuilder:
         self.contested_namespaces: set[str] = set()
         """The namespaces whose ResourceQuota has no room for all jobs, although no pod is on hold for it."""
         self.resource_quotas: tuple[ResourceQuota, ...] = ()
+        self.stand_ins: dict[tuple[str, str], Pod] = {}
+        """By gang and pod set, pods that are not in the input and whose claims count."""
         self._entries: dict[str, _Entry] = {}
         self._latest = max((pod.created or 0 for pod in pods), default=0)
-        self._exclusive_claims = ExclusiveClaims(pods, self.index)
 
     def add(
         self,
@@ -264,7 +265,8 @@ class ClusterBuilder:
         expected = expected_pods(self)
         groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
         rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
-        if any(map(_selects_by_name, set(rules))):
+        by_node = (term.topology_key for pod in (*self.pods, *self.stand_ins.values()) for term in pod.claimed.affinity)
+        if any(map(_selects_by_name, set(rules))) or NODE_NAME in by_node:
             nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
         return Cluster(
             tuple(nodes),
@@ -355,7 +357,7 @@ class ClusterBuilder:
         for pod in pods:
             if pod.is_waiting:
                 found += [(pod.source, each) for each in pod_caveats(pod.source)]
-                found += [(pod.source, each) for each in self._exclusive_claims.caveats(pod)]
+                found += [(pod.source, each) for each in pod.claimed.caveats]
                 if not is_stored(pod.source):
                     for text in pod_warnings(pod.source):
                         self.notices.add(pod.source, text, text)
@@ -400,9 +402,9 @@ class ClusterBuilder:
         shape, status = self.shapes.of(pod), pod.source.get("status")
         constraints = shape.constraints
         # A pod that is moved must stay where its volumes are, and in the domains that its gang requires.
-        near, has_local_data = volume_ties(pod.spec, pod.namespace, self.index)
-        if near is not None:
-            constraints = replace(constraints, affinity_terms=self.shapes.constraints(near).affinity_terms)
+        if (claimed := pod.claimed).terms:
+            constraints = replace(constraints, affinity_terms=both(constraints.affinity_terms, claimed.terms))
+        has_local_data = claimed.is_unlocated or any("hostPath" in each for each in pod.spec.mappings_of("volumes"))
         if pod.is_daemon:  # its replacement is for the same node
             constraints = replace(constraints, affinity_terms=on_node(pod.node))
         if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
@@ -428,7 +430,7 @@ class ClusterBuilder:
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=text_at(pod.spec, "priorityClassName"),
             lifetime=self._lifetime(pod),
-            is_pinned=pod.is_daemon or has_local_data,
+            is_pinned=pod.is_daemon or has_local_data or bool(claimed.shared_volume),
             is_bare=pod.is_bare,
             controller=_in_role(pod.workload.controller, pod.role) if pod.workload and not group else None,
         )

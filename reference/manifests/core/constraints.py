@@ -72,8 +72,11 @@ def read_weight(term: Field) -> int:
 
 def _required_terms(node_affinity: Field) -> tuple[tuple[Requirement, ...], ...]:
     required = node_affinity.get("requiredDuringSchedulingIgnoredDuringExecution")
-    if required is None:
-        return ()
+    return () if required is None else read_node_selector(required)
+
+
+def read_node_selector(required: Field) -> tuple[tuple[Requirement, ...], ...]:
+    """Read the terms of a NodeSelector."""
     terms = required.need("nodeSelectorTerms", "a list of at least one term")
     if not terms.elements():
         raise terms.error("a list of at least one term")

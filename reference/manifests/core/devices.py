@@ -1,7 +1,8 @@
-"""Extended resources that DRA supplies: a pod asks for ``nvidia.com/gpu``, and a DeviceClass maps that to devices."""
+"""The devices that DRA supplies: which ones each DeviceClass selects, and its extended resource."""
 
 from __future__ import annotations
 
+import functools
 import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -23,71 +24,105 @@ SELECTOR: Final = re.compile(
     r"""(\s*&&\s*device\.attributes\[["'](?P=driver)["']\]\.type\s*==\s*["'](?P<type>[\w.-]+)["'])?\s*"""
 )
 """The CEL expressions that are understood: a driver, and optionally its attribute ``type``."""
-_IMPLICIT: Final = "deviceclass.resource.kubernetes.io/"
+OF_CLASS: Final = "deviceclass.resource.kubernetes.io/"
+"""With the name of a class, the resource that counts its devices."""
 _SPECIAL: Final = ("taints", "consumesCounters", "allowMultipleAllocations", "bindingConditions")
+Device = tuple[str, str, str]
+"""Its driver, pool and name."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Supply:
+class Supply:
+    """The devices of a class."""
+
     name: str
-    devices: Mapping[str, int]
-    """By node."""
-    doubt: str
-    """Why the count may be wrong, or an empty string."""
+    devices: Mapping[Device, str]
+    """The node of each."""
+    doubt: str = ""
+    """Why a claim may not get a device that is counted as free."""
+    is_counted: bool = True
+    """False if it may have other devices than these."""
+
+    def by_node(self) -> Counter[str]:
+        """Return the number of devices on each node."""
+        return Counter(self.devices.values())
 
 
 class Devices:
     """The devices that each DeviceClass supplies."""
 
-    def __init__(self, index: Index, pods: Sequence[Pod]) -> None:
+    def __init__(self, index: Index, pods: Sequence[Pod] = ()) -> None:
+        self._index, self._supplies = index, dict[str, Supply]()
         classes = [each for each in index.of(*DEVICE_CLASS) if text_at(each.spec, "extendedResourceName")]
-        slices = _current(index.of(*RESOURCE_SLICE)) if classes else []
-        are_claimed = bool(classes) and any(pod.is_active and pod.spec.mapping().get("resourceClaims") for pod in pods)
         # Of two classes for one resource, the newer one applies.
-        self._supplies = {
-            text_at(each.spec, "extendedResourceName"): _supply(each, slices, are_claimed)
+        self.extended = {
+            text_at(each.spec, "extendedResourceName"): self.supply(each.name)
             for each in sorted(classes, key=lambda each: each.created or 0)
         }
+        self.are_claimed = bool(classes) and any(p.is_active and p.spec.mapping().get("resourceClaims") for p in pods)
+        """Whether ResourceClaims may hold devices that the extended resources count as free."""
+
+    def supply(self, name: str) -> Supply:
+        """Return the devices of a class."""
+        if name not in self._supplies:
+            found = self._index.find(*DEVICE_CLASS, name)
+            unknown = Supply(name, {}, "it is not in the input", is_counted=False)
+            self._supplies[name] = _supply(found, _current(self._index.of(*RESOURCE_SLICE))) if found else unknown
+        return self._supplies[name]
 
     def added_to(self, node: Node) -> Node:
-        """Return the node with its devices. A resource that a device plugin reports keeps that amount."""
-        counts = {name: each.devices.get(node.name, 0) for name, each in self._supplies.items()}
+        """Return the node with its extended resources. One that a device plugin reports keeps that amount."""
+        if not self.extended:
+            return node
+        counts = {name: self._by_node[name][node.name] for name in self.extended}
         absent = (name for name, count in counts.items() if count and not node.capacity.amount(name))
         more = {name: kubernetes_amount(str(counts[name]), name) for name in absent}
         return replace(node, capacity=Resources({**node.capacity, **more})) if more else node
 
+    @functools.cached_property
+    def _by_node(self) -> dict[str, Counter[str]]:
+        return {name: each.by_node() for name, each in self.extended.items()}
+
     def caveats(self, cluster: Cluster) -> Iterator[Caveat]:
-        """Yield a caveat for each waiting gang that asks for devices whose number is in doubt."""
-        for gang in cluster.applications:
+        """Yield a caveat for each waiting gang that asks for an extended resource whose amount is in doubt."""
+        for gang in cluster.applications if self.extended else ():
             for name in sorted({name for group in gang.task_groups for name in group.min_resource}):
-                if name.startswith(_IMPLICIT):
-                    yield Caveat("DeviceClass", f"DRA supplies {name}, which is not modelled", gang.name)
-                elif (supply := self._supplies.get(name)) is not None:
+                if (supply := self.extended.get(name)) is not None:
                     is_default = cluster.system in ("", "kubernetes")
-                    if doubt := supply.doubt or ("" if is_default else f"{cluster.system} may not count its devices"):
+                    doubt = supply.doubt or ("ResourceClaims may hold some of its devices" if self.are_claimed else "")
+                    if doubt := doubt or ("" if is_default else f"{cluster.system} may not count its devices"):
                         text = f"DRA may supply {name} through DeviceClass {supply.name}, but {doubt}"
                         yield Caveat("DeviceClass", text, gang.name)
 
 
 def _current(slices: Sequence[Object]) -> list[Field]:
     """Only the slices of a pool's highest generation count."""
-    pools = [(text_at(each.spec, "driver"), text_at(each.spec, "pool", "name")) for each in slices]
+    pools = [_pool(each.spec) for each in slices]
     generations = [whole_number(at(each.spec, "pool", "generation"), 0) for each in slices]
     highest = dict(sorted(zip(pools, generations, strict=True)))
     return [each.spec for each, pool, own in zip(slices, pools, generations, strict=True) if own == highest[pool]]
 
 
-def _supply(device_class: Object, slices: Sequence[Field], are_claimed: bool) -> _Supply:
-    expressions = (text_at(each, "cel", "expression") for each in device_class.spec.list_of("selectors"))
+def _pool(spec: Field) -> tuple[str, str]:
+    return text_at(spec, "driver"), text_at(spec, "pool", "name")
+
+
+def _supply(device_class: Object, slices: Sequence[Field]) -> Supply:
+    expressions = [text_at(each, "cel", "expression") for each in device_class.spec.list_of("selectors")]
     selector = SELECTOR.fullmatch("; ".join(expressions))
-    if selector is None:
-        return _Supply(device_class.name, {}, "its selector is not modelled")
-    devices, doubt = Counter[str](), "" if slices else "the input has no ResourceSlices"
-    for spec in (each for each in slices if text_at(each, "driver") == selector["driver"]):
+    if expressions and selector is None:
+        return Supply(device_class.name, {}, "its selector is not modelled", is_counted=False)
+    if not slices:
+        return Supply(device_class.name, {}, "the input has no ResourceSlices", is_counted=False)
+    driver, kind = selector.group("driver", "type") if selector else (None, None)
+    devices, doubt, sizes = dict[Device, str](), "", Counter(map(_pool, slices))
+    for spec in (each for each in slices if driver in (None, text_at(each, "driver"))):
+        if sizes[_pool(spec)] < whole_number(at(spec, "pool", "resourceSliceCount"), 0):
+            doubt = f"the input lacks some ResourceSlices of the pool {_pool(spec)[1]}"
         for listed in spec.list_of("devices"):
             device = listed.get("basic") or listed  # v1beta1
-            if selector["type"] in (None, text_at(section(device, "attributes"), "type", "string")):
-                devices[text_at(spec, "nodeName")] += 1
+            if kind in (None, text_at(section(device, "attributes"), "type", "string")):
+                devices[*_pool(spec), text_at(listed, "name") or str(len(devices))] = text_at(spec, "nodeName")
                 if not text_at(spec, "nodeName") or any(map(device.mapping().get, _SPECIAL)):
                     doubt = "some of its devices are shared, partitioned or tainted, which is not modelled"
-    return _Supply(device_class.name, devices, "ResourceClaims may hold some of its devices" if are_claimed else doubt)
+    return Supply(device_class.name, devices, doubt, is_counted=not doubt)

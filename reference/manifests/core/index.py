@@ -8,7 +8,6 @@ from reference.cluster import Taint
 from reference.errors import InputError
 from reference.manifests.core.objects import Object
 from reference.manifests.notices import Notices
-from reference.parsing.document import Field
 
 
 class Index:
@@ -22,8 +21,6 @@ class Index:
         """GKE, EKS or AKS, if the labels of a node show it."""
         self.schedulers: dict[str, list[tuple[Object, bool, str]]] | None = None
         """By system, the result of the search for schedulers, which looks at every pod."""
-        self.volume_rules: dict[tuple[str, str], list[list[Field]] | None] = {}
-        """By namespace and name of a claim, the rules of its volume. Many pods share one."""
         self._objects: dict[tuple[str, str], dict[tuple[str, str], Object]] = {}
 
     def add(self, obj: Object) -> Object:
@@ -37,7 +34,6 @@ class Index:
     def remove(self, obj: Object) -> None:
         """Remove an object that the index holds."""
         del self._objects[obj.group, obj.kind][obj.namespace, obj.name]
-        self.volume_rules.clear()
 
     def object_at(self, error: InputError) -> Object | None:
         """Return the object that an error points into."""

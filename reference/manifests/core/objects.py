@@ -23,7 +23,7 @@ _CLUSTER_SCOPED: Final = frozenset({
     "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "DeviceClass", "HyperNode", "Namespace", "Node",
     "NodeClaim", "NodePool",
     "PersistentVolume", "PriorityClass", "Queue", "ResourceFlavor", "ResourceSlice", "RuntimeClass", "StorageClass",
-    "Topology", "WorkloadPriorityClass",
+    "Topology", "WorkloadPriorityClass", "CSIDriver", "CSINode", "VolumeAttachment",
 })  # fmt: skip
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND: Final = timedelta(microseconds=1)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.controller import JOB_LABELS, Needs
 from reference.cluster.status import Lifetime
+from reference.manifests.core.claimed import NO_CLAIMS, Claimed
 from reference.manifests.core.objects import Texts, created_at, is_stored, namespace_of, object_name, texts
 from reference.manifests.core.requests import container_statuses
 from reference.manifests.core.templates import section, text_at
@@ -95,7 +96,8 @@ class Pod:
     has_failing_peer: bool = False
     """Whether a pod of its gang has a ``failure``, or is lost and may be needed."""
     stated_spec: Field | None = field(default=None, kw_only=True)
-    """Its spec before its volumes were applied, if they changed it."""
+    """Always None. Volumes no longer change ``spec``."""
+    claimed: Claimed = field(default=NO_CLAIMS, kw_only=True)
     has_missing_peer: bool = False
     """Whether its workload has fewer pods than it needs, and the others are not known to come."""
     missing_replicas: int = field(default=0, kw_only=True)

@@ -20,6 +20,7 @@ from reference.cluster import (
     Resources,
 )
 from reference.cluster.node import interned
+from reference.manifests.core.claimed import NO_CLAIMS, SHARED_VOLUME, Claimed, both
 from reference.manifests.core.constraints import on_node, read_constraints
 from reference.manifests.core.index import Index
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
@@ -52,6 +53,16 @@ class Shape:
         tolerations = tuple(dict.fromkeys(own.tolerations + constraints.tolerations))
         return replace(self, constraints=interned(replace(own, node_selector=selector, tolerations=tolerations)))
 
+    def claiming(self, claimed: Claimed) -> Shape:
+        """Return the same pod with the effects of its claims."""
+        rules, near = self.constraints, self.neighbours
+        if claimed.terms:
+            rules = interned(replace(rules, affinity_terms=both(rules.affinity_terms, claimed.terms)))
+        if claimed.shared_volume:
+            labels = tuple(sorted((*near.labels, (SHARED_VOLUME, claimed.shared_volume))))
+            near = replace(near, labels=labels, affinity=(*near.affinity, *claimed.affinity))
+        return Shape(self.request + claimed.request, rules, near, self.priority)
+
 
 class Shapes:
     """Reads the shapes of an input's pods. Its methods raise ManifestError for an invalid spec."""
@@ -70,16 +81,30 @@ class Shapes:
     def of(self, pod: Pod) -> Shape:
         """Return the shape of a pod."""
         if (shape := self._shapes.get(pod)) is None:
-            shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
-            if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
-                shape = replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
+            shape = self._without_claims(pod)
+            if pod.claimed is not NO_CLAIMS:
+                # The bound pods of a gang stay interchangeable, wherever their volumes are.
+                shape = shape.claiming(pod.claimed if pod.is_waiting else replace(pod.claimed, terms=()))
             self._shapes[pod] = shape
+        return shape
+
+    def stated(self, pod: Pod) -> Shape | None:
+        """Return the shape of a pod without its claims, or None if it is invalid. ``of`` then raises the error."""
+        try:
+            return self._without_claims(pod)
+        except ManifestError:
+            return None
+
+    def _without_claims(self, pod: Pod) -> Shape:
+        shape = self._read(pod.spec, pod.source.get("status"), pod.labels.raw, pod.namespace)
+        if pod.is_template and (node := pod.spec.optional("nodeName", Field.string, "")):
+            return replace(shape, constraints=replace(shape.constraints, affinity_terms=on_node(node)))
         return shape
 
     def drop_rules(self, pod: Pod) -> None:
         """Keep only the request of a pod whose other fields cannot be read."""
         request = effective_request(pod.spec, pod.source.get("status"))
-        self._shapes[pod] = Shape(request, priority=self._priorities.of(pod.spec))
+        self._shapes[pod] = Shape(request + pod.claimed.request, priority=self._priorities.of(pod.spec))
 
     def of_template(self, template: Field, namespace: str) -> Shape:
         """Return the shape of a PodTemplateSpec."""
@@ -118,7 +143,7 @@ class Shapes:
     def _selected(self) -> set[str]:
         keys: set[str] = set()
         for pod in self._pods:
-            if pod.is_active and not pod.spec.mapping().keys().isdisjoint(_RULES):
+            if pod.is_active and (pod.claimed.affinity or not pod.spec.mapping().keys().isdisjoint(_RULES)):
                 with contextlib.suppress(ManifestError):  # reported when the pod's own gang is read
                     keys.update(selected_keys(self.of(pod).neighbours))
         return keys

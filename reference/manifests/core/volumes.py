@@ -1,203 +1,210 @@
-"""Applies the PersistentVolumeClaims of a waiting pod, as kube-scheduler's VolumeBinding and VolumeZone plugins do.
+"""Turns the volumes of pods into node affinity, pod affinity, holds and caveats.
 
-Volcano and YuniKorn run the same plugins. A claim that is not fully applied stays in the pod, and becomes a caveat.
+kube-scheduler, Volcano and YuniKorn run the same volume plugins. None of them keeps the pods of a ReadWriteOnce volume
+together: a pod on a second node is bound, and then waits for the attachment.
 """
 
 from __future__ import annotations
 
-import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import reduce
 from typing import Final
 
-from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster import Effect, Node, Operator, PodAffinityTerm, Reason, ReasonCode, Requirement, total
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.claimed import SHARED_VOLUME, Candidates, any_of, both, matching
+from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.index import Index
-from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.mounts import CLAIM, Mount, read_mounts
+from reference.manifests.core.objects import CORE, is_stored
 from reference.manifests.core.pods import Pod
-from reference.manifests.core.templates import at, merged, patched, section, text_at
-from reference.parsing.document import Field
+from reference.manifests.core.shapes import Shapes
+from reference.manifests.core.storage import CSI_NODE, Storage, Volume, access_modes, claim_size
+from reference.manifests.core.templates import at, section, text_at
+from reference.manifests.quantity import INT64_MAX
 
-CLAIM: Final = (CORE, "PersistentVolumeClaim")
-VOLUME: Final = (CORE, "PersistentVolume")
-STORAGE_CLASS: Final = ("storage.k8s.io", "StorageClass")
-_SHARED: Final = frozenset({"ReadWriteMany", "ReadOnlyMany"})
-_MISSING, _DELETED = "does not exist", "is being deleted"
+SUBJECT: Final = "spec.volumes.persistentVolumeClaim"
+_HOSTNAME: Final = "kubernetes.io/hostname"
 _EXCLUSIVE: Final = "ReadWriteOncePod"
-ZONE_LABELS: Final = {
-    f"{prefix}.kubernetes.io/{name}": f"topology.kubernetes.io/{name}"
-    for prefix in ("topology", "failure-domain.beta")
-    for name in ("zone", "region")
-}
-"""The labels that limit a volume's nodes, each with the label that is compared on a node that lacks it."""
-_REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
+_OF_CLASS: Final = ".storageclass.storage.k8s.io/"
+Key = tuple[str, str]
+"""The namespace and name of a claim."""
 
 
-def with_volumes(pod: Field, namespace: str, index: Index, *, restricts_nodes: bool = True) -> Field:
-    """Return a pod or a template with the node affinity of its bound volumes, and without its shared claims.
+class Volumes:
+    """The volumes of all pods. ``nodes`` have the label ``NODE_NAME``."""
 
-    Pass ``restricts_nodes=False`` for Kueue, which chooses flavors and domains without looking at volumes.
-    """
-    if pod.peek("spec", "volumes") is None and pod.peek("spec") is not None:
-        return pod
-    spec, applied = section(pod, "spec"), set[int]()
-    for position, name in _claims(spec).items():
-        claim = index.find(*CLAIM, name, namespace)
-        if claim is None or (rules := _claim_rules(name, namespace, index)) is None:
-            continue
-        if rules:
-            if not restricts_nodes:
-                continue
-            spec = reduce(_restricted, rules, spec)
-        # The scheduler may also limit how many disks a node attaches, and how many pods use one.
-        if any(mode.string() in _SHARED for mode in claim.spec.list_of("accessModes")):
-            applied.add(position)
-    if applied:
-        spec = patched(spec, volumes=[each for i, each in enumerate(spec.mappings_of("volumes")) if i not in applied])
-    return pod if spec.value is pod.mapping().get("spec") else patched(pod, spec=spec.value)
+    def __init__(self, pods: Sequence[Pod], index: Index, nodes: Mapping[str, Node]) -> None:
+        self._index, self._nodes = index, nodes
+        mounts = read_mounts(pods, index)
+        counted = ((mount, pod.count) for pod, own in mounts.items() for mount in own) if mounts else ()
+        self.storage = Storage(index, list(nodes.values()), counted)
+        self.of_pod = {pod: [(each, self._volume(each, pod)) for each in own] for pod, own in mounts.items()}
+        self.users: dict[Key, list[Pod]] = {}
+        """The pods of each claim that is not made for a single pod."""
+        for pod, own in mounts.items():
+            for each in own:
+                if not each.is_per_pod:
+                    self.users.setdefault((each.namespace, each.name), []).append(pod)
+
+    def apply(self, shapes: Shapes, candidates: Candidates) -> None:
+        """Add the effects of the volumes to ``Pod.claimed``."""
+        refusals = dict(self._refusals()) if self.of_pod else {}
+        for pod, own in self.of_pod.items():
+            for mount, volume in own:
+                self._mount(pod, mount, volume, refusals.get((mount.namespace, mount.name), ""))
+            if pod.is_waiting:
+                self._note_nodes(pod, shapes, candidates(pod))
+        shared = {(m.namespace, m.name): (m, v) for own in self.of_pod.values() for m, v in own if not m.is_per_pod}
+        for key, (mount, volume) in shared.items():
+            if sum(pod.count for pod in self.users[key]) > 1:
+                self._share(mount, volume, self.users[key], shapes, candidates)
+
+    def _volume(self, mount: Mount, pod: Pod) -> Volume:
+        """The pods of one template share their rules, so their volumes must be alike."""
+        kept = [self.storage.volume(Mount(each.namespace, each.name, each.field)) for each in mount.kept]
+        volumes = kept if len(kept) >= pod.count and kept else [*kept, self.storage.volume(mount)]
+        if len({replace(each, is_late=False) for each in volumes}) == 1:
+            return volumes[0]
+        doubt = "stands for claims that differ, because earlier pods have left some of them"
+        return Volume(any_of([each.terms for each in volumes]), volumes[0].driver, doubt=doubt)
+
+    def _mount(self, pod: Pod, mount: Mount, volume: Volume, refusal: str) -> None:
+        name = f"PersistentVolumeClaim {mount.full_name}"
+        is_missing = mount.claim is None and not mount.is_generated and self._is_listed(pod)
+        problem, doubt = "does not exist" if is_missing else volume.problem, volume.doubt or refusal
+        is_deleted = mount.claim is not None and at(mount.claim, "metadata", "deletionTimestamp") is not None
+        own = replace(pod.claimed, terms=both(pod.claimed.terms, volume.terms), has_volumes=True)
+        if volume.terms and not own.origin:
+            own = replace(own, origin=name)
+        if problem or doubt:
+            own = replace(own, is_unlocated=True, lacks_claim=own.lacks_claim or is_missing or is_deleted)
+        if pod.is_waiting and problem:
+            code, kind = ReasonCode.MISSING_OBJECT, CLAIM[1]
+            own = replace(own, hold=own.hold or Reason(f"{name} {problem}", code, kind=kind, name=mount.full_name))
+        elif pod.is_waiting and doubt:
+            own = own.doubting(SUBJECT, f"{name} {doubt}")
+        elif pod.is_waiting and pod.message and not self._index.of(*CSI_NODE):
+            own = own.doubting(CSI_NODE[1], "the input has no CSINodes: no attachment limit applies", Effect.ASSUMES)
+        pod.claimed = own
+
+    def _is_listed(self, pod: Pod) -> bool:
+        """A claim counts as missing only for a live pod, and only if the input lists the claims of the namespace."""
+        others = self._index.in_namespace(*CLAIM, pod.namespace) if is_stored(pod.source) else ()
+        return any(is_stored(each.field) for each in others)
+
+    def _note_nodes(self, pod: Pod, shapes: Shapes, candidates: Mapping[str, int]) -> None:
+        for mount, volume in self.of_pod[pod]:
+            if have := self.storage.drivers.get(volume.driver):
+                lacking = (name for name in candidates if name not in have and self._index.find(*CSI_NODE, name))
+                if node := next(lacking, ""):
+                    text = f"node {node} lacks the driver {volume.driver} of PersistentVolumeClaim {mount.full_name}"
+                    pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}, but the scheduler may choose it")
+        if pod.claimed.terms and (shape := shapes.stated(pod)) and shape.neighbours.spread:
+            selected = [node for node in self._nodes.values() if not node.why_not_selected(shape.constraints)]
+            if len(matching(pod.claimed.terms, selected)) < len(selected):
+                text = "its topology spread also counts the nodes that its volumes cannot reach, which is not modelled"
+                pod.claimed = pod.claimed.doubting(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
+
+    def _share(
+        self, mount: Mount, volume: Volume, users: Sequence[Pod], shapes: Shapes, candidates: Candidates
+    ) -> None:
+        name, count = f"PersistentVolumeClaim {mount.full_name}", sum(pod.count for pod in users)
+        waiting, staying = [pod for pod in users if pod.is_waiting], [pod for pod in users if not pod.is_terminating]
+        if mount.claim is not None and _EXCLUSIVE in access_modes(mount.claim):
+            for pod in waiting:
+                text = f"{count} pods use {name}, but {_EXCLUSIVE} admits one at a time"
+                pod.claimed = pod.claimed.doubting(_EXCLUSIVE, text)
+            return
+        if volume.is_single_node and sum(pod.count for pod in staying) > 1:
+            self._keep_together(mount, staying, shapes, candidates)
+            return
+        nodes = [self._nodes[each] for each in {node for pod in waiting for node in candidates(pod)}]
+        if not volume.is_late or len(nodes) < 2:
+            return
+        for pod in waiting:
+            if self.storage.domains(volume, nodes) > 1 or volume.terms[1:]:
+                text = f"{name} gets its volume near its first pod, and its other pods may find no room there"
+                pod.claimed = pod.claimed.doubting(SUBJECT, text)
+            elif volume.driver and _binds_as_a_gang(pod):  # the volume is created only when the whole gang has nodes
+                text = f"until {name} is bound, all pods of the gang must fit the node of the first one"
+                pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}: bind the claim first, with a single pod")
+
+    def _keep_together(self, mount: Mount, users: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> None:
+        waiting, hosts = [pod for pod in users if pod.is_waiting], {pod.node for pod in users if pod.is_bound}
+        label = next((pod.claimed.shared_volume for pod in users if pod.claimed.shared_volume), mount.full_name)
+        for pod in users:
+            pod.claimed = replace(pod.claimed, shared_volume=pod.claimed.shared_volume or label)
+        nodes = hosts.union(*map(candidates, waiting))
+        if len(nodes) < 2 or (len(hosts) < 2 and all(_stays_with(pod, users, shapes) for pod in waiting)):
+            return
+        count = sum(pod.count for pod in users)
+        text = (
+            f"{count} pods share the ReadWriteOnce claim {mount.full_name} and need one node, but the scheduler may "
+            f"part them: add pod affinity on {_HOSTNAME}, or use ReadWriteMany"
+        )
+        # The model's first pod may choose a node that is too small for the others, and the real one may be luckier.
+        may_fit = not hosts and self._may_fit_one_node(waiting, shapes, candidates)
+        effects = Effect.BLOCKS | Effect.MOVES_PODS | (Effect.SKIPS_FILTERS if may_fit else Effect.NONE)
+        key = _HOSTNAME if all(_HOSTNAME in node.labels for node in self._nodes.values()) else NODE_NAME
+        together = PodAffinityTerm(key, (Requirement(SHARED_VOLUME, Operator.IN, (label,)),))
+        # One pod must match all terms, so the term cannot join others. A second claim may link other pods.
+        is_alone = label == mount.full_name and all(pod.claimed.shared_volume == label for pod in users)
+        for pod in waiting:
+            shape = shapes.stated(pod)
+            added = (together,) if is_alone and shape and not shape.neighbours.affinity else pod.claimed.affinity
+            pod.claimed = replace(pod.claimed, affinity=added, may_stray=True).doubting("ReadWriteOnce", text, effects)
+
+    def _may_fit_one_node(self, pods: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> bool:
+        """Among unequal nodes, the choice also matters to a gang that needs only some of its pods."""
+        nodes = [self._nodes[name] for name in candidates(pods[0])]
+        if len({node.capacity for node in nodes}) > 1:
+            return any(all(candidates(pod).get(node.name, 0) >= min(pod.count, 2) for pod in pods) for node in nodes)
+        request = total(shape.request * pod.count for pod in pods if (shape := shapes.stated(pod)))
+        return any(request.fits_in(node.capacity) for node in nodes)
+
+    def _refusals(self) -> Iterator[tuple[Key, str]]:
+        """Yield the new claims that a ResourceQuota or a LimitRange may refuse."""
+        for mount, claim, _ in self.storage.new_claims:
+            for limit in self._index.in_namespace(CORE, "LimitRange", mount.namespace):
+                for rule in (each for each in limit.spec.list_of("limits") if text_at(each, "type") == CLAIM[1]):
+                    least, most = (at(rule, key, "storage") for key in ("min", "max"))
+                    low, high = (
+                        amount_of(least, "memory") if least else 0,
+                        amount_of(most, "memory") if most else INT64_MAX,
+                    )
+                    if not low <= claim_size(claim) <= high:
+                        yield (mount.namespace, mount.name), f"is outside the sizes of LimitRange {limit.full_name}"
+        for quota in self._index.of(CORE, "ResourceQuota"):
+            for key, hard in section(quota.spec, "hard").members():
+                name, _, resource = key.removeprefix("count/").rpartition(_OF_CLASS)
+                if resource not in ("requests.storage", "persistentvolumeclaims"):
+                    continue
+                new = [
+                    (mount, count * (claim_size(claim) if resource == "requests.storage" else 1))
+                    for mount, claim, count in self.storage.new_claims
+                    if mount.namespace == quota.namespace and name in ("", self.storage.class_name(claim))
+                ]
+                used = amount_of(stated, "memory") if (stated := at(quota.status, "used", key)) else 0
+                if used + sum(amount for _, amount in new) > amount_of(hard, "memory", is_limit=True):
+                    text = f"may be refused: the new claims exceed {key} of ResourceQuota {quota.full_name}"
+                    yield from (((mount.namespace, mount.name), text) for mount, _ in new)
 
 
-def volume_ties(spec: Field, namespace: str, index: Index) -> tuple[Field | None, bool]:
-    """Return a bound pod's spec with the affinity of its volumes, or None if these allow every node.
-
-    Also return whether it has local data: a directory of its node, or a claim whose volume is not in the input.
-    """
-    if not (volumes := spec.mappings_of("volumes")):
-        return None, False
-    near, is_local = None, any("hostPath" in each for each in volumes)
-    for name in _claims(spec).values():
-        if (rules := _claim_rules(name, namespace, index)) is None:
-            is_local = True
-        elif rules:
-            near = reduce(_restricted, rules, near or spec)
-    return near, is_local
-
-
-def unusable_claim(pod: Field, namespace: str, index: Index) -> Reason | None:
-    """Return why the scheduler does not consider a pod of a live cluster."""
-    for name in _claims(section(pod, "spec")).values() if is_stored(pod) else ():
-        if problem := _problem(name, namespace, index):
-            full_name = f"{namespace}/{name}"
-            text = f"PersistentVolumeClaim {full_name} {problem}"
-            return Reason(text, ReasonCode.MISSING_OBJECT, kind="PersistentVolumeClaim", name=full_name)
-    return None
-
-
-def lacks_claim(pod: Pod, index: Index) -> bool:
-    """Return whether a claim of a live pod is missing or being deleted."""
-    names = _claims(pod.spec).values() if is_stored(pod.source) else ()
-    return any(_problem(name, pod.namespace, index) in (_MISSING, _DELETED) for name in names)
-
-
-def has_unlocated_volume(pod: Pod, index: Index) -> bool:
-    """Return whether the pod has a volume that may reach only some nodes or none, and the input does not say which."""
-    claims = [index.find(*CLAIM, name, pod.namespace) for name in _claims(pod.spec).values()]
-    unapplied = [each for each in claims if each is None or _volume(each, index) is None]
-    ephemeral = (f"{pod.name}-{each.get('name')}" for each in pod.spec.mappings_of("volumes") if "ephemeral" in each)
-    unapplied += (index.find(*CLAIM, name, pod.namespace) for name in ephemeral)
-    return not all(each and _follows_pod(each.field, index) for each in unapplied)
-
-
-def _follows_pod(claim: Field, index: Index) -> bool:
-    """Return whether a claim's volume will be created for whichever node the pod gets."""
-    found = index.find(*STORAGE_CLASS, text_at(claim, "spec", "storageClassName"))
-    if found is None or text_at(claim, "spec", "volumeName") or found.field.mapping().get("allowedTopologies"):
+def _binds_as_a_gang(pod: Pod) -> bool:
+    """YuniKorn gathers a gang with placeholders, which have no volumes."""
+    if "yunikorn" in (pod.scheduler, pod.requested_system):
         return False
-    is_static = text_at(found.field, "provisioner") == "kubernetes.io/no-provisioner"
-    return not is_static and text_at(found.field, "volumeBindingMode") == "WaitForFirstConsumer"
+    is_grouped = pod.spec.get("schedulingGroup") or pod.spec.get("workloadRef") or pod.requested_system
+    return (
+        bool(is_grouped)
+        or pod.scheduler not in ("", "default-scheduler")
+        or "scheduling.x-k8s.io/pod-group" in pod.labels
+    )
 
 
-class ExclusiveClaims:
-    """The ReadWriteOncePod claims. kube-scheduler lets only one pod at a time use each."""
-
-    def __init__(self, pods: Sequence[Pod], index: Index) -> None:
-        claims = [
-            each for each in index.of(*CLAIM) if _EXCLUSIVE in map(Field.string, each.spec.list_of("accessModes"))
-        ]
-        self._users = {(each.namespace, each.name): 0 for each in claims}
-        for pod in pods:
-            for key in self._used_by(pod):
-                self._users[key] += pod.count
-
-    def caveats(self, pod: Pod) -> Iterator[Caveat]:
-        """Yield a caveat for each such claim that the pod shares with another."""
-        for namespace, name in self._used_by(pod):
-            if (count := self._users[namespace, name]) > 1:
-                text = (
-                    f"{count} pods use PersistentVolumeClaim {namespace}/{name}, but {_EXCLUSIVE} admits one at a time"
-                )
-                yield Caveat(_EXCLUSIVE, text)
-
-    def _used_by(self, pod: Pod) -> list[tuple[str, str]]:
-        keys = ((pod.namespace, name) for name in _claims(pod.spec).values()) if self._users and pod.is_active else ()
-        return [key for key in dict.fromkeys(keys) if key in self._users]
-
-
-def _claims(spec: Field) -> dict[int, str]:
-    """Return the names of the claims, by their position in ``volumes``."""
-    names: dict[int, str] = {}
-    for i, each in enumerate(spec.mappings_of("volumes")):
-        if "persistentVolumeClaim" in each:
-            claim = each["persistentVolumeClaim"]
-            if not (type(claim) is dict and type(name := claim.get("claimName")) is str):
-                name = text_at(spec.list_of("volumes")[i], "persistentVolumeClaim", "claimName")
-            names[i] = name
-    return names
-
-
-def _volume(claim: Object, index: Index) -> Object | None:
-    return index.find(*VOLUME, text_at(claim.field, "spec", "volumeName"))
-
-
-def _claim_rules(name: str, namespace: str, index: Index) -> list[list[Field]] | None:
-    """Return the ``_node_rules`` of a claim's volume, or None if the input lacks either."""
-    if (namespace, name) not in index.volume_rules:
-        volume = (claim := index.find(*CLAIM, name, namespace)) and _volume(claim, index)
-        index.volume_rules[namespace, name] = _node_rules(volume) if volume else None
-    return index.volume_rules[namespace, name]
-
-
-def _node_rules(volume: Object) -> list[list[Field]]:
-    """Return the terms of its node affinity, and those of its zone labels. A node must match one term of each list."""
-    terms = at(volume.field, "spec", "nodeAffinity", "required", "nodeSelectorTerms")
-    labels, choices = volume.labels(), list[list[list[object]]]()
-    for key, newer in ZONE_LABELS.items():
-        if all(zones := [each.strip() for each in labels.raw.get(key, "").split("__")]):
-            own, other = ({"key": each, "operator": "In", "values": zones} for each in (key, newer))
-            choices.append([[own], [{"key": key, "operator": "DoesNotExist"}, other]] if key != newer else [[own]])
-    unlabelled = [{"key": key, "operator": "DoesNotExist"} for key in ZONE_LABELS]
-    matches = [unlabelled, *([*itertools.chain(*each)] for each in itertools.product(*choices))] if choices else []
-    zonal = [replace(volume.metadata, value={"matchExpressions": each}) for each in matches]
-    return [rule for rule in (terms.elements() if terms else [], zonal) if rule]
-
-
-def _problem(claim_name: str, namespace: str, index: Index) -> str:
-    if (claim := index.find(*CLAIM, claim_name, namespace)) is None:
-        # A claim counts as missing only if the input lists the claims of the namespace.
-        return _MISSING if any(is_stored(each.field) for each in index.in_namespace(*CLAIM, namespace)) else ""
-    phase, name = text_at(claim.field, "status", "phase"), text_at(claim.field, "spec", "storageClassName")
-    if at(claim.field, "metadata", "deletionTimestamp"):
-        return _DELETED
-    if phase == "Lost":
-        return "has lost its volume"
-    if phase != "Pending":
-        return ""
-    if name and (found := index.find(*STORAGE_CLASS, name)):
-        return "" if text_at(found.field, "volumeBindingMode") == "WaitForFirstConsumer" else "is not bound"
-    if name:
-        return f"is not bound: StorageClass {name} does not exist" if index.of(*STORAGE_CLASS) else ""
-    return "is not bound"
-
-
-def _restricted(spec: Field, terms: list[Field]) -> Field:
-    """A node must match one of the pod's own terms and one of ``terms``."""
-    own = section(spec, "affinity", "nodeAffinity", _REQUIRED).list_of("nodeSelectorTerms")
-    keys = ("matchExpressions", "matchFields")
-    both = [
-        {key: [*left.mappings_of(key), *right.mappings_of(key)] for key in keys}
-        for left in own
-        for right in terms
-        if any(map(left.mappings_of, keys))  # an empty term matches no node
-    ]
-    stated: object = (both or [{}]) if own else [each.value for each in terms]
-    return merged(spec, {"affinity": {"nodeAffinity": {_REQUIRED: {"nodeSelectorTerms": stated}}}})
+def _stays_with(pod: Pod, users: Sequence[Pod], shapes: Shapes) -> bool:
+    """Return whether a pod's own affinity asks for the node of all these pods."""
+    shape, labels = shapes.stated(pod), {each.neighbours.labels for each in map(shapes.stated, users) if each}
+    terms = (term for term in shape.neighbours.affinity if term.topology_key == _HOSTNAME) if shape else ()
+    return any(all(rule.matches(dict(own)) for own in labels for rule in term.selector) for term in terms)

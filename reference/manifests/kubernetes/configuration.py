@@ -10,6 +10,7 @@ from typing import Final
 from reference.cluster import Caveat, Effect
 from reference.cluster.settings.kubernetes import Profile, ScoringStrategy
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.claimed import NO_CLAIMS
 from reference.manifests.core.objects import CORE, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.quantity import base_name
@@ -32,6 +33,7 @@ _ALWAYS_ON: Final = {
     "GangScheduling": "preEnqueue",
     "TopologyPlacementGenerator": "placementGenerate",
 }
+_FOR_CLAIMS: Final = ("DynamicResources", "NodeVolumeLimits", "VolumeBinding", "VolumeZone")
 _KNOWN: Final = frozenset(
     {
         *_WEIGHTS, *_ALWAYS_ON, "DefaultBinder", "DefaultPreemption", "DynamicResources", "ImageLocality", "NodeName",
@@ -75,6 +77,10 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
         return None, set(found)
     for caveat in _caveats(*found[chosen]):
         builder.notices.caveat(found[chosen][1], caveat)
+    for name in _FOR_CLAIMS if any(pod.is_waiting and pod.claimed is not NO_CLAIMS for pod in pods) else ():
+        if _weight(found[chosen][1], "filter", name) == 0:
+            text = f"the scheduler plugin {name} is disabled, but this answer still applies its rule"
+            builder.notices.caveat(found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS))
     return _profile(*found[chosen]), set(found)
 
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
@@ -18,6 +18,7 @@ from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.queue_specs import one_of
 from reference.manifests.kueue.release import (
     Release,
+    counts_devices,
     feature_gates,
     gate_caveats,
     prefers_viable_flavors,
@@ -46,6 +47,11 @@ class Configuration:
     namespaces: tuple[Requirement, ...]
     manages_unlabelled: bool
     caveats: tuple[tuple[Field, Caveat], ...]
+    release: Release = ()
+    device_classes: Mapping[str, str] = field(default_factory=dict)
+    """The resource whose quota the devices of each class use."""
+    counts_devices: bool | None = None
+    """Whether its support for DRA is on. None if that depends on an unknown release."""
 
 
 def is_configuration(document: Field) -> bool:
@@ -69,9 +75,11 @@ def installed_configuration(collection: Collection) -> Configuration:
     config = given or value_field({})
     gates, caveats = feature_gates(config.get("featureGates"), release), gate_caveats(config.get("featureGates"))
     resources = section(config, "resources")
-    if mappings := resources.list_of("deviceClassMappings"):
-        text = "Kueue's setting resources.deviceClassMappings is not modelled: claimed devices need no quota"
-        caveats.append((mappings[0], Caveat("resources.deviceClassMappings", text)))
+    mappings = resources.list_of("deviceClassMappings")
+    classes = {c.name(): text_at(each, "name") for each in mappings for c in each.list_of("deviceClassNames")}
+    if counted := next((each for each in mappings if each.get("sources")), None):
+        text = "the sources in Kueue's resources.deviceClassMappings are not modelled: each device counts as one"
+        caveats.append((counted, Caveat("resources.deviceClassMappings", text)))
     strategies = tuple(s.choice(FairStrategy) for s in section(config, "fairSharing").list_of("preemptionStrategies"))
     check = one_of(resources, "quotaCheckStrategy", "BlockUndeclared", "IgnoreUndeclared")
     settings = KueueSettings(
@@ -96,6 +104,9 @@ def installed_configuration(collection: Collection) -> Configuration:
         tuple(read_label_selector(selector)) if selector else (not_system,),
         config.optional("manageJobsWithoutQueueName", Field.boolean, False),
         tuple(caveats),
+        release,
+        classes,
+        counts_devices(config.get("featureGates"), release, has_mappings=bool(mappings)),
     )
 
 

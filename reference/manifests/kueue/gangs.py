@@ -40,12 +40,13 @@ from reference.manifests.core.admission import admitted
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
 from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import patched, section, text_at
-from reference.manifests.core.volumes import with_volumes
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue import ABANDONED, GROUP
 from reference.manifests.kueue.admission import read_assignment
+from reference.manifests.kueue.claims import of_pod_set
 from reference.manifests.kueue.configuration import Configuration
 from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
 from reference.manifests.kueue.queue_specs import stop_policy
@@ -112,7 +113,7 @@ class WorkloadReader:
         singly = {id(pod.workload) for pod, unit in units.items() if unit is Unit.POD}
         for pod in pods:
             if pod.hold is not None and pod.hold.code is ReasonCode.SUSPENDED and units[pod] is Unit.JOB:
-                pod.hold = None  # Kueue resumes a job when it admits it
+                pod.hold = pod.claimed.hold  # Kueue resumes a job when it admits it
 
         def named(pod: Pod) -> str | None:
             stated = pod.annotations.first(WORKLOAD) or pod.label(_PREBUILT) or pod.annotation(_PREBUILT)
@@ -186,7 +187,6 @@ class WorkloadReader:
             template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
             template = _with_job_name(template, each)
             if admission is None:
-                template = with_volumes(template, each.namespace, builder.index, restricts_nodes=False)
                 for caveat in pod_caveats(template):
                     builder.notices.caveat(template, replace(caveat, gang=each.full_name))
             shape = builder.shapes.of_template(template, each.namespace)
@@ -195,7 +195,8 @@ class WorkloadReader:
         members = [pod for pod in pods if pod.is_active or not reclaimable]
         is_finished = each.has_condition("Finished")
         held = assignments if admission and not is_finished else None
-        header, parts, workload = self._gang(each.full_name, queue, priority, self._with_pods(pod_sets, members), held)
+        pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
+        header, parts, workload = self._gang(each.full_name, queue, priority, pod_sets, held)
         condition = each.condition("QuotaReserved")
         workload = replace(
             workload,
@@ -224,6 +225,7 @@ class WorkloadReader:
             hold=hold
             or (self._abandoned(each, pods) if held is not None else None)
             or awaited(each)
+            or unusable
             or failed_node(each, pods)
             or _lost_pods(members, sum(part.size for part in parts)),
             holds_quota=held is not None,
@@ -240,6 +242,18 @@ class WorkloadReader:
         if not pods and status.state is not GangState.FINISHED:
             self._note_quota_only(each, status)
         self._record(replace(workload, is_evicted=False) if status.is_left_over else workload, status)
+
+    def _with_claims(self, workload: Object, pod_sets: _PodSets) -> tuple[_PodSets, Reason | None]:
+        """Return the pod sets with the claims of their pods, and the hold of pods that are not in the input."""
+        found, hold = [], None
+        for part, request in pod_sets:
+            stand_in = None if part.pods else self.builder.stand_ins.get((workload.full_name, part.name))
+            claimed = of_pod_set([stand_in] if stand_in else part.pods)
+            for caveat in claimed.caveats:
+                self.builder.notices.caveat(workload.field, replace(caveat, gang=workload.full_name))
+            hold = hold or (claimed.hold if stand_in else None)
+            found.append((replace(part, shape=part.shape.claiming(claimed)), request))
+        return found, hold
 
     def _note_quota_only(self, each: Object, status: GangStatus) -> None:
         """An unknown controller, such as Tekton's, may list resources in a Workload that its pods never request."""
@@ -350,6 +364,8 @@ class WorkloadReader:
                     pod.annotations.raw.get("kueue.x-k8s.io/role-hash"),
                 )
                 names, request = (*marks, pod.role.lower()), self.builder.shapes.of(pod).request
+                if pod.claimed.request:
+                    request = effective_request(pod.spec, pod.source.get("status"))
                 fits = [
                     (p.name in names, p.shape.request == request, len(members[p.name]) < p.size) for p, _ in pod_sets
                 ]

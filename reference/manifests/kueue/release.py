@@ -30,6 +30,9 @@ _ON_SINCE: Final[dict[str, Release]] = {
     "WorkloadPriorityClassDefaulting": (0, 20),
 }
 """The gates that are modelled, with the first release that enables each by default (pkg/features/kube_features.go)."""
+DRA_BY_DEFAULT: Final = (0, 18)
+_DRA: Final = ("KueueDRAIntegration", "DynamicResourceAllocation")
+"""The gate of the support for DRA, and its earlier name."""
 _OPT_IN: Final = ("AdmissionGatedBy", "QuotaCheckStrategy")
 """These act only on a setting of their own. Whoever uses that setting in an unknown release has the gate on."""
 _ASSUMED_ON: Final = ("FlavorFungibility", "HierarchicalCohorts", "LendingLimit", "TASProfileMixed")
@@ -51,12 +54,22 @@ def feature_gates(stated: Field | None, release: Release) -> dict[str, bool]:
     return gates | {name: value.boolean() for name, value in (stated.members() if stated else ()) if name in gates}
 
 
+def counts_devices(stated: Field | None, release: Release, *, has_mappings: bool) -> bool | None:
+    """Return whether Kueue handles ResourceClaims, or None if the input does not show it."""
+    switch = next(filter(None, map(stated.get, _DRA)), None) if stated else None
+    if switch is not None:
+        return switch.boolean()
+    return release >= DRA_BY_DEFAULT if release else has_mappings or None
+
+
 def gate_caveats(stated: Field | None) -> list[tuple[Field, Caveat]]:
     """Return a caveat for each gate that is set, is not modelled and may change admission."""
     return [
         (value, Caveat("featureGates", f"Kueue's feature gate {name}={str(value.boolean()).lower()} is not modelled"))
         for name, value in (stated.members() if stated else ())
-        if name not in _ON_SINCE and not _IRRELEVANT.fullmatch(name) and not (name in _ASSUMED_ON and value.boolean())
+        if name not in (*_ON_SINCE, *_DRA)
+        and not _IRRELEVANT.fullmatch(name)
+        and not (name in _ASSUMED_ON and value.boolean())
     ]
 
 

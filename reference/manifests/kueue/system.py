@@ -19,6 +19,7 @@ from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue import GROUP
+from reference.manifests.kueue.claims import apply_claims
 from reference.manifests.kueue.configuration import documents, installed_configuration
 from reference.manifests.kueue.management import Management
 
@@ -68,6 +69,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     for pod in pods:
         if pod not in managed:
             management.note_ignored(pod)
+    settings = apply_claims(builder, managed, config, settings)
     gangs = WorkloadReader(builder, queues, Flavors(settings), config)
     gangs.read(units)
     builder.settings = replace(builder.settings, kueue=replace(settings, workloads=gangs.workloads()))

@@ -2,7 +2,7 @@
 
 import functools
 
-from reference.manifests.core import devices, volumes
+from reference.manifests.core import attachments, device_claims, devices, mounts, storage
 from reference.manifests.workloads import (
     app_wrapper,
     apps,
@@ -44,9 +44,15 @@ SUPPORTING_KINDS = (
     ("", "LimitRange"),
     devices.DEVICE_CLASS,
     devices.RESOURCE_SLICE,
-    volumes.CLAIM,
-    volumes.VOLUME,
-    volumes.STORAGE_CLASS,
+    device_claims.RESOURCE_CLAIM,
+    device_claims.CLAIM_TEMPLATE,
+    mounts.CLAIM,
+    storage.VOLUME,
+    storage.STORAGE_CLASS,
+    storage.CSI_DRIVER,
+    storage.CSI_NODE,
+    storage.STORAGE_CAPACITY,
+    attachments.ATTACHMENT,
     (train_job.GROUP, "TrainingRuntime"),
     (train_job.GROUP, "ClusterTrainingRuntime"),
 )

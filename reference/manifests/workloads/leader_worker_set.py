@@ -8,6 +8,7 @@ from typing import Final
 
 from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
+from reference.manifests.core.mounts import with_claim_templates
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.templates import (
     exclusive,
@@ -45,6 +46,9 @@ def leader_worker_set(obj: Object, index: Index) -> Iterator[Workload]:
         name, selector = f"{obj.name}-{i}", {_PREFIX + "name": obj.name, _PREFIX + "group-index": str(i)}
         labels = {**selector, _PREFIX + "group-key": name}
         templates = [with_labels(leader, labels | first), with_labels(workers, labels)]
+        if claims := group.list_of("volumeClaimTemplates"):
+            ordinals = (None, range(1, size))
+            templates = [with_claim_templates(t, claims, name, own) for t, own in zip(templates, ordinals, strict=True)]
         if topology_key:
             templates = [exclusive(each, topology_key, _PREFIX + "group-key", name) for each in templates]
         pod_sets = (

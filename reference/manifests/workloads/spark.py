@@ -25,11 +25,13 @@ from reference.manifests.core.templates import (
 from reference.manifests.quantity import QuantityError, kubernetes_amount
 from reference.manifests.workloads.base import GangRequest, PodSet, Workload
 from reference.parsing.document import Field
+from reference.parsing.pruning import REMOVED
 
 _MIB: Final = 2**20
 _MIN_OVERHEAD: Final = 384 * _MIB
 _SYSTEMS: Final = {"volcano": "volcano", "yunikorn": "yunikorn", "kube-scheduler": "coscheduling"}
 _POD_FIELDS: Final = ("affinity", "nodeSelector", "schedulerName", "priorityClassName", "hostNetwork")
+_CLAIM_OPTIONS: Final = ("claimName", "storageClass", "sizeLimit")
 _POD_LISTS: Final = {"sidecars": "containers", "initContainers": "initContainers", "tolerations": "tolerations"}
 
 
@@ -110,7 +112,6 @@ def _template(spec: Field, role: str) -> Field:
         "containers": [{"name": main, "resources": _resources(spec, role)}],
         "schedulerName": scheduler.get("name"),
         "nodeSelector": selector | texts(spec, "nodeSelector").raw,
-        "volumes": spec.mapping().get("volumes"),
     }
     metadata = {
         f"{key}s": _prefixed(spec, f"{role}.{key}.") | texts(own, f"{key}s").raw for key in ("label", "annotation")
@@ -119,7 +120,27 @@ def _template(spec: Field, role: str) -> Field:
     template = merged(template, {"spec": {key: own.mapping().get(key) for key in _POD_FIELDS}})
     for key, target in _POD_LISTS.items():
         template = extended(template, ("spec", target), [each.value for each in own.list_of(key)])
-    return template
+    return extended(template, ("spec", "volumes"), list(_volumes(spec, role)))
+
+
+def _volumes(spec: Field, role: str) -> Iterator[object]:
+    """Yield the volumes that a role mounts, and the claims that sparkConf gives it."""
+    own = section(spec, role)
+    if own.peek("volumeMounts") == REMOVED:  # an older snapshot
+        claims = (each for each in spec.mappings_of("volumes") if each.keys() & {"persistentVolumeClaim", "ephemeral"})
+        yield from ({"name": each.get("name"), "ephemeral": REMOVED} for each in claims)
+    else:
+        mounted = {text_at(each, "name") for each in own.list_of("volumeMounts")}
+        yield from (each.value for each in spec.list_of("volumes") if text_at(each, "name") in mounted)
+    settings = _prefixed(spec, f"{role}.volumes.persistentVolumeClaim.")
+    for name in (key.removesuffix(".options.claimName") for key in settings if key.endswith(".options.claimName")):
+        claim, storage_class, size = (settings.get(f"{name}.options.{key}") for key in _CLAIM_OPTIONS)
+        if claim == "OnDemand" or "SPARK_EXECUTOR_ID" in str(claim):
+            wanted = {"storageClassName": storage_class, "resources": {"requests": {"storage": size}}}
+            template = {"spec": {**wanted, "accessModes": ["ReadWriteOnce"]}} if storage_class and size else None
+            yield {"name": name, "ephemeral": {"volumeClaimTemplate": template}}
+        else:
+            yield {"name": name, "persistentVolumeClaim": {"claimName": claim}}
 
 
 def _prefixed(spec: Field, prefix: str) -> dict[str, str]:

@@ -10,6 +10,7 @@ from reference.cluster import Caveat, Effect, Resources
 from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, either
 from reference.manifests.core.durations import duration_seconds
 from reference.manifests.core.index import Index
+from reference.manifests.core.mounts import with_shared_claim
 from reference.manifests.core.objects import Object, is_stored, whole_number
 from reference.manifests.core.pods import DEFAULT_SCHEDULER
 from reference.manifests.core.priorities import number
@@ -17,6 +18,7 @@ from reference.manifests.core.releases import running_tag, version_of
 from reference.manifests.core.requests import effective_request, stated_requests
 from reference.manifests.core.templates import (
     at,
+    extended,
     pod_template,
     section,
     text_at,
@@ -31,6 +33,7 @@ from reference.manifests.workloads.base import (
     unique,
 )
 from reference.parsing.document import Field
+from reference.parsing.pruning import REMOVED
 
 _ENDED: Final = ("Completed", "Completing", "Aborted", "Aborting", "Terminated", "Terminating", "Failed")
 _MAX_RETRY: Final = 3
@@ -195,6 +198,18 @@ def min_resources(
     return requests_of([*((each, each.required) for each in order), *extra], minimum, request)
 
 
+def _with_volumes(obj: Object, template: Field) -> Field:
+    """Every pod mounts the volumes of the Job. The controller creates one claim for each that names none."""
+    if obj.spec.peek("volumes") == REMOVED:
+        return with_shared_claim(template, f"{obj.name}-pvc", REMOVED)
+    for i, each in enumerate(obj.spec.list_of("volumes")):
+        if name := text_at(each, "volumeClaimName"):
+            template = extended(template, ("spec", "volumes"), [{"persistentVolumeClaim": {"claimName": name}}])
+        else:
+            template = with_shared_claim(template, f"{obj.name}-pvc-{i}", {"spec": each.peek("volumeClaim")})
+    return template
+
+
 def _task(obj: Object, task: Field, position: int) -> PodSet:
     name, count = text_at(task, "name") or f"default{position}", whole_number(task.get("replicas"), 0)
     minimum = None
@@ -210,7 +225,7 @@ def _task(obj: Object, task: Field, position: int) -> PodSet:
         "volcano.sh/queue-name": text_at(obj.spec, "queue") or "default",
     }
     scheduler, priority = text_at(obj.spec, "schedulerName") or "volcano", text_at(obj.spec, "priorityClassName")
-    template = pod_template(task, labels, schedulerName=scheduler, priorityClassName=priority)
+    template = _with_volumes(obj, pod_template(task, labels, schedulerName=scheduler, priorityClassName=priority))
     is_late = bool(section(task, "dependsOn").list_of("name"))
     pods = PodSet(name, count, template, minimum, role, task.get("partitionPolicy"), is_late)
     return replace(pods, may_have_ended=whole_number(obj.status.get("succeeded"), 0) >= count)

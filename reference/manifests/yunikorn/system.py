@@ -12,7 +12,6 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.core.constraints import read_constraints
 from reference.manifests.core.pods import Pod
-from reference.manifests.core.volumes import has_unlocated_volume, lacks_claim
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.yunikorn.admission import AdmissionController
 from reference.manifests.yunikorn.dump import read_dump_queues
@@ -80,11 +79,11 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 def _zonal_pods(builder: ClusterBuilder) -> Iterator[ZonalPods]:
     for gang, pods in builder.collection.members.items():
         for pod in pods:
-            is_unlocated = pod.is_waiting and has_unlocated_volume(pod, builder.index)
+            claimed = pod.claimed
             # The shim does not submit a pod that lacks a claim.
-            if (is_unlocated or (pod.is_waiting and pod.stated_spec)) and not lacks_claim(pod, builder.index):
-                binds = None if is_unlocated else builder.shapes.of(pod).constraints
-                if binds != (reserves := read_constraints(pod.stated_spec or pod.spec, builder.notices)):
+            if pod.is_waiting and (claimed.is_unlocated or claimed.terms) and not claimed.lacks_claim:
+                binds = None if claimed.is_unlocated else builder.shapes.of(pod).constraints
+                if binds != (reserves := read_constraints(pod.spec, builder.notices)):
                     yield ZonalPods(gang, pod.count, binds, reserves)
 
 

@@ -143,7 +143,7 @@ def test_a_job_may_have_lost_its_succeeded_pods(tmp_path):
     ("mode", "pods", "expected"),
     [
         ("ReadWriteOncePod", 2, Verdict.UNKNOWN),
-        ("ReadWriteOncePod", 1, Verdict.UNKNOWN),  # a node attaches only so many disks
+        ("ReadWriteOncePod", 1, Verdict.HOLDS),
         ("ReadWriteMany", 2, Verdict.HOLDS),
     ],
 )

@@ -81,7 +81,7 @@ def test_volumes_and_the_autoscaler_keep_only_what_is_read() -> None:
     ]
     assert all(kept)
     assert "CANARY" not in json.dumps(kept)
-    assert kept[0]["spec"] == {"nodeAffinity": affinity}
+    assert kept[0]["spec"] == {"nodeAffinity": affinity, "csi": {}}
 
 
 def test_a_registered_kind_is_collected(server: Path, monkeypatch: pytest.MonkeyPatch) -> None:

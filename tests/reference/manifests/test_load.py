@@ -123,10 +123,10 @@ def test_byte_order_marks_and_windows_lines(write: Write) -> None:
 
 
 def test_other_kinds_are_listed_in_one_warning(load_objects: Callable[..., LoadResult]) -> None:
-    others = [{"kind": kind, "metadata": {"name": "x"}} for kind in ("Widget", "CSINode", "Widget", "FooList")]
+    others = [{"kind": kind, "metadata": {"name": "x"}} for kind in ("Widget", "Gadget", "Widget", "FooList")]
     result = load_objects(node(), gang(), *others)
-    [warning] = [each.text for each in result.warnings if "CSINode" in each.text]
-    assert warning.endswith("Widget, CSINode, FooList")
+    [warning] = [each.text for each in result.warnings if "Gadget" in each.text]
+    assert warning.endswith("Widget, Gadget, FooList")
 
 
 def test_lists_in_lists(write: Write) -> None:

@@ -62,8 +62,8 @@ def test_a_bound_volume_limits_the_nodes(scheduler, own, expected, load_objects)
         (volume("ReadWriteMany"), {}, False),
         (volume("ReadWriteMany"), IN_QUEUE, False),
         (volume("ReadWriteMany", "a"), {}, False),
-        (volume("ReadWriteMany", "a"), IN_QUEUE, True),
-        (volume("ReadWriteOnce"), {}, True),
+        (volume("ReadWriteMany", "a"), IN_QUEUE, False),
+        (volume("ReadWriteOnce"), {}, False),
         (volume("ReadWriteMany")[:1], {}, True),
     ],
 )

@@ -167,6 +167,6 @@ KUEUE: Final = fields(
         "quotaCheckStrategy",
         excludeResourcePrefixes=RESOURCE,
         transformations=fields("strategy", input=RESOURCE, multiplyBy=RESOURCE, outputs=AMOUNTS),
-        deviceClassMappings=fields(name=RESOURCE, deviceClassNames=NAME),
+        deviceClassMappings=fields(name=RESOURCE, deviceClassNames=NAME, sources=PRESENCE),
     ),
 )

@@ -5,11 +5,10 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
-from gangproof.api.snapshot.kept import queues, workloads
+from gangproof.api.snapshot.kept import claims, queues, workloads
 from gangproof.api.snapshot.kept.pods import (
     LABELS,
     METADATA,
-    NODE_SELECTOR,
     POD_SPEC,
     POD_STATUS,
     SELECTOR,
@@ -26,21 +25,16 @@ from gangproof.api.snapshot.rules import (
     KEY,
     NAME,
     PRESENCE,
-    RESOURCE,
     TAG,
     Custom,
     Names,
     Rule,
-    Scalar,
     Struct,
     each_of,
     fields,
     only,
 )
-from reference.manifests.core.devices import SELECTOR as DEVICE_SELECTOR
 from reference.manifests.core.objects import CORE
-from reference.manifests.core.volumes import ZONE_LABELS
-from reference.parsing.pruning import REMOVED
 
 _HEADER: Final = only("kind", apiVersion=API_VERSION, metadata=UNLABELLED_METADATA)
 _LABELLED: Final = _HEADER.plus(metadata=METADATA)
@@ -50,25 +44,11 @@ _RELEASE_LABELS: Final = only(**{"app.kubernetes.io/name": NAME, "app.kubernetes
 _COMPONENT: Final = fields(podSets=fields("replicas path"), template=_OTHER)
 
 
-_DEVICE: Final = only(
-    attributes=only(type=only(string=NAME)),
-    **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
-)
-
-
 _NEW_NODE: Final = only(
     requirements=only("operator", key=KEY, values=NAME),
     taints=TAINT,
     nodeClassRef=only(group=GROUP, apiVersion=API_VERSION),
 )
-
-
-def _device_selector(expression: str, names: Names) -> str:
-    if (found := DEVICE_SELECTOR.fullmatch(expression)) is None:
-        return REMOVED
-    driver = names.name(found["driver"])
-    of_type = f" && device.attributes['{driver}'].type == '{names.name(found['type'])}'" if found["type"] else ""
-    return f"device.driver == '{driver}'{of_type}"
 
 
 def rule_of(obj: dict[str, Any]) -> Struct:
@@ -118,23 +98,10 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     (CORE, "LimitRange"): _HEADER.plus(
         spec=fields(limits=fields("type", **each_of("min max default defaultRequest maxLimitRequestRatio", AMOUNTS)))
     ),
-    (CORE, "PersistentVolumeClaim"): _HEADER.plus(
-        spec=only("accessModes", volumeName=NAME, storageClassName=NAME), status=only("phase")
-    ),
-    (CORE, "PersistentVolume"): _HEADER.plus(
-        metadata=UNLABELLED_METADATA.plus(labels=only(**dict.fromkeys(ZONE_LABELS, NAME))),
-        spec=only(nodeAffinity=fields(required=NODE_SELECTOR)),
-    ),
-    ("storage.k8s.io", "StorageClass"): _HEADER.plus("volumeBindingMode", provisioner=KEY, allowedTopologies=PRESENCE),
     ("node.k8s.io", "RuntimeClass"): _HEADER.plus(
         overhead=fields(podFixed=AMOUNTS), scheduling=fields(nodeSelector=LABELS, tolerations=TOLERATION)
     ),
-    ("resource.k8s.io", "DeviceClass"): _HEADER.plus(
-        spec=only(extendedResourceName=RESOURCE, selectors=only(cel=only(expression=Scalar(_device_selector))))
-    ),
-    ("resource.k8s.io", "ResourceSlice"): _HEADER.plus(
-        spec=only(driver=NAME, nodeName=NAME, pool=only("generation", name=NAME), devices=_DEVICE.plus(basic=_DEVICE))
-    ),
+    **{kind: _HEADER.plus(**rule.members) for kind, rule in claims.KINDS.items()},
     ("policy", "PodDisruptionBudget"): _HEADER.plus(
         spec=fields("minAvailable maxUnavailable unhealthyPodEvictionPolicy", selector=SELECTOR),
         status=only("disruptionsAllowed currentHealthy desiredHealthy expectedPods"),

@@ -31,6 +31,7 @@ from gangproof.api.snapshot.rules import (
     only,
 )
 from reference.manifests.core.images import scheduler_image
+from reference.manifests.core.storage import OLD_CLASS, SELECTED_NODE
 from reference.manifests.fields import ANNOTATIONS as UNMODELLED_ANNOTATIONS
 from reference.parsing.commands import stand_in
 
@@ -170,7 +171,19 @@ CONTAINER: Final = replace(
     ),
     finish=_with_image_and_command,
 )
-VOLUME: Final = fields(name=NAME, persistentVolumeClaim=only(claimName=NAME))
+CLAIM_SPEC: Final = only(
+    "accessModes volumeMode",
+    **each_of("volumeName storageClassName", NAME),
+    **each_of("dataSource dataSourceRef", PRESENCE),
+    resources=only(requests=AMOUNTS),
+    selector=SELECTOR,
+)
+CLAIM: Final = only(
+    metadata=UNLABELLED_METADATA.plus(annotations=only(**dict.fromkeys((OLD_CLASS, SELECTED_NODE), NAME))),
+    spec=CLAIM_SPEC,
+    status=only("phase"),
+)
+VOLUME: Final = fields(name=NAME, persistentVolumeClaim=only(claimName=NAME), ephemeral=only(volumeClaimTemplate=CLAIM))
 POD_SPEC: Final = replace(
     fields(
         "priority preemptionPolicy restartPolicy hostNetwork activeDeadlineSeconds terminationGracePeriodSeconds",
@@ -181,7 +194,7 @@ POD_SPEC: Final = replace(
         resources=RESOURCES,
         overhead=AMOUNTS,
         volumes=VOLUME,
-        resourceClaims=PRESENCE,
+        resourceClaims=only(**each_of("name resourceClaimName resourceClaimTemplateName", NAME)),
         schedulingGates=fields(name=KEY),
         schedulingGroup=fields(podGroupName=NAME),
         workloadRef=fields(**each_of("name podGroup podGroupReplicaKey", NAME)),
@@ -200,6 +213,7 @@ _CONTAINER_STATUS: Final = only(
 POD_STATUS: Final = only(
     "phase reason startTime",
     nominatedNodeName=NAME,
+    **each_of("resourceClaimStatuses extendedResourceClaimStatus", only(name=NAME, resourceClaimName=NAME)),
     conditions=conditions("PodScheduled"),
     **each_of("containerStatuses initContainerStatuses", _CONTAINER_STATUS),
 )

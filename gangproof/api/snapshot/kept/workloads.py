@@ -8,6 +8,8 @@ from typing import Any, Final
 
 from gangproof.api.snapshot.kept.pods import (
     ANNOTATIONS,
+    CLAIM,
+    CLAIM_SPEC,
     CONTAINER,
     LABELS,
     METADATA,
@@ -48,7 +50,6 @@ GANG_CONSTRAINTS: Final = fields(topology=fields(key=KEY))
 DEADLINES: Final = fields("activeDeadlineSeconds preRunningDeadlineSeconds", runPolicy=fields("activeDeadlineSeconds"))
 """The reader looks for these in a workload of any kind."""
 _MANAGED: Final = DEADLINES.plus("suspend ttlSecondsAfterFinished", managedBy=KEY)
-_CLAIM_TEMPLATES: Final = only(metadata=only(name=NAME))
 
 JOB: Final = _MANAGED.plus(
     "parallelism completions completionMode backoffLimit backoffLimitPerIndex maxFailedIndexes activeDeadlineSeconds "
@@ -66,7 +67,11 @@ JOB: Final = _MANAGED.plus(
     ),
 )
 _REPLICATED: Final = fields(
-    "replicas podManagementPolicy paused", template=TEMPLATE, selector=SELECTOR, volumeClaimTemplates=_CLAIM_TEMPLATES
+    "replicas podManagementPolicy paused",
+    template=TEMPLATE,
+    selector=SELECTOR,
+    volumeClaimTemplates=CLAIM,
+    ordinals=only("start"),
 )
 _POLICIES: Final = fields("action event events exitCode timeout")
 _VOLCANO_JOB: Final = fields(
@@ -76,6 +81,7 @@ _VOLCANO_JOB: Final = fields(
     networkTopology=NETWORK_TOPOLOGY,
     policies=_POLICIES,
     plugins=Map(VALUE, PRESENCE),
+    volumes=only(volumeClaimName=NAME, volumeClaim=CLAIM_SPEC),
     tasks=fields(
         "replicas minAvailable maxRetry topologyPolicy",
         name=NAME,
@@ -99,7 +105,9 @@ _JOB_SET: Final = _MANAGED.plus(
 _JOB_SET_TEMPLATE: Final = only(metadata=METADATA, spec=_JOB_SET)
 _LEADER_WORKER_SET: Final = fields(
     "replicas startupPolicy",
-    leaderWorkerTemplate=fields("size restartPolicy", leaderTemplate=TEMPLATE, workerTemplate=TEMPLATE),
+    leaderWorkerTemplate=fields(
+        "size restartPolicy", leaderTemplate=TEMPLATE, workerTemplate=TEMPLATE, volumeClaimTemplates=CLAIM
+    ),
 )
 _RAY_GROUP: Final = fields(
     "replicas minReplicas maxReplicas numOfHosts suspend idleTimeoutSeconds",
@@ -135,9 +143,19 @@ _SPARK_SIZE: Final = re.compile(
     r"|kubernetes\.(memoryOverheadFactor|(driver|executor)\.(request|limit)\.cores))"
 )
 _SPARK_POD: Final = re.compile(r"(spark\.kubernetes\.(?:driver\.|executor\.)?(label|annotation|node\.selector)\.)(.+)")
+_SPARK_CLAIM: Final = re.compile(
+    r"(spark\.kubernetes\.(?:driver|executor)\.volumes\.persistentVolumeClaim\.)([^.]+)"
+    r"(\.options\.(claimName|storageClass|sizeLimit))"
+)
+
+
+def _spark_claim(text: str, names: Names) -> str:
+    return "OnDemand" if text == "OnDemand" or "SPARK_EXECUTOR_ID" in text else names.name(text)
 
 
 def _spark_setting(key: str) -> Rule | None:
+    if found := _SPARK_CLAIM.fullmatch(key):
+        return VALUE if found[4] == "sizeLimit" else Scalar(_spark_claim)
     if found := _SPARK_POD.fullmatch(key):
         return (ANNOTATIONS if found[2] == "annotation" else LABELS).member(found[3])
     if re.fullmatch(r"spark\.kubernetes\.(driver\.|executor\.)?scheduler\.name", key):
@@ -150,6 +168,8 @@ def _spark_setting(key: str) -> Rule | None:
 
 
 def _spark_key(key: str, names: Names) -> str:
+    if found := _SPARK_CLAIM.fullmatch(key):
+        return found[1] + names.name(found[2]) + found[3]
     found = _SPARK_POD.fullmatch(key)
     return found[1] + names.key(found[3]) if found and found[2] != "annotation" else key
 
@@ -163,6 +183,7 @@ _SPARK_ROLE: Final = fields(
     labels=LABELS,
     annotations=ANNOTATIONS,
     gpu=fields("quantity", name=RESOURCE),
+    volumeMounts=only(name=NAME),
 )
 _SPARK: Final = fields(
     "type mode suspend memoryOverheadFactor",

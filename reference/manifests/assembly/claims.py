@@ -1,0 +1,196 @@
+"""Applies the claims of all pods before the gangs are built, and finds the gangs that other gangs' claims put in doubt.
+
+Devices and attachments become resources. Unlike other resources, no queue shares them out and no pod is evicted for a
+device, so a gang that has to compete for them may get a caveat.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import Application, Caveat, Cluster, Constraints, Effect, Resources, total
+from reference.cluster.gang import with_one_pod
+from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.core.amounts import largest
+from reference.manifests.core.attachments import apply_limits
+from reference.manifests.core.claimed import both, matching
+from reference.manifests.core.constraints import NODE_NAME
+from reference.manifests.core.device_claims import SUBJECT, DeviceClaims
+from reference.manifests.core.devices import OF_CLASS, Devices
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.releases import version_of
+from reference.manifests.core.volumes import Volumes
+
+_DRA_SWITCH: Final = "predicate.DynamicResourceAllocationEnable"
+_DRA_BY_DEFAULT: Final = (1, 15)
+_VOLUME_SWITCHES: Final = tuple(f"predicate.{n}Enable" for n in ("VolumeBinding", "VolumeZone", "NodeVolumeLimits"))
+
+
+class Claims:
+    """Creating it sets ``Pod.claimed`` and adds resources to the builder's nodes."""
+
+    def __init__(self, builder: ClusterBuilder) -> None:
+        self._builder, self._candidates = builder, dict[tuple[Constraints, Resources], Mapping[str, int]]()
+        index, pods = builder.index, [*builder.pods, *builder.stand_ins.values()]
+        self._devices = Devices(index)
+        device_claims = DeviceClaims(pods, index, self._devices, builder.shapes)
+        devices = dict(device_claims.apply(builder.nodes, builder.system))
+        builder.nodes = {name: self._devices.added_to(node) for name, node in builder.nodes.items()}
+        self._add(devices)
+        self._named = {n: replace(e, labels={**e.labels, NODE_NAME: n}) for n, e in builder.nodes.items()}
+        self._volumes = Volumes(pods, index, self._named)
+        self._volumes.apply(builder.shapes, self.candidates)
+        attachments = dict(apply_limits(self._volumes, index, builder.nodes, self.candidates))
+        self._add(attachments)
+        self._resources = {*devices, *attachments}
+        for pod in pods:
+            if pod.claimed.hold and pod.is_waiting:
+                pod.hold = pod.hold or pod.claimed.hold
+                # Its queue admits it all the same.
+                pod.claimed = replace(pod.claimed, may_stray=builder.system == "kueue" and pod.is_template)
+
+    def _add(self, resources: Mapping[str, Mapping[str, int]]) -> None:
+        nodes = self._builder.nodes
+        for name, node in nodes.items() if resources else ():
+            more = {resource: own[name] for resource, own in resources.items() if name in own}
+            nodes[name] = replace(node, capacity=Resources({**node.capacity, **more}))
+
+    def candidates(self, pod: Pod) -> Mapping[str, int]:
+        """Return the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""
+        shape = self._builder.shapes.stated(pod)
+        rules = shape.constraints if shape else Constraints()
+        rules = replace(rules, affinity_terms=both(rules.affinity_terms, pod.claimed.terms))
+        request = with_one_pod(shape.request if shape else Resources())
+        if (rules, request) not in self._candidates:
+            # Kueue's flavors may add tolerations.
+            is_kueue, nodes = self._builder.system == "kueue", self._named.values()
+            usable = (node for node in nodes if node.admits(rules) or (is_kueue and not node.why_not_selected(rules)))
+            slots = ((node.name, _slots(node.capacity, node.counted(request))) for node in usable)
+            self._candidates[rules, request] = {name: count for name, count in slots if count}
+        return self._candidates[rules, request]
+
+    def caveats(self, cluster: Cluster) -> Iterator[Caveat]:
+        """Yield the caveats that depend on the queues, the scheduler's settings and the other gangs."""
+        yield from self._devices.caveats(cluster)
+        members, competition = self._builder.collection.members, _Competition(cluster)
+        waiting = {name: [pod for pod in pods if pod.is_waiting] for name, pods in members.items()}
+        strays = [name for name, pods in waiting.items() if any(pod.claimed.may_stray for pod in pods)]
+        for gang in cluster.applications:
+            asked = sorted({name for each in gang.task_groups for name in each.min_resource} & self._resources)
+            pods = waiting.get(gang.name, ())
+            has_devices = any(pod.spec.mapping().get("resourceClaims") for pod in pods)
+            has_volumes = any(pod.claimed.has_volumes for pod in pods)
+            found = list(_volcano_caveats(cluster, asked, has_devices=has_devices, has_volumes=has_volumes))
+            found += self._unlisted(has_devices=has_devices, has_volumes=has_volumes)
+            if asked and not competition.has_room(gang):
+                found += (each for name in asked for each in competition.caveats(gang, name))
+            if (tied := next((pod for pod in pods if pod.claimed.origin), None)) and not competition.has_room(gang):
+                found += self._limit_on_nodes(tied)
+            rivals = (name for name in strays if name != gang.name and competition.may_lose_to(gang, name))
+            if rival := next(rivals, ""):
+                text = f"{rival} may take its room and then wait for a volume"
+                found.append(Caveat("volume of another gang", text, effects=Effect.BLOCKS | Effect.MOVES_PODS))
+            yield from (replace(each, gang=gang.name) for each in found)
+
+    def _limit_on_nodes(self, pod: Pod) -> Iterator[Caveat]:
+        """Reasons speak of node affinity, which the user has not written."""
+        if (count := len(matching(pod.claimed.terms, self._named.values()))) < len(self._named):
+            text = f"{pod.claimed.origin} reaches {count} of {len(self._named)} nodes, which counts as node affinity"
+            yield Caveat("volume affinity", text, effects=Effect.NONE)
+
+    def _unlisted(self, *, has_devices: bool, has_volumes: bool) -> Iterator[Caveat]:
+        for resource in self._builder.collection.unlisted:
+            if has_devices if resource.endswith(".resource.k8s.io") else has_volumes:
+                yield Caveat(resource, f"its claims depend on {resource}, which the snapshot could not list")
+
+
+class _Competition:
+    """Sufficient tests that a gang gets what it needs, whatever the other waiting pods take."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._slots: dict[tuple[Constraints, Resources], int] = {}
+
+    @functools.cached_property
+    def _waiting(self) -> dict[str, Application]:
+        held = (each.definition for each in self._cluster.statuses if each.hold)
+        return {each.name: each for each in (*held, *self._cluster.applications)}
+
+    @functools.cached_property
+    def _bounds(self) -> tuple[int, Resources, Resources, dict[str, Resources]]:
+        groups = [group for gang in self._waiting.values() for group in gang.task_groups]
+        most = functools.reduce(largest, {each.pod_resource for each in groups}, Resources())
+        demand = total(each.pod_resource * each.max_pods for each in groups)
+        return sum(each.max_pods for each in groups), most, demand, self._cluster.free_by_node()
+
+    def has_room(self, gang: Application) -> bool:
+        """Return whether its nodes have a place for every waiting pod, each as large as the largest."""
+        count, most, _, free = self._bounds
+        for group in gang.task_groups:
+            if (key := (group.constraints, group.pod_resource)) not in self._slots:
+                size = Resources({name: most[name] for name in group.pod_resource})
+                usable = (node for node in self._cluster.nodes if node.admits(group.constraints))
+                fitting = (node for node in usable if node.counted(group.pod_resource).fits_in(free[node.name]))
+                self._slots[key] = sum(max(_slots(free[node.name], node.counted(size)), 1) for node in fitting)
+            if self._slots[key] < count:
+                return False
+        return True
+
+    def may_lose_to(self, gang: Application, rival: str) -> bool:
+        """Return whether a rival could take nodes or quota that the gang needs."""
+        cluster, other = self._cluster, self._waiting.get(rival)
+        if other is None:
+            return False
+        common = (queue for queue in cluster.queues.path(gang.queue) if queue in cluster.queues.path(other.queue))
+        if any(not (cluster.queue_usage(q.name) + self._bounds[2]).fits_in_limit(q.maximum) for q in common):
+            return True
+        return not self.has_room(gang) and any(
+            any(node.admits(each.constraints) for each in gang.task_groups)
+            and any(node.admits(each.constraints) for each in other.task_groups)
+            for node in cluster.nodes
+        )
+
+    def caveats(self, gang: Application, resource: str) -> Iterator[Caveat]:
+        """Yield where the model treats a device or an attachment like any resource, and the scheduler does not."""
+        cluster = self._cluster
+        users = {(pod.queue, pod.priority) for pod in (*cluster.running, *cluster.foreign) if resource in pod.resources}
+        others = (each for each in cluster.applications if each is not gang)
+        users |= {(e.queue, e.priority) for e in others if any(resource in g.min_resource for g in e.task_groups)}
+        has_queues = cluster.system in ("volcano", "kai", "yunikorn") and any(
+            q not in ("", gang.queue) for q, _ in users
+        )
+        if has_queues:
+            text = f"the model shares {resource} between the queues, and {cluster.system} does not"
+            yield Caveat(resource, text, effects=Effect.BLOCKS | Effect.MOVES_PODS | Effect.SKIPS_EVICTION)
+        elif any(priority < gang.priority for _, priority in users):
+            text = f"the scheduler may evict no pod to free {resource}"
+            yield Caveat(resource, text, effects=Effect.BLOCKS | Effect.SKIPS_EVICTION)
+
+
+def _volcano_caveats(
+    cluster: Cluster, asked: Sequence[str], *, has_devices: bool, has_volumes: bool
+) -> Iterator[Caveat]:
+    if cluster.system != "volcano":
+        return
+    predicates = cluster.settings.volcano.plugin("predicates") if cluster.settings.volcano else None
+    switches = dict(predicates.arguments) if predicates else {}
+    is_old = () < version_of(cluster.release) < _DRA_BY_DEFAULT
+    if has_devices and switches.get(_DRA_SWITCH, "false" if is_old else "true") == "false":
+        text = f"Volcano allocates no ResourceClaim unless {_DRA_SWITCH} is true"
+        yield Caveat(SUBJECT, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)
+    for key in (each for each in _VOLUME_SWITCHES if has_volumes and switches.get(each) == "false"):
+        yield Caveat(
+            key,
+            f"{key} is false, but gangproof still applies that filter",
+            effects=Effect.BLOCKS | Effect.SKIPS_FILTERS,
+        )
+    for key in (name.replace(OF_CLASS, "deviceclass/") for name in asked if name.startswith(OF_CLASS)):
+        if any(key in queue.maximum or key in queue.deserved or key in queue.reserved for queue in cluster.queues):
+            yield Caveat(SUBJECT, f"the quota {key} of Volcano's queues is not modelled")
+
+
+def _slots(room: Resources, request: Resources) -> int:
+    return min((max(room.amount(name), 0) // amount for name, amount in request.items() if amount > 0), default=2**31)

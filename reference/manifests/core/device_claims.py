@@ -1,0 +1,250 @@
+"""Turns ResourceClaims for a number of devices of a class into requests for a resource of the nodes."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from reference.cluster import Effect, Node, Resources
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.claimed import both
+from reference.manifests.core.constraints import read_node_selector
+from reference.manifests.core.devices import OF_CLASS, Device, Devices
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, Object, whole_number
+from reference.manifests.core.pods import Pod
+from reference.manifests.core.shapes import Shapes
+from reference.manifests.core.templates import at, section, text_at
+from reference.manifests.quantity import kubernetes_amount
+from reference.parsing.document import Field
+from reference.parsing.pruning import REMOVED
+
+RESOURCE_CLAIM: Final = ("resource.k8s.io", "ResourceClaim")
+CLAIM_TEMPLATE: Final = ("resource.k8s.io", "ResourceClaimTemplate")
+SUBJECT: Final = "spec.resourceClaims"
+_QUOTA: Final = ".deviceclass.resource.k8s.io/devices"
+_ADD: Final = (
+    "add the output of `kubectl get deviceclasses,resourceslices,resourceclaims,resourceclaimtemplates -A -o yaml`"
+)
+
+
+@dataclass(slots=True)
+class _Demand:
+    """What one pod asks for."""
+
+    counts: Counter[str] = field(default_factory=Counter)
+    """Devices by class, without those of allocated claims."""
+    allocated: list[Object] = field(default_factory=list)
+    doubts: list[str] = field(default_factory=list)
+    is_counted: bool = True
+    """False if it may take devices that ``counts`` lacks."""
+
+    def lose_count(self, doubt: str) -> None:
+        self.doubts.append(doubt)
+        self.is_counted = False
+
+
+def claim_sources(pod: Pod, index: Index) -> Iterator[tuple[str, Object | None]]:
+    """Yield each claim of a pod in words, with its ResourceClaim or else its template if the input has that."""
+    statuses = section(pod.source, "status").list_of("resourceClaimStatuses")
+    generated = {text_at(each, "name"): text_at(each, "resourceClaimName") for each in statuses}
+    for each in pod.spec.list_of("resourceClaims"):
+        if each.value == REMOVED:
+            yield "a ResourceClaim", None
+            continue
+        template = text_at(each, "resourceClaimTemplateName")
+        name = text_at(each, "resourceClaimName") or generated.get(text_at(each, "name"), "")
+        if (claim := index.find(*RESOURCE_CLAIM, name, pod.namespace)) or not template:
+            yield f"ResourceClaim {pod.namespace}/{name or text_at(each, 'name')}", claim
+        else:
+            yield (
+                f"ResourceClaimTemplate {pod.namespace}/{template}",
+                index.find(*CLAIM_TEMPLATE, template, pod.namespace),
+            )
+
+
+def device_requests(source: Object) -> list[Field]:
+    """Return the requests of a claim or a template. Before v1beta2, a request has no member ``exactly``."""
+    return [each.get("exactly") or each for each in _devices(source).list_of("requests")]
+
+
+def _devices(source: Object) -> Field:
+    return (
+        section(source.spec, "spec", "devices") if source.kind == CLAIM_TEMPLATE[1] else section(source.spec, "devices")
+    )
+
+
+class DeviceClaims:
+    """The ResourceClaims of all pods."""
+
+    def __init__(self, pods: Sequence[Pod], index: Index, devices: Devices, shapes: Shapes) -> None:
+        self._index, self._devices, self._shapes = index, devices, shapes
+        self._pods = [pod for pod in pods if pod.is_active]
+        sources = {p: list(claim_sources(p, index)) for p in self._pods if p.spec.mapping().get("resourceClaims")}
+        self._users: dict[int, list[Pod]] = {}
+        for pod, own in sources.items():
+            for number in {each.number for _, each in own if each and each.kind == RESOURCE_CLAIM[1]}:
+                self._users.setdefault(number, []).append(pod)
+        self._demands = {pod: self._demand(pod, own) for pod, own in sources.items()}
+        has_classes = bool(index.of("resource.k8s.io", "DeviceClass"))
+        self._stated = {
+            p: shape.request for p in self._pods if (has_classes or _names_class(p)) and (shape := shapes.stated(p))
+        }
+        for pod, request in self._stated.items():
+            for name in (each.removeprefix(OF_CLASS) for each in request if each.startswith(OF_CLASS)):
+                self._demands.setdefault(pod, _Demand()).counts[name] += 0
+                self._check_class(self._demands[pod], name)
+
+    def apply(self, nodes: Mapping[str, Node], system: str) -> Iterator[tuple[str, dict[str, int]]]:
+        """Add devices to the requests of the pods. Yield each such resource with its amount on each node."""
+        classes = {name for each in self._demands.values() for name in each.counts}
+        claims = [claim for each in self._demands.values() for claim in each.allocated]
+        classes |= {text_at(each, "deviceClassName") for claim in claims for each in device_requests(claim)}
+        names = {
+            name: self._resource(name, nodes, system) for name in sorted(classes) if self._is_counted(name, system)
+        }
+        held = self._charge(names)
+        self._note_doubts(names, held, system)
+        for name, resource in names.items():
+            devices = self._devices.supply(name).devices
+            free = Counter(node for device, node in devices.items() if device not in held)
+            yield resource, {node: kubernetes_amount(str(free[node]), resource) for node in set(devices.values())}
+
+    def _is_counted(self, name: str, system: str) -> bool:
+        return self._devices.supply(name).is_counted and system != "yunikorn"
+
+    def _resource(self, name: str, nodes: Mapping[str, Node], system: str) -> str:
+        """Pods that ask for the extended resource of a class take the same devices. Queues count only those pods."""
+        for resource, supply in self._devices.extended.items() if system in ("", "kubernetes") else ():
+            is_reported = any(node.capacity.amount(resource) for node in nodes.values())
+            is_implicit = any(OF_CLASS + name in each for each in self._stated.values())
+            if supply.name == name and not (is_reported or is_implicit) and resource in self._requested:
+                return resource
+        return OF_CLASS + name
+
+    @functools.cached_property
+    def _requested(self) -> set[str]:
+        return {name for each in self._stated.values() for name in each}
+
+    def _demand(self, pod: Pod, sources: Sequence[tuple[str, Object | None]]) -> _Demand:
+        demand = _Demand()
+        for name, source in sources:
+            if source is None:
+                demand.lose_count(f"{name} is not in the input, and the model leaves it out: {_ADD}, or its manifest")
+                continue
+            if source.kind == RESOURCE_CLAIM[1] and source.metadata.get("deletionTimestamp"):
+                demand.doubts.append(f"{name} is being deleted")
+            if source.status.get("allocation"):
+                demand.allocated.append(source)
+            elif sum(each.count for each in self._users.get(source.number, ())) > 1:
+                demand.lose_count(f"several pods share {name}, which is not modelled")
+            else:
+                if _devices(source).list_of("constraints"):
+                    demand.doubts.append(f"the constraints of {name} are not modelled")
+                for request in device_requests(source):
+                    self._add(demand, name, request)
+        return demand
+
+    def _add(self, demand: _Demand, source: str, request: Field) -> None:
+        stated, name = request.mapping(), text_at(request, "deviceClassName")
+        if key := next((key for key in ("firstAvailable", "adminAccess", "capacity") if stated.get(key)), ""):
+            demand.lose_count(f"{key} in {source} is not modelled")
+            return
+        if stated.get("selectors"):
+            demand.doubts.append(f"the selectors of {source} are not modelled")
+        self._check_class(demand, name)
+        count = whole_number(request.get("count"), 1) or 1
+        if text_at(request, "allocationMode") == "All":
+            sizes = set(self._devices.supply(name).by_node().values())
+            if stated.get("selectors") or sizes - {count := max(sizes, default=1)}:
+                demand.lose_count(f"{source} asks for all devices of a node, and their number differs or is unknown")
+                return
+        demand.counts[name] += count
+
+    def _check_class(self, demand: _Demand, name: str) -> None:
+        if (supply := self._devices.supply(name)).doubt:
+            advice = f": {_ADD}" if "the input" in supply.doubt else ""
+            demand.lose_count(f"the model leaves out the devices of DeviceClass {name}, because {supply.doubt}{advice}")
+
+    def _charge(self, names: Mapping[str, str]) -> set[Device]:
+        """Give each pod its request. Return the allocated devices that do not come free with one bound pod."""
+        counted, held = set[int](), set[Device]()
+        for pod, demand in self._demands.items():
+            counts = demand.counts.copy()
+            for claim in demand.allocated:
+                if (selector := at(claim.status, "allocation", "nodeSelector")) is not None and pod.is_waiting:
+                    pod.claimed = replace(pod.claimed, terms=both(pod.claimed.terms, read_node_selector(selector)))
+                if pod.is_bound and len(self._users[claim.number]) == 1:
+                    counted.add(claim.number)
+                    own = _allocated(claim)
+                    counts.update({name: len(own & self._devices.supply(name).devices.keys()) for name in names})
+            amounts = {names[c]: kubernetes_amount(str(n), names[c]) for c, n in counts.items() if n and c in names}
+            pod.claimed = replace(pod.claimed, request=pod.claimed.request + Resources(amounts))
+        # The scheduler makes a claim for a pod's extended resources, which the pod's own request counts.
+        made = {
+            (pod.namespace, text_at(pod.source, "status", "extendedResourceClaimStatus", "resourceClaimName"))
+            for pod, request in self._stated.items()
+            if pod.is_bound and not request.keys().isdisjoint(names.values())
+        }
+        for claim in self._index.of(*RESOURCE_CLAIM):
+            if claim.number not in counted and (claim.namespace, claim.name) not in made:
+                held |= _allocated(claim)
+        return held
+
+    def _note_doubts(self, names: Mapping[str, str], held: set[Device], system: str) -> None:
+        extended = {s.name: r for r, s in self._devices.extended.items() if r in self._requested}
+        supplies = {name: self._devices.supply(name).devices.keys() for name in (*names, *extended)}
+        unknown = [pod for pod, each in self._demands.items() if not each.is_counted]
+        doubts: dict[str, tuple[str, Effect]] = {}
+        for name in (each for each in names if not held.isdisjoint(supplies[each])):
+            text = f"a ResourceClaim that no single running pod owns holds devices of {name}, and may release them"
+            doubts[name] = text, Effect.ADMITS
+        for name, other in itertools.product(names, supplies):
+            is_twice = name in extended and extended[name] != names[name] if name == other else True
+            if is_twice and not supplies[name].isdisjoint(supplies[other]):
+                how = f"as {extended[name]}" if name == other else f"through DeviceClass {other}"
+                doubts[name] = f"pods also take the devices of {name} {how}, which is not modelled", Effect.BLOCKS
+        is_shared = any(names.get(n) != r for n, r in extended.items() if n in names) or any(
+            n != o and not supplies[n].isdisjoint(supplies[o]) for n in extended for o in names
+        )
+        self._devices.are_claimed = bool(unknown) or is_shared or (bool(held) and not extended.keys() <= names.keys())
+        refused = dict(self._over_quota())
+        for pod, demand in self._demands.items():
+            found = [(text, Effect.BLOCKS) for text in demand.doubts]
+            found += [doubts[name] for name in demand.counts if name in doubts]
+            found += [
+                (refused[key], Effect.BLOCKS) for name in demand.counts if (key := (pod.namespace, name)) in refused
+            ]
+            if system == "yunikorn" and not found:
+                found.append(("YuniKorn checks ResourceClaims, but is not known to allocate them", Effect.BLOCKS))
+            elif demand.is_counted and demand.counts and unknown:
+                found.append((f"the claims of pod {unknown[0].full_name} may take the same devices", Effect.BLOCKS))
+            for text, effects in found if pod.is_waiting else ():
+                pod.claimed = pod.claimed.doubting(SUBJECT, text, effects)
+
+    def _over_quota(self) -> Iterator[tuple[tuple[str, str], str]]:
+        """Yield each namespace and class whose ResourceQuota may refuse the claims of new pods."""
+        for quota in self._index.of(CORE, "ResourceQuota"):
+            for key, hard in section(quota.spec, "hard").members():
+                extended = self._devices.extended.get(key.removeprefix("requests."))
+                name = extended.name if extended else key.removesuffix(_QUOTA).removeprefix(f"requests.{OF_CLASS}")
+                new = (pod for pod in self._demands if pod.is_waiting and pod.namespace == quota.namespace)
+                if wanted := sum(pod.count * self._demands[pod].counts[name] for pod in new):
+                    used = amount_of(stated, "pods") if (stated := at(quota.status, "used", key)) else 0
+                    if used + wanted > amount_of(hard, "pods", is_limit=True):
+                        yield (quota.namespace, name), f"its claims may exceed {key} of ResourceQuota {quota.full_name}"
+
+
+def _names_class(pod: Pod) -> bool:
+    """Return whether a waiting pod may ask for a class by its implicit resource name. This is a quick test."""
+    return pod.is_waiting and any(OF_CLASS in str(each.get("resources")) for each in pod.spec.mappings_of("containers"))
+
+
+def _allocated(claim: Object) -> set[Device]:
+    results = section(claim.status, "allocation", "devices").list_of("results")
+    own = (each for each in results if not each.mapping().get("adminAccess"))
+    return {(text_at(each, "driver"), text_at(each, "pool"), text_at(each, "device")) for each in own}
