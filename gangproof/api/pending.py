@@ -57,12 +57,14 @@ class PendingReport(Viewed):
     """The owner of the gang that was asked about."""
     display_names: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     """The owners that text shows in place of generated names."""
+    has_unread_work: bool = False
+    """Whether no gang waits, but objects that were skipped may have some."""
 
     @property
     def is_decided(self) -> bool:
         """Whether no part of the answer is unknown."""
         is_open = any(each.outlook is Outlook.UNKNOWN for each in self.pending)
-        return not is_open and (self.explanation is None or self.explanation.in_time)
+        return not (is_open or self.has_unread_work) and (self.explanation is None or self.explanation.in_time)
 
 
 @with_checked_limits
@@ -107,6 +109,7 @@ def explain_pending(
         release=release_of(read.system, read.release),
         owner=read.owners().get(report.explanation.gang) if report.explanation else None,
         display_names=read.display_names(),
+        has_unread_work=bool(read.unread_work) and not (report.pending or report.starting or report.explanation),
     )
 
 

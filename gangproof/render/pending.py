@@ -42,7 +42,7 @@ def _text(report: PendingReport) -> str:
 
 def _summary(report: PendingReport) -> Iterator[str]:
     if not report.pending and not report.starting and not report.to_launch:
-        yield "Nothing is waiting."
+        yield "UNKNOWN: objects that may have pods were skipped." if report.has_unread_work else "Nothing is waiting."
         return
     yield paragraph(f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start")
     groups: dict[tuple[Outlook, ReasonCode, str], list[Diagnosis]] = {}

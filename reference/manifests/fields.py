@@ -42,7 +42,9 @@ _VOLUMES: Final = "the volume is assumed to be available and to attach to any no
 _ORDER: Final = "all pods are assumed to be created at once"
 _STAGED: Final = "placements have all pods at once"
 _ELASTIC: Final = "the job keeps its replicas"
+_SCORES: Final = "it does not steer placement"
 _EFFECTS: Final = {
+    _SCORES: Effect.NONE,
     _ORDER: Effect.NONE,
     _STAGED: Effect.BLOCKS_WITHOUT_CONTROLLER,
     _ELASTIC: Effect.BLOCKS_WITHOUT_CONTROLLER,
@@ -224,8 +226,8 @@ ANNOTATIONS: Final = {
     "kai.scheduler/segment-topology-required-placement": "segments may span domains",
     "volcano.sh/task-priority": "the pod's own priority orders it within its job",
     "volcano.sh/numa-topology-policy": "NUMA topology is ignored",
-    "volcano.sh/task-topology-affinity": "it does not steer placement",
-    "volcano.sh/task-topology-anti-affinity": "it does not steer placement",
+    "volcano.sh/task-topology-affinity": _SCORES,
+    "volcano.sh/task-topology-anti-affinity": _SCORES,
     "leaderworkerset.sigs.k8s.io/subgroup-exclusive-topology": "subgroups may share or span domains",
     "alpha.jobset.sigs.k8s.io/node-selector": "the jobs may take any domain",
 }
@@ -261,7 +263,8 @@ def object_caveats(obj: Object) -> Iterator[Caveat]:
 
 def _caveats(obj: Field, row: Fields | None) -> Iterator[Caveat]:
     for key in sorted(ANNOTATIONS.keys() & mapping_at(obj, "metadata", "annotations").keys()):
-        yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}")
+        effects = _EFFECTS.get(ANNOTATIONS[key], Effect.BLOCKS)
+        yield Caveat(key, f"the annotation {key} is not modelled: {ANNOTATIONS[key]}", effects=effects)
     if "pod-group.scheduling.sigs.k8s.io/name" in mapping_at(obj, "metadata", "labels"):
         yield Caveat(
             "pod-group label",

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
+from reference.cluster.controller import SUBMITTERS
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.claims import Claims
@@ -214,7 +215,10 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     for pod in services:
         if pod.follows:
             pod.follows.missing_replicas = pod.count
-    if service := next((pod for pod in services if not pod.follows), None):
+    # A RayJob's submitter comes after its cluster, and ends with the job even if the cluster stays.
+    of_ray = {pod for pod in services if pod.workload and pod.workload.source.kind == "RayJob"}
+    rivals = (pod for pod in services if not (pod in of_ray and pod.role in SUBMITTERS))
+    if service := next((pod for pod in rivals if not pod.follows), None):
         text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
         builder.notices.caveat(service.source, Caveat("foreign service", text))
     groups = other.waiting(builder.collection) if other and not waiting else 0

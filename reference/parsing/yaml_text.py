@@ -250,7 +250,11 @@ class _Builder:
 
 def _may_repeat(key: str, first: object, second: object) -> bool:
     """kubectl takes the last value. Spark settings, Helm's labels and redacted managedFields are often repeated."""
-    return key in _LAST_WINS or key.startswith(("spark.", "f:")) or (isinstance(first, str) and first == second)
+    return (
+        key in _LAST_WINS
+        or key.startswith(("spark.", "f:"))
+        or (isinstance(first, str | list | dict) and first == second)
+    )
 
 
 def _merge_sources(built: _Built) -> list[_Built]:

@@ -44,6 +44,8 @@ def queue_name(source: Object | Pod) -> str:
         stated = source.spec.get("queue") or source.labels().first(*QUEUE_LABELS)
     else:
         stated = source.label(*QUEUE_LABELS) or source.label("project")
+        if not stated and source.scheduler == "runai-scheduler" and source.namespace.startswith("runai-"):
+            return source.namespace.removeprefix("runai-")  # Run:ai gives each project such a namespace
     return (stated.string() if stated else "") or DEFAULT
 
 

@@ -138,3 +138,38 @@ def test_a_field_that_the_api_server_drops_is_only_a_warning(place, key, is_live
     path = saved(tmp_path, [*NODES, stored(own) if is_live else own])
     assert bool(gangproof.explain_pending(path).starting) == starts
     assert [each for each in load(path).warnings if key in each.text]
+
+
+def test_an_annotation_that_only_scores_leaves_the_answer_decided(tmp_path):
+    own = volcano_job("x", 2)
+    own["metadata"]["annotations"] = {"volcano.sh/task-topology-anti-affinity": "w"}
+    assert gangproof.explain_pending(saved(tmp_path, [*NODES, own])).starting == ("default/x",)
+
+
+@pytest.mark.parametrize(("other", "is_decided"), [("Secret", True), ("Notebook", False)])
+def test_skipped_work_may_be_waiting(other, is_decided, tmp_path):
+    skipped = obj("example.com/v1", other, "n", spec={"template": {"spec": pod_spec()}})
+    assert gangproof.explain_pending(saved(tmp_path, [*NODES, skipped])).is_decided == is_decided
+
+
+def test_the_submitter_of_a_ray_job_is_no_rival_of_its_cluster(tmp_path):
+    head = {"template": {"spec": pod_spec(schedulerName="volcano")}}
+    own = obj("ray.io/v1", "RayJob", "r", spec={"rayClusterSpec": {"headGroupSpec": head}})
+    report = gangproof.explain_pending(saved(tmp_path, [*NODES, own]))
+    assert report.starting
+    assert not report.pending
+
+
+@pytest.mark.parametrize(("scheduler", "queue"), [("runai-scheduler", "team"), ("kai-scheduler", "default-queue")])
+def test_a_namespace_of_run_ai_names_the_project(scheduler, queue, tmp_path):
+    cluster = load(saved(tmp_path, [node(4), pod("p", scheduler, {"namespace": "runai-team"})])).cluster
+    assert [each.queue for each in cluster.applications] == [f"root.{queue}"]
+
+
+def test_a_list_may_be_repeated_if_it_is_equal(tmp_path):
+    text = "kind: Pod\nmetadata: {name: p}\nspec:\n  containers: [{name: c}]\n  containers:\n  - name: NAME\n"
+    (file := tmp_path / "pod.yaml").write_text(text.replace("NAME", "c"))
+    assert len(load([saved(tmp_path, NODES), file]).cluster.applications) == 1
+    file.write_text(text.replace("NAME", "d"))
+    with pytest.raises(InputError, match="twice"):
+        load(file)
