@@ -63,7 +63,11 @@ class _Supply:
         self._room = {group.name: room(nodes, group) for group in gang.task_groups}
         pods = (*state.pods.values(), *state.base.foreign)
         busy = {pod.node for pod in pods if not (pod.is_pinned and pod.lifetime is Lifetime.SERVICE)}
-        self._idle = {n.name for n in nodes if n.name not in busy and not any(room([n], g) for g in gang.task_groups)}
+        members = {name for pool in pools if pool.limits for name in pool.members}
+        own = (node for node in nodes if node.name in members)
+        kept = {n.name for n in own if n.name in busy or any(room([n], group) for group in gang.task_groups)}
+        self._idle = members - kept
+        """The nodes that an autoscaler may replace, or that are drained already."""
 
     def _obstacles(self, pool: NodePool, group: TaskGroup) -> Iterator[str]:
         if pool.is_stopped:
@@ -127,23 +131,35 @@ class NodePools:
 
     def __init__(self, analysis: Analysis, budget: Budget) -> None:
         self._analysis, self._budget, self._pools = analysis, budget, analysis.cluster.node_pools
+        kueue = analysis.cluster.settings.kueue
+        self._checks = {each.name: each.admission_checks for each in kueue.queues} if kueue else {}
+        self.may_grow = bool(self._pools) or any(self._checks.values())
+        self._runs: dict[int, tuple[dict[str, str], list[State]]] = {}
 
     def awaited(self, name: str, *, alone: bool) -> str:
         """Return why new nodes may start a gang that stays pending in the model, or "". Raises Exhausted."""
-        if not self._pools:
+        if not self.may_grow:
             return ""
         state = self._end(name, alone)
         if own := self._doubt(name, state, cause_of(state, name)):
             return own
         if alone or name not in state.gangs:
             return ""
-        others = (each for each in state.gangs.values() if each.lacks_pods and each.name != name)
-        doubts = {g.workload: text for g in others if (text := self._doubt(g.name, state, cause_of(state, g.name)))}
-        gone = doubts.keys() - {state.gangs[name].workload}
-        ends = Runs(self._analysis.model, self._budget).play(variants.without(state, gone)) if gone else ()
-        if doubts.keys() - gone or any(each.has_started(name) for each in ends):
+        doubts, ends = self._without_awaiting(state)
+        if state.gangs[name].workload in doubts or any(each.has_started(name) for each in ends):
             return f"{next(iter(doubts.values()))}, and {name} waits behind such work"
         return ""
+
+    def _without_awaiting(self, state: State) -> tuple[dict[str, str], list[State]]:
+        """Return the workloads that may get new nodes, and a run without them. Many gangs share one state."""
+        if id(state) not in self._runs:
+            doubts = {}
+            for gang in (each for each in state.gangs.values() if each.lacks_pods):
+                if text := self._doubt(gang.name, state, cause_of(state, gang.name)):
+                    doubts[gang.workload] = text
+            run = Runs(self._analysis.model, self._budget).play(variants.without(state, doubts)) if doubts else ()
+            self._runs[id(state)] = doubts, list(run)
+        return self._runs[id(state)]
 
     def against(self, violation: Violation) -> str:
         """Return why new nodes may complete one of the gangs that each have a part of their pods, or ""."""
@@ -168,8 +184,17 @@ class NodePools:
         return bad.state if bad else analysis.present()
 
     def _doubt(self, name: str, state: State, cause: Reason, *, has_pods: bool = False) -> str:
+        if check := self._provisioning(name, state, cause):
+            return f"admission check {check} may provide nodes for {name} before Kueue looks for a topology domain"
         supply = self._supply(name, state, cause, has_pods=has_pods)
         return _in_words(pools, name) if supply and (pools := supply.helpful()) else ""
+
+    def _provisioning(self, name: str, state: State, cause: Reason) -> str:
+        """With a ProvisioningRequest, Kueue reserves quota without nodes. Which check makes one is not read."""
+        if name not in state.gangs or "flavor" not in cause.details or cause.code not in _FOR_NODES:
+            return ""
+        checks = self._checks.get(state.gangs[name].definition.queue, ())
+        return next((each.name for each in checks if not each.flavors or cause.details["flavor"] in each.flavors), "")
 
     def _supply(self, name: str, state: State, cause: Reason, *, has_pods: bool = False) -> _Supply | None:
         """An autoscaler reacts only to pods that exist, and that the scheduler finds no node for."""

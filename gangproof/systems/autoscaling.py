@@ -27,6 +27,7 @@ def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:
 def _not_admitted(now: Prediction) -> Iterator[tuple[str, str]]:
     if settings := now.cluster.settings.kueue:
         refused = {app.name for app in now.pending()} - {each.application for each in now.placement.flavors}
+        checked = {each.name for each in settings.queues if each.admission_checks}  # a check may ask for nodes
         for each in settings.workloads:
-            if each.name in refused and not each.admission:
+            if each.name in refused and not each.admission and each.queue not in checked:
                 yield each.name, "Kueue admits it"

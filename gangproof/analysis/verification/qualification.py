@@ -114,23 +114,26 @@ def _is_hopeless(analysis: Analysis, budget: Budget, name: str) -> bool:
 
 def _against_violation(result: Result, analysis: Analysis, budget: Budget) -> str:
     """Return a doubt if there is one about every violation, and about every gang that cannot start."""
+    pools = NodePools(analysis, budget)
     if result.question is Question.NEVER_STARTS:
         reasons = (pair for each in result.violations for pair in each.reasons.items())
         support = analysis.support
-        doubts = (_against_refusal(name, why, analysis, support, budget) for name, why in reasons)
+        doubts = (_against_refusal(name, why, analysis, support, pools, budget) for name, why in reasons)
     else:
         violations = result.violations if result.question is not Question.QUOTA else ()
-        doubts = (NodePools(analysis, budget).against(each) for each in violations)
+        doubts = (pools.against(each) for each in violations)
     first = next(doubts, "")
     return first if first and all(doubts) else ""
 
 
-def _against_refusal(name: str, why: Reason, analysis: Analysis, support: Support, budget: Budget) -> str:
-    if not (support.against_refusal(name, why) or analysis.cluster.node_pools):
+def _against_refusal(
+    name: str, why: Reason, analysis: Analysis, support: Support, pools: NodePools, budget: Budget
+) -> str:
+    if not (support.against_refusal(name, why) or pools.may_grow):
         return ""
     is_hopeless = _is_hopeless(analysis, budget, name)
     try:
-        awaited = NodePools(analysis, budget).awaited(name, alone=is_hopeless)
+        awaited = pools.awaited(name, alone=is_hopeless)
     except Exhausted as error:
         return f"an autoscaler may add nodes, and {error}"
     return awaited or support.against_refusal(name, why, is_hopeless=is_hopeless)

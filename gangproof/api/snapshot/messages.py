@@ -147,7 +147,7 @@ def _pattern(phrase: str) -> str:
 
 _TABLE: Final = _KUBE_SCHEDULER + _VOLCANO + _YUNIKORN + _KUEUE + _DEVICES + _POD_GROUPS + _KAI
 _PHRASES: Final = re.split(r"\s*[|\n]\s*", _TABLE.strip())
-_KNOWN: Final = rf"(?<![^\s,:;])(?:{'|'.join(map(_pattern, sorted(_PHRASES, key=len, reverse=True)))})(?!\w)"
+_KNOWN: Final = rf"(?<![^\s,:;])(?:{'|'.join(map(_pattern, sorted(_PHRASES, key=len, reverse=True)))})(?![\w=])"
 
 
 def known_phrases(message: str, words: Container[str]) -> str:

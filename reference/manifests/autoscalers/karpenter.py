@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Operator, Requirement, Resources, total
 from reference.cluster.node_pool import NODES, NodePool
+from reference.cluster.status import Lifetime
 from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.manifests.core.constraints import read_requirement
 from reference.manifests.core.nodes import read_taint
@@ -49,7 +50,9 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
         is_missing = bool({each[POOL_LABEL] for each in labels if POOL_LABEL in each} - {each.name for each in pools})
     else:
         is_missing = bool(claims) or any(key.startswith(f"{GROUP}/") for each in labels for key in each)
-        is_missing = is_missing or any(pod.name.startswith("karpenter-") for pod in builder.pods)
+        is_missing = is_missing or any(
+            p.name.startswith("karpenter-") and p.lifetime is Lifetime.SERVICE for p in builder.pods
+        )
     if is_missing or builder.collection.hides_node_pools:
         yield NodePool(KARPENTER, remark="the input lacks its NodePools (`kubectl get nodepools,nodeclaims -o yaml`)")
 

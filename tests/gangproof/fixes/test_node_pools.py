@@ -5,6 +5,7 @@ import json
 
 import pytest
 from fix_objects import (
+    KUEUE,
     job,
     kueue_job,
     kueue_queues,
@@ -243,3 +244,19 @@ def test_what_if_adds_the_nodes_of_a_manifest(tmp_path):
     file.write_text(json.dumps(pool()))
     with pytest.raises(InputError, match="kind Node"):
         gangproof.what_if(cluster, add_nodes={str(file): 1})
+
+
+def test_a_drained_node_no_longer_counts_against_the_limit(tmp_path):
+    cluster = saved(tmp_path, [CORE, pool(limits={"cpu": "4"}), member(4), single()])
+    assert gangproof.what_if(cluster, drain=["m1"], gangs=["x"]).gangs[0].diagnosis.outlook.value == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("checks", "pods", "outlook"), [([], 4, "never"), (["dws"], 4, "unknown"), (["dws"], 5, "never")]
+)
+def test_an_admission_check_may_provide_the_nodes_of_a_topology(checks, pods, outlook, tmp_path):
+    topology = obj(KUEUE, "Topology", "t", spec={"levels": [{"nodeLabel": "kubernetes.io/hostname"}]})
+    strategy = {"admissionChecks": [{"name": each} for each in checks]}
+    queues = kueue_queues(4, {"nodeLabels": ML, "topologyName": "t"}, admissionChecksStrategy=strategy)
+    [found] = diagnoses(tmp_path, [CORE, topology, *queues, kueue_job("x", pods)])
+    assert found.outlook.value == outlook

@@ -179,3 +179,27 @@
       profiles:
       - plugins: {multiPoint: {enabled: [{name: NodeResourcesFit, weight: 2}]}}
         pluginConfig: [{name: NodeResourcesFit, args: {scoringStrategy: {type: MostAllocated, resources: [{name: cpu}]}}}]
+---
+apiVersion: karpenter.sh/v1
+kind: NodePool
+metadata: {name: spare}
+spec:
+  limits: {cpu: "0"}
+  template:
+    metadata: {labels: {tier: spare}}
+    spec:
+      nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: spare}
+      requirements: [{key: karpenter.sh/capacity-type, operator: In, values: [spot]}]
+      taints: [{key: spare, effect: NoSchedule}]
+status:
+  resources: {cpu: "0"}
+  conditions: [{type: Ready, status: "True"}]
+---
+apiVersion: karpenter.sh/v1
+kind: NodeClaim
+metadata: {name: spare-1, labels: {tier: spare}}
+spec:
+  taints: [{key: spare, effect: NoSchedule}]
+status:
+  allocatable: {cpu: "4"}
+  conditions: [{type: Initialized, status: Unknown}]
