@@ -140,7 +140,7 @@ test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
 SYSTEM     ?= volcano
 SITUATIONS ?= 10
 SEED       ?= 0
-RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)-$(SEED).jsonl
+RECORDING  ?= build/live/$(SYSTEM)$(if $(FIXES),-fixes)$(if $(WHAT_IF),-what-if)-$(SEED).jsonl
 CLUSTERS   ?= 1000
 
 .PHONY: false-answers
@@ -153,7 +153,7 @@ test-live: $(READY) $(if $(filter ray,$(SYSTEM)),,$(KUBERNETES_BIN)/kubectl)
 	@test -n "$(PROGRAMS)" || { echo "Set PROGRAMS to a directory with the programs of $(SYSTEM): see docs/reference/live-tests.md" >&2; exit 2; }
 	@mkdir -p $(dir $(RECORDING))
 	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m bench.live record $(SYSTEM) $(RECORDING) \
-		--programs $(PROGRAMS) --first $(SEED) --count $(SITUATIONS) --workers $(WORKERS) $(if $(FIXES),--fixes)
+		--programs $(PROGRAMS) --first $(SEED) --count $(SITUATIONS) --workers $(WORKERS) $(if $(FIXES),--fixes) $(if $(WHAT_IF),--what-if)
 	$(BIN)/python -m bench.live score $(RECORDING)
 
 notebooks: $(READY)

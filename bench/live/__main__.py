@@ -24,21 +24,22 @@ def main() -> None:
 @click.option("--first", default=0, help="The first seed.")
 @click.option("--count", default=10, help="Stop when FILE has this many recordings.")
 @click.option("--workers", default=2, type=click.IntRange(1), help="Clusters that run at once.")
-@click.option("--fixes", is_flag=True, help="Apply the first fix after each snapshot.")
+@click.option("--fixes", "mode", flag_value="fixes", help="Apply the first fix after each snapshot.")
+@click.option("--what-if", "mode", flag_value="what-if", help="Carry out a what-if question after each snapshot.")
 @click.option("--worker", type=int, hidden=True)
 def record_command(
-    system: str, file: Path, programs: Path, first: int, count: int, workers: int, fixes: bool, worker: int | None
+    system: str, file: Path, programs: Path, first: int, count: int, workers: int, mode: str | None, worker: int | None
 ) -> None:
     """Append recordings to FILE. PROGRAMS is the directory with the system's programs."""
     if missing := [name for name in record.PROGRAMS[system] if not (programs / name).exists()]:
         raise click.UsageError(f"{programs} lacks {', '.join(missing)}")
-    if fixes and system == "ray":
-        raise click.UsageError("--fixes needs a Kubernetes system")
+    if mode and system == "ray":
+        raise click.UsageError(f"--{mode} needs a Kubernetes system")
     if worker is None:
         command = [sys.executable, "-m", "bench.live", *sys.argv[1:]]
         sys.exit(not record.run_isolated([[*command, f"--worker={each}"] for each in range(workers)]))
     record.require_isolation()
-    record.record(system, programs.absolute(), range(first + worker, first + _SEEDS, workers), file, count, fixes=fixes)
+    record.record(system, programs.absolute(), range(first + worker, first + _SEEDS, workers), file, count, mode or "")
 
 
 @main.command("score")

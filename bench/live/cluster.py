@@ -15,10 +15,11 @@ from unittest import mock
 import yaml
 
 import gangproof
+from bench.live import operators
 from bench.live.client import Client, Object, collection, make, path_of, until
 from bench.live.kubelet import Kubelet
 from bench.live.situation import NAMESPACES, PRIORITIES, Situation, Work
-from bench.peers.kubernetes.control_plane import LOOPBACK, ControlPlane
+from bench.peers.kubernetes.control_plane import GANG_GATES, LOOPBACK, ControlPlane
 from gangproof.api.snapshot.kubectl import Kubectl
 
 CONTROLLER = "system:serviceaccount:kube-system:controller"
@@ -26,6 +27,14 @@ CONTROLLER = "system:serviceaccount:kube-system:controller"
 USERS = ("ann", "bob", CONTROLLER)
 _CONTROLLERS = "job,deployment,replicaset,statefulset,resourcequota,garbagecollector"
 _WORKLOADS = (("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("apps/v1", "ReplicaSet"), ("batch/v1", "Job"))
+
+
+def work_of(obj: Object, items: list[Object]) -> str:
+    """Return the name of the workload that owns an object, directly or not."""
+    if not (owners := obj["metadata"].get("ownerReferences")):
+        return str(obj["metadata"]["name"])
+    found = (each for each in items if each["metadata"].get("uid") == owners[0]["uid"])
+    return next((work_of(each, items) for each in found), str(owners[0]["name"]))
 
 
 class LiveCluster(ABC):
@@ -36,6 +45,9 @@ class LiveCluster(ABC):
     programs: ClassVar[tuple[str, ...]]
     """The files that it needs. The first is the scheduler."""
     workload_kinds: ClassVar[tuple[tuple[str, str], ...]] = ()
+    has_pod_groups: ClassVar[bool] = False
+    """Whether it needs the PodGroup API of Kubernetes."""
+    has_operators: ClassVar[bool] = False
     quiet: ClassVar[float]
     """After this many seconds without a change, the scheduler has done what it can."""
 
@@ -50,17 +62,24 @@ class LiveCluster(ABC):
         for name, value in PRIORITIES.items():
             self.client.create(make("scheduling.k8s.io/v1", "PriorityClass", name, value=value))
         self.kubelet = Kubelet(self.client)
+        found = operators.found_in(directory) if self.has_operators else []
+        self.operator_kinds = [kind for each in found for kind in each.kinds]
+        for each in found:
+            self.install_api(f"{each.program}.yaml", each.webhook_port)
         self.install()
+        for each in found:
+            operators.start(self, each)
         plane.start(
             "kube-controller-manager",
             f"--kubeconfig={self.kubeconfig}",
-            f"--controllers={_CONTROLLERS}",
+            f"--controllers={_CONTROLLERS}{',podgroup-protection-controller' * self.has_pod_groups}",
+            *[GANG_GATES] * self.has_pod_groups,
             "--leader-elect=false",
             "--secure-port=0",
             "--kube-api-qps=200",
             "--kube-api-burst=200",
         )
-        self.wait_for_log("kube-controller-manager", 'Caches are synced" controller="garbage collector')
+        self.wait_for_log("kube-controller-manager", "Proceeding to collect garbage")
 
     @staticmethod
     @abstractmethod
@@ -165,7 +184,8 @@ class LiveCluster(ABC):
         """Remove everything that the situation, or a fix, has created."""
 
         def workloads() -> Iterator[Object]:
-            for kind in (*_WORKLOADS, *self.workload_kinds, ("v1", "Pod")):
+            owners = ((operators.API_VERSIONS[kind], kind) for kind in self.operator_kinds)
+            for kind in (*owners, *_WORKLOADS, *self.workload_kinds, ("v1", "Pod")):
                 yield from self.client.list(collection(*kind))
 
         def is_empty() -> bool:

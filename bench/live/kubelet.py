@@ -7,7 +7,11 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 
 from bench.live.client import Client, Object, path_of
+from bench.live.situation import GPU
 from bench.peers.kubernetes.control_plane import ApiError
+
+ROLE, SERVER, SUBMITTER = "live-role", "server", "submitter"
+"""A label and its values. A server never exits by itself, and a submitter is no member of its gang."""
 
 
 @dataclass(frozen=True)
@@ -20,6 +24,13 @@ class Pod:
     phase: str
     is_placeholder: bool
     is_deleted: bool
+    role: str
+    gpus: int
+    containers: tuple[str, ...]
+
+    @property
+    def name(self) -> str:
+        return "/".join(self.path.split("/")[-3::2])
 
     @property
     def is_active(self) -> bool:
@@ -31,7 +42,7 @@ class Pod:
 
 
 def _observe(obj: Object) -> Pod:
-    metadata = obj["metadata"]
+    metadata, containers = obj["metadata"], obj["spec"]["containers"]
     tags = metadata.get("labels", {}) | metadata.get("annotations", {})
     return Pod(
         path_of(obj),
@@ -40,6 +51,9 @@ def _observe(obj: Object) -> Pod:
         obj["status"]["phase"],
         any(key.endswith("yunikorn.apache.org/placeholder") for key in tags),
         "deletionTimestamp" in metadata,
+        tags.get(ROLE, ""),
+        sum(int(each.get("resources", {}).get("requests", {}).get(GPU, 0)) for each in containers),
+        tuple(each["name"] for each in containers),
     )
 
 
@@ -81,7 +95,7 @@ class Kubelet:
             self._client.if_present("DELETE", pod.path, {"gracePeriodSeconds": 0, "preconditions": {"uid": uid}})
         elif pod.phase == "Pending":
             self._set_phase(uid, pod, "Running")
-        elif pod.phase == "Running" and pod.work in self.finishing and not pod.is_placeholder:
+        elif pod.phase == "Running" and pod.work in self.finishing and not pod.is_placeholder and pod.role != SERVER:
             self._set_phase(uid, pod, "Succeeded")
 
     def _set_phase(self, uid: str, pod: Pod, phase: str) -> None:
@@ -94,7 +108,7 @@ class Kubelet:
                 {"type": "PodScheduled", "status": "True"},
                 {"type": "Ready", "status": str(runs), "lastTransitionTime": now},
             ],
-            "containerStatuses": [{"name": "main", "ready": runs, "state": state}],
+            "containerStatuses": [{"name": name, "ready": runs, "state": state} for name in pod.containers],
         } | ({"startTime": now} if runs else {})
         try:
             self._client.if_present("PATCH", f"{pod.path}/status", {"metadata": {"uid": uid}, "status": status})

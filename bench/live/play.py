@@ -10,6 +10,7 @@ from random import Random
 
 from bench.live.client import Object, collection
 from bench.live.cluster import LiveCluster
+from bench.live.kubelet import SUBMITTER
 from bench.live.quiet import QuietClock
 from bench.live.situation import Situation, Work
 
@@ -58,12 +59,12 @@ class Run:
                 self.cluster.pause(paused=True)
             for work in self.situation.works:
                 if work.wave == wave:
-                    self._submit(work)
-            self._rest(self.cluster.quiet, lambda: not self._waiting())
+                    self.submit_one(work)
+            self._rest(self.cluster.quiet, lambda: not self.waiting())
         if self.situation.snapshot_after_timeout and self.cluster.timers():
             self._wait_for_timeout()
         if not self.situation.is_paused and not self.situation.timeout:
-            self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+            self._rest(self.cluster.patience(self.situation), lambda: not self.waiting())
 
     def snapshot(self) -> Object:
         """Take a snapshot during which no pod changes."""
@@ -76,7 +77,7 @@ class Run:
             self._rest(1)
         else:
             raise UnusableError("the pods never stopped changing")
-        for work in self._waiting():
+        for work in self.waiting():
             work.is_scored &= not has_failed(work, snapshot["items"])
         self._stage = "now"
         self._note("snapshot")
@@ -84,14 +85,21 @@ class Run:
             self.cluster.pause(paused=False)
             last, now = max(work.wave for work in self.situation.works), time.monotonic()
             self._ages = {name: now - at for name, at in self._submitted.items() if self._works[name].wave == last}
-        if not any(work.is_scored for work in self._waiting()):
-            raise UnusableError("no gang waits")
         return snapshot
 
-    def settle(self) -> None:
-        """Let the system react to a change from outside."""
+    def require_waiting(self) -> None:
+        if not any(work.is_scored for work in self.waiting()):
+            raise UnusableError("no gang waits")
+
+    def forget(self, work: Work) -> None:
+        """Expect nothing more of a workload that has been stopped."""
+        work.is_scored = False
+        del self._works[work.name]
+
+    def settle(self, *, is_thorough: bool = False) -> None:
+        """Let the system react to a change from outside. With `is_thorough`, wait even if every gang has started."""
         self._kubelet.changed = time.monotonic()
-        self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+        self._rest(self.cluster.patience(self.situation), lambda: not is_thorough and not self.waiting())
 
     def adopt_changes(self) -> None:
         """Follow a fix, which may have changed limits and minimums or deleted workloads."""
@@ -101,8 +109,7 @@ class Run:
             if any(name in (obj["metadata"]["name"], obj["metadata"].get("labels", {}).get("app")) for obj in items):
                 work.minimum = self.cluster.minimum(work, items)
             else:
-                work.is_scored = False
-                del self._works[name]
+                self.forget(work)
         self._searched = time.monotonic() - self._begin
         self.settle()
         self._since.clear()
@@ -114,7 +121,7 @@ class Run:
         if self.situation.is_paused:
             self.settle()
         rounds = 0
-        while self._waiting():
+        while self.waiting():
             if time.monotonic() - self._begin > LONGEST_RUN + self._searched:
                 raise UnusableError("the cluster did not come to rest")
             if ready := self._can_finish():
@@ -122,11 +129,11 @@ class Run:
                 self._stage = "work" if self._stage == "now" else self._stage
                 self._note(f"{name} finishes")
                 self._kubelet.finish(name)
-                self._rest(self.cluster.quiet, lambda: not self._waiting())
+                self._rest(self.cluster.quiet, lambda: not self.waiting())
                 continue
-            self._rest(self._final_patience(), lambda: bool(self._can_finish()) or not self._waiting())
+            self._rest(self._final_patience(), lambda: bool(self._can_finish()) or not self.waiting())
             if self._can_finish():
-                self._rest(self.cluster.quiet, lambda: not self._waiting())
+                self._rest(self.cluster.quiet, lambda: not self.waiting())
                 continue
             if self._is_backing_off():
                 if time.monotonic() - self._kubelet.changed > LONGEST_BACKOFF:
@@ -153,14 +160,14 @@ class Run:
             self._delete(work)
         alone = []
         for work in stuck:
-            self._submit(copy := replace(work, name=f"{work.name}-alone"))
-            self._rest(self.cluster.patience(self.situation), lambda: not self._waiting())
+            self.submit_one(copy := replace(work, name=f"{work.name}-alone"))
+            self._rest(self.cluster.patience(self.situation), lambda: not self.waiting())
             alone.append(copy.name in self.started)
             self._delete(copy)
         self.started, self.seen = outcome
         return [work.name for work in stuck] if all(alone) else []
 
-    def _submit(self, work: Work) -> None:
+    def submit_one(self, work: Work) -> None:
         self._note(f"{work.name} is submitted")
         self._works[work.name], self._submitted[work.name] = work, time.monotonic()
         self.cluster.submit(work)
@@ -172,7 +179,7 @@ class Run:
         self._kubelet.changed = time.monotonic()
         self._rest(self.cluster.quiet, lambda: all(pod.work != work.name for pod in self._kubelet.pods.copy().values()))
 
-    def _waiting(self) -> list[Work]:
+    def waiting(self) -> list[Work]:
         return [work for work in self._works.values() if work.name not in self.started]
 
     def _can_finish(self) -> list[str]:
@@ -197,7 +204,7 @@ class Run:
         """Return whether the Job controller is waiting to replace failed pods."""
         short, jobs = self._short_of_pods(), self.cluster.client.list(collection("batch/v1", "Job"))
         return not self.situation.has_resource_quota and any(
-            job["metadata"]["name"] in short
+            job["spec"]["template"]["metadata"]["labels"].get("app") in short
             and job["status"].get("failed")
             and all(each["status"] != "True" for each in job["status"].get("conditions", ()))
             for job in jobs
@@ -235,9 +242,10 @@ class Run:
 
     def _observe(self) -> None:
         pods = [pod for pod in self._kubelet.pods.copy().values() if pod.is_active]
-        running = Counter(pod.work for pod in pods if pod.phase == "Running" and not pod.is_placeholder)
+        members = [pod for pod in pods if not pod.is_placeholder and pod.role != SUBMITTER]
+        running = Counter(pod.work for pod in members if pod.phase == "Running")
         reserved = Counter(pod.work for pod in pods if pod.is_bound and pod.is_placeholder)
-        pending = Counter(pod.work for pod in pods if pod.phase == "Pending" and not pod.is_placeholder)
+        pending = Counter(pod.work for pod in members if pod.phase == "Pending")
         states = {("timed_out", name) for name in self.cluster.timers()} if self.situation.timeout else set()
         for name, work in self._works.items():
             counts = running[name], reserved[name], pending[name]
@@ -249,8 +257,8 @@ class Run:
             elif running[name] and name not in self._kubelet.finishing:
                 states.add(("below_minimum", name))
         for limit in self.situation.limits:
-            works = [w for w in self._works.values() if w.queue in limit.queues and limit.user in ("", w.user)]
-            if sum((running[w.name] + reserved[w.name]) * w.gpu for w in works) > limit.gpus:
+            works = {w.name for w in self._works.values() if w.queue in limit.queues and limit.user in ("", w.user)}
+            if sum(pod.gpus for pod in pods if pod.is_bound and pod.work in works) > limit.gpus:
                 states.add(("over_quota", limit.name))
         now = time.monotonic()
         for kind, name in states - self._since.keys():
@@ -277,7 +285,7 @@ class Run:
 
     def _note_stuck(self) -> None:
         if self._stuck is None:
-            self._stuck = [w.name for w in self._waiting() if w.minimum > 1 and any(self._count(w.name)[:2])]
+            self._stuck = [w.name for w in self.waiting() if w.minimum > 1 and any(self._count(w.name)[:2])]
 
     def _note(self, text: str) -> None:
         self.log.append(f"{time.monotonic() - self._begin:.1f} {text}")
@@ -288,15 +296,13 @@ def has_failed(work: Work, items: list[Object]) -> bool:
     if work.kind == "Pods":
         pods = (o for o in items if o["kind"] == "Pod" and o["metadata"]["name"].startswith(f"{work.name}-"))
         return all(pod["status"]["phase"] == "Failed" for pod in pods)
-    jobs = (obj for obj in items if obj["apiVersion"] == "batch/v1" and obj["metadata"]["name"] == work.name)
-    return any(
-        each["type"] in ("Failed", "FailureTarget")
-        for job in jobs
-        for each in job.get("status", {}).get("conditions", ())
-    )
+    statuses = [o.get("status", {}) for o in items if o["kind"] == work.kind and o["metadata"]["name"] == work.name]
+    conditions = {each["type"] for status in statuses for each in status.get("conditions", ())}
+    states = {status.get("jobDeploymentStatus") for status in statuses}
+    return not {"Failed", "FailureTarget"}.isdisjoint(conditions | states)
 
 
-def recording(run: Run, snapshot: Object) -> Object:
+def recording(run: Run, snapshot: Object, *, tests_deadlock: bool = True) -> Object:
     """Return what a finished run has shown, by the names that the system gives to its gangs."""
     situation = run.situation
     names = {work.name: run.cluster.gang_name(work, snapshot["items"]) for work in situation.works}
@@ -309,7 +315,8 @@ def recording(run: Run, snapshot: Object) -> Object:
         "gangs": {gang: outcomes.get(stage, "starts-later") for gang, stage in stages.items() if stage != "before"},
         "after_timeout": [gang for gang, stage in stages.items() if stage == "timeout"],
         "restless": run.is_restless,
-        "deadlock": [names[name] for name in run.deadlock()],
+        "deadlock": [names[name] for name in run.deadlock()] if tests_deadlock else [],
+        "workloads": {work.name: {"gang": names[work.name], "kind": work.kind} for work in situation.works},
         **seen,
         "log": run.log,
         "snapshot": snapshot,

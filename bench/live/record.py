@@ -17,17 +17,21 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 from random import Random
 
+from bench.live import operator_workloads
 from bench.live.client import Object
 from bench.live.cluster import USERS, LiveCluster
 from bench.live.fixes import apply_first
 from bench.live.play import Run, UnusableError, recording
+from bench.live.situation import Situation
 from bench.live.systems import ray
+from bench.live.systems.kubernetes import Kubernetes
 from bench.live.systems.kueue import Kueue
 from bench.live.systems.volcano import Volcano
 from bench.live.systems.yunikorn import YuniKorn
+from bench.live.what_if import Question
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 
-SYSTEMS: dict[str, type[LiveCluster]] = {each.name: each for each in (YuniKorn, Volcano, Kueue)}
+SYSTEMS: dict[str, type[LiveCluster]] = {each.name: each for each in (YuniKorn, Volcano, Kueue, Kubernetes)}
 PROGRAMS = {name: each.programs for name, each in SYSTEMS.items()} | {"ray": ray.PROGRAMS}
 _LIGHT = ("--watch-cache=false", "--feature-gates=SizeBasedListCostEstimate=false")
 # The PID namespace ends every server with its worker.
@@ -75,13 +79,13 @@ def missing_seeds(system: str, seeds: range, file: Path, count: int) -> Iterator
             yield seed
 
 
-def record(system: str, programs: Path, seeds: range, file: Path, count: int, *, fixes: bool) -> None:
-    """Be one worker. With `fixes`, the first fix is applied after the snapshot."""
+def record(system: str, programs: Path, seeds: range, file: Path, count: int, mode: str) -> None:
+    """Be one worker. `mode` says what follows the snapshot: `fixes`, `what-if`, or nothing if it is empty."""
     missing = missing_seeds(system, seeds, file, count)
     if system == "ray":
         results = ray.RayCluster(programs, Path(tempfile.mkdtemp(prefix=""))).record(missing)
     else:
-        results = _record_despite_crashes(system, programs, missing, fixes=fixes)
+        results = _record_despite_crashes(system, programs, missing, mode)
     for seed, result in results:
         if isinstance(result, UnusableError):
             print(f"{system}-{seed}: skipped, {result}", flush=True)
@@ -91,43 +95,57 @@ def record(system: str, programs: Path, seeds: range, file: Path, count: int, *,
 
 
 def _record_despite_crashes(
-    system: str, programs: Path, seeds: Iterator[int], *, fixes: bool
+    system: str, programs: Path, seeds: Iterator[int], mode: str
 ) -> Iterator[tuple[int, Object | UnusableError]]:
     """Continue on new servers after a situation in which one has panicked."""
     for first in seeds:
-        yield from _record_on_kubernetes(system, programs, itertools.chain([first], seeds), fixes=fixes)
+        yield from _record_on_kubernetes(system, programs, itertools.chain([first], seeds), mode)
 
 
 def _record_on_kubernetes(
-    system: str, programs: Path, seeds: Iterator[int], *, fixes: bool
+    system: str, programs: Path, seeds: Iterator[int], mode: str
 ) -> Iterator[tuple[int, Object | UnusableError]]:
-    with ControlPlane(gangs=False, users=USERS, flags=_LIGHT) as plane:
+    places = (str(programs), os.environ.get("GANGPROOF_KUBERNETES_BIN"))
+    os.environ["GANGPROOF_KUBERNETES_BIN"] = os.pathsep.join(filter(None, places))
+    with ControlPlane(gangs=SYSTEMS[system].has_pod_groups, users=USERS, flags=_LIGHT) as plane:
         kubectl = Path(find_program("kubectl") or "kubectl")
         os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
         cluster = SYSTEMS[system](plane, programs)
         for seed in seeds:
             rng = Random(f"{system}-{seed}")
             situation = cluster.draw(rng)
-            if fixes and situation.timeout:
+            operator_workloads.adopt(rng, situation, cluster.operator_kinds)
+            if mode and situation.timeout:
                 continue  # a short timeout would pass during the search
-            situation.is_paused &= not fixes
-            cluster.set_up(situation)
-            run, fix = Run(cluster, situation, rng), {}
+            situation.is_paused &= not mode
             try:
-                run.submit()
-                snapshot = run.snapshot()
-                fix = {"fix": apply_first(run, snapshot)} if fixes else {}
-                if "error" in fix.get("fix", ()):
-                    yield seed, fix | {"note": situation.theme, "log": run.log, "snapshot": snapshot}
+                yield seed, (result := _play(cluster, situation, rng, mode))
+                if "error" in result.get("fix", ()):
                     return  # the servers may be broken
-                run.play()
-                yield seed, fix | recording(run, snapshot)
             except UnusableError as error:
                 yield seed, error
             except RuntimeError:
                 log = plane.log(str(programs / cluster.programs[0])).read_text()
                 if not (panic := re.search(r"^panic: .*(\n.*){0,40}", log, re.MULTILINE)):
                     raise
-                yield seed, UnusableError(f"the scheduler crashed{' after the fix' * bool(fix)}\n{panic[0]}")
+                yield seed, UnusableError(f"the scheduler crashed\n{panic[0]}")
                 return
             cluster.clear(situation)
+
+
+def _play(cluster: LiveCluster, situation: Situation, rng: Random, mode: str) -> Object:
+    question = Question(cluster, situation, rng) if mode == "what-if" else None
+    cluster.set_up(situation)
+    run = Run(cluster, situation, rng)
+    run.submit()
+    snapshot = run.snapshot()
+    if question:
+        asked = question.carry_out(run, snapshot)
+        run.play()
+        return {"what_if": asked} | recording(run, snapshot, tests_deadlock=False)
+    run.require_waiting()
+    fix = {"fix": apply_first(run, snapshot)} if mode else {}
+    if "error" in fix.get("fix", ()):
+        return fix | {"note": situation.theme, "log": run.log, "snapshot": snapshot}
+    run.play()
+    return fix | recording(run, snapshot)

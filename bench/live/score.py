@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
+import yaml
 from click.testing import CliRunner
 
 from gangproof.cli import cli
@@ -31,10 +32,23 @@ def ask(command: str, snapshot: Json) -> Json:
         return ask_about(command, file)
 
 
+def ask_what_if(snapshot: Json, question: Json) -> Json:
+    """Return the answer to a recorded `what-if` question."""
+    arguments = [f"--gang={each}" for each in question.get("gangs", ())]
+    arguments += [f"--drain={question['drain']}"] if "drain" in question else []
+    arguments += ["--moves"] * ("moves" in question)
+    with tempfile.TemporaryDirectory() as folder:
+        for option in question.keys() & {"submit", "patch"}:
+            (file := Path(folder, f"{option}.yaml")).write_text(yaml.safe_dump_all(question[option]))
+            arguments.append(f"--{option}={file}")
+        (file := Path(folder, "snapshot.json")).write_text(json.dumps(snapshot))
+        return ask_about("what-if", file, *arguments)
+
+
 def ask_about(command: str, *arguments: Path | str) -> Json:
     """Return a command's JSON answer."""
     run = CliRunner().invoke(cli, [command, *map(str, arguments), "--json"])
-    if run.exit_code not in (0, 3):
+    if run.exit_code not in (0, 3) and (run.exit_code, command) != (1, "what-if"):
         raise RuntimeError(f"{command} exited with {run.exit_code}: {run.exception!r} {run.stderr[-300:]}")
     answer: Json = json.loads(run.stdout)
     return answer
@@ -116,6 +130,37 @@ def broken_promises(recording: Json) -> Iterator[str]:
             yield f"{question} should hold, but is violated by {', '.join(seen)}"
 
 
+def _work_named(recording: Json, name: str) -> str:
+    """Return the workload of a gang or a pod."""
+    works = recording["workloads"].items()
+    own = (work for work, each in works if name == each["gang"] or f"{name}-".partition("/")[2].startswith(f"{work}-"))
+    return next(own, name)
+
+
+def what_if_claims(recording: Json) -> Iterator[tuple[str, str]]:
+    """Yield the grade and a description of each claim in the answer to a question that was carried out."""
+    question = recording["what_if"]
+    answer = ask_what_if(recording["snapshot"], question)
+    lost = answer["lost"]
+    if plan := question.get("plan"):  # today's plan may differ from the one that was carried out
+        lost, restarts = plan["lost"], sorted({_work_named(recording, each) for each in plan["restarts"]})
+        is_right = restarts == question["restarted"]
+        yield "right" if is_right else "wrong", f"{question['restarted']} restarted, predicted {restarts}"
+    for gang, real in recording["gangs"].items():
+        if plan:
+            yield "right" if real == "starts-now" else "wrong", f"{gang} {real} after the moves"
+            continue
+        own = [each for each in answer["gangs"] if each["gang"] == gang]
+        (found, *_) = own or [each for each in answer["gangs"] if each["gang"] not in question["gangs"]]
+        pending = found["pending"]
+        grade = grade_outlook(recording, gang, pending)
+        if real == "starts-now" and grade == "right" and pending:  # `unsupported` says that it may start now
+            grade = "order" if found["code"] == "unsupported" else "wrong"
+        yield grade, f"{gang} {real}, predicted {pending['outlook'] if pending else 'now'}"
+    lost = sorted({_work_named(recording, each) for each in lost})
+    yield "right" if lost == sorted(question["lost"]) else "wrong", f"{question['lost']} were lost, predicted {lost}"
+
+
 def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
     """Yield the kind of answer, its grade and a description, for each waiting gang and each question."""
     if "fix" in recording:
@@ -125,6 +170,11 @@ def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
             "refused" if "error" in recording["fix"] else "missed" if broken else "kept",
             f"{changes}: {broken}",
         )
+        return
+    if "what_if" in recording:
+        claims = list(what_if_claims(recording))
+        worst = min((grade for grade, _ in claims), key=("wrong", "undecided", "order", "right").index)
+        yield "answer", worst, "; ".join(text for grade, text in claims if grade == worst)
         return
     answer = ask("explain-pending", recording["snapshot"])
     for gang, real in recording["gangs"].items():
@@ -150,6 +200,7 @@ def report(file: Path) -> Counter[str]:
             found = list(grades(recording))
         except RuntimeError as error:
             found = [("outlook", "wrong", f"{gang}: {error}") for gang in recording["gangs"]]
+            found = [("answer", "wrong", str(error))] if "what_if" in recording else found
         for kind, grade, text in found:
             totals.update((kind, f"{kind} {grade}"))
             if grade in ("wrong", "contradicted", "undecided", "missed", "refused"):
@@ -157,6 +208,7 @@ def report(file: Path) -> Counter[str]:
     print(f"{file.name}: {totals['situations']} situations")
     for kind, names in (
         ("outlook", ("right", "order", "undecided", "wrong")),
+        ("answer", ("right", "order", "undecided", "wrong")),
         ("verdict", ("confirmed", "unrefuted", "undecided", "contradicted")),
         ("fix", ("kept", "missed", "refused")),
     ):
@@ -171,8 +223,10 @@ def meets_targets(totals: Counter[str]) -> bool:
     """No verdict is contradicted, at most 2 % of the outlooks are wrong, and at least 90 % are right.
 
     "It depends on the order" cannot be wrong in one run, so it counts as right for at most 15 % of the gangs.
-    Of fixes, none is refused and at most 2 % break a promise.
+    Of fixes, none is refused and at most 2 % break a promise. Of `what-if` answers, at most 2 % have a wrong claim.
     """
+    if totals["answer"]:
+        return 50 * totals["answer wrong"] <= totals["answer"]
     if totals["fix"]:
         return not totals["fix refused"] and 50 * totals["fix missed"] <= totals["fix"]
     gangs = totals["outlook"]

@@ -11,7 +11,7 @@ from bench.live.client import Object, make
 GPU = "nvidia.com/gpu"
 NAMESPACES = ("ml", "research")
 PRIORITIES = {"low": 10, "high": 1000}
-SERVICES = ("Deployment", "StatefulSet")
+SERVICES = ("Deployment", "StatefulSet", "LeaderWorkerSet", "RayCluster")
 _NAMES = ("bert", "llama", "speech", "vision", "ranker", "etl", "tuner", "embed")
 
 

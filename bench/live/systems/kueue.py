@@ -7,8 +7,10 @@ from random import Random
 
 import yaml
 
+from bench.live import operator_workloads
 from bench.live.client import Object, collection, make, path_of, until
 from bench.live.cluster import LiveCluster
+from bench.live.operators import API_VERSIONS
 from bench.live.situation import GPU, NAMESPACES, Limit, Situation, Work, cordon_sometimes, draw, part_of
 from bench.peers.kubernetes.control_plane import LOOPBACK
 
@@ -93,6 +95,7 @@ class Kueue(LiveCluster):
     namespace = "kueue-system"
     programs = ("kueue", "kueue.yaml")
     workload_kinds = ((_API, "Workload"),)
+    has_operators = True
     quiet = 2.5
     _running = ""
 
@@ -135,6 +138,7 @@ class Kueue(LiveCluster):
         self.plane.start_scheduler()
 
     def configure(self, situation: Situation) -> None:
+        frameworks = [f"{API_VERSIONS[kind].partition('/')[0]}/{kind.lower()}" for kind in self.operator_kinds]
         configuration = yaml.safe_load(situation.configuration) | {
             "apiVersion": "config.kueue.x-k8s.io/v1beta2",
             "kind": "Configuration",
@@ -144,7 +148,7 @@ class Kueue(LiveCluster):
             "webhook": {"host": LOOPBACK, "port": _PORT, "certDir": str(self.plane.directory)},
             "leaderElection": {"leaderElect": False},
             "clientConnection": {"qps": 50, "burst": 100},
-            "integrations": {"frameworks": ["batch/job", "pod", "deployment", "statefulset"]},
+            "integrations": {"frameworks": ["batch/job", "pod", "deployment", "statefulset", *frameworks]},
             "featureGates": {"VisibilityOnDemand": False},
         }
         self.client.request("PATCH", path_of(self._config_map), {"data": {_KEY: yaml.safe_dump(configuration)}})
@@ -183,6 +187,8 @@ class Kueue(LiveCluster):
         labels = {f"{_PREFIX}queue-name": work.queue} if work.queue else {}
         mode = work.options.get("topology")
         annotations = {f"{_PREFIX}podset-{mode}-topology": "rack"} if mode else {}
+        if work.kind in self.operator_kinds:
+            return [operator_workloads.manifest(work, "default-scheduler", annotations, labels)]
         if work.kind != "Pods":
             return [work.controller(work.template("default-scheduler", annotations=annotations), labels=labels)]
         labels[f"{_PREFIX}pod-group-name"] = work.name
@@ -203,5 +209,5 @@ class Kueue(LiveCluster):
 
 
 def _work_of(workload: Object) -> str:
-    owner = next(iter(workload["metadata"].get("ownerReferences", ())), {})
-    return str(owner["name"] if owner.get("kind") == "Job" else workload["metadata"]["name"])
+    owners = (each for each in workload["metadata"].get("ownerReferences", ()) if each["kind"] != "Pod")
+    return str(next(owners, workload["metadata"])["name"])

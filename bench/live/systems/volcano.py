@@ -7,8 +7,9 @@ from random import Random
 
 import yaml
 
+from bench.live import operator_workloads
 from bench.live.client import Object, collection, make, path_of, until
-from bench.live.cluster import LiveCluster
+from bench.live.cluster import LiveCluster, work_of
 from bench.live.situation import GPU, Limit, Situation, Work, cordon_sometimes, draw, part_of
 from bench.peers.kubernetes.control_plane import LOOPBACK
 
@@ -34,6 +35,7 @@ class Volcano(LiveCluster):
     namespace = "volcano-system"
     programs = ("vc-scheduler", "vc-controller-manager", "vc-webhook-manager", "volcano.yaml")
     workload_kinds = (("batch.volcano.sh/v1alpha1", "Job"), (_API, "PodGroup"))
+    has_operators = True
     quiet = 2.0
 
     @staticmethod
@@ -129,6 +131,8 @@ class Volcano(LiveCluster):
         until(lambda: all(q.get("status", {}).get("state") == "Open" for q in self.client.list(queues)), "open queues")
 
     def manifests(self, work: Work) -> list[Object]:
+        if work.kind in self.operator_kinds:
+            return [operator_workloads.manifest(work, "volcano")]
         if work.kind != "VolcanoJob":
             template = work.template("volcano", annotations={"scheduling.volcano.sh/queue-name": work.queue})
             return [
@@ -151,12 +155,6 @@ class Volcano(LiveCluster):
         return next((spec[key] for spec in specs for key in ("minAvailable", "minMember") if key in spec), work.minimum)
 
     def gang_name(self, work: Work, items: list[Object]) -> str:
-        owners = {work.name} | {
-            obj["metadata"]["name"]
-            for obj in items
-            if obj["kind"] == "ReplicaSet" and obj["metadata"]["ownerReferences"][0]["name"] == work.name
-        }
-        for metadata in (obj["metadata"] for obj in items if obj["kind"] == "PodGroup" and work.kind != "VolcanoJob"):
-            if metadata["ownerReferences"][0]["name"] in owners:
-                return f"{work.namespace}/{metadata['name']}"
-        return f"{work.namespace}/{work.name}"
+        groups = (obj for obj in items if obj["kind"] == "PodGroup" and work.kind != "VolcanoJob")
+        names = (obj["metadata"]["name"] for obj in groups if work_of(obj, items) == work.name)
+        return f"{work.namespace}/{next(names, work.name)}"
