@@ -100,7 +100,7 @@ class Controller:
     restarts_left: int | None = None
     """How often it restarts the workload or a task group before it fails the workload instead."""
     keeps_failed_pods: bool = False
-    """Whether its bound pods stay when its deadline has passed."""
+    """Whether its bound pods stay when it has failed, at its deadline or for a pod that is not replaced."""
     has_later_pods: bool = False
     """Whether it creates more pods as the present ones succeed."""
     active_seconds: int = 0
@@ -117,6 +117,8 @@ class Controller:
     """Whether a restart also replaces the PodGroup, which then loses its quota and its place in the queue."""
     on_drain: Controller | None = None
     """How it reacts to the loss of a node, if that differs from an eviction by the scheduler."""
+    after_last_restart: PodLoss = PodLoss.ABORT
+    """The reaction once ``restarts_left`` is used up."""
 
     @property
     def has_stages(self) -> bool:
@@ -142,7 +144,7 @@ class Controller:
             return PodLoss.REPLACE, ""
         reaction, rule = most_severe(own.get(name, (self.on_pod_loss, self.loss_rule)) for name in task_groups)
         if reaction in RESTARTS and self.restarts_left is not None and restarts >= self.restarts_left:
-            return PodLoss.ABORT, f"{rule}, with no restart left"
+            return self.after_last_restart, f"{rule}, with no restart left"
         return reaction, rule
 
 

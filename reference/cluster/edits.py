@@ -29,6 +29,13 @@ def difference(old: Sequence[RunningPod], new: Sequence[RunningPod]) -> list[tup
     return [(pod, -1) for pod in old if id(pod) not in after] + [(pod, 1) for pod in new if id(pod) not in before]
 
 
+def with_foreign(cluster: Cluster, pods: Sequence[RunningPod]) -> Cluster:
+    """Add bound pods outside the queues, which occupy their nodes."""
+    used = {pod.node: total(each.resources for each in pods if each.node == pod.node) for pod in pods}
+    nodes = (replace(n, occupied=n.occupied + used[n.name]) if n.name in used else n for n in cluster.nodes)
+    return replace(cluster, nodes=tuple(nodes), foreign=(*cluster.foreign, *pods))
+
+
 def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
     """Remove these pods of ``cluster.foreign``, and free their resources."""
     freed: dict[str, list[Resources]] = {}

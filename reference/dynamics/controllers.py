@@ -20,7 +20,7 @@ from reference.cluster import (
     total,
 )
 from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, most_severe
-from reference.cluster.edits import without_foreign
+from reference.cluster.edits import with_foreign, without_foreign
 from reference.cluster.resources import dominant_share
 from reference.cluster.status import Lifetime
 from reference.dynamics.admission import Admission
@@ -36,6 +36,8 @@ _NOT_DUE: Final = Reason(
 )
 PAST_DEADLINE: Final = Reason("its deadline has passed")
 _LOST_FOR_GOOD: Final = Reason("it has lost pods that no controller creates again", ReasonCode.SHORT_OF_PODS)
+_JOB_FAILED: Final = Reason("its job has failed after the loss of a pod", ReasonCode.SHORT_OF_PODS)
+_NO_CONTROLLER: Final = Controller(on_pod_loss=PodLoss.IGNORE)
 
 
 class Controllers:
@@ -50,6 +52,7 @@ class Controllers:
         caveats: dict[Caveat, None],
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
+        self._charges_failed_jobs = scheduler.charges_failed_jobs
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
         self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
@@ -320,11 +323,28 @@ class Controllers:
         pods = tuple(pod for pod in gang.pods if pod.name not in gone)
         if reaction is PodLoss.IGNORE:
             counts = Counter()
+            if controller.keeps_failed_pods and not self._charges_failed_jobs:
+                return replace(gang.without_requests(), pods=pods, status=replace(gang.status, hold=_JOB_FAILED))
             if gang.lacks_pods and not gang.has_started:
                 gang = replace(gang, status=replace(gang.status, hold=gang.status.hold or _LOST_FOR_GOOD), left=None)
         if self._admission.quotas_of(gang.name):
             return refreshed(replace(gang, pods=pods, uncreated=Counter(gang.uncreated) + counts), self._labels)
         return refreshed(replace(gang, pods=pods, waiting=Counter(gang.waiting) + counts), self._labels)
+
+    def without_failed_jobs(self, state: State, names: Iterable[str]) -> State:
+        """Remove those of these gangs whose job has failed. Their pods keep their nodes, outside the queues."""
+        for gang in (g for name in names if (g := state.gangs.get(name)) and g.status.hold is _JOB_FAILED):
+            orphans = [
+                replace(pod, application="", task_group="", lifetime=Lifetime.UNCERTAIN, controller=_NO_CONTROLLER)
+                for pod in state.pods_of(gang.workload)
+            ]
+            failed = {} if gang.has_started else {gang.name: _JOB_FAILED}
+            state = state.without_workloads([gang.workload])
+            others = {**state.others, **{pod.name: (gang.workload, pod) for pod in orphans}}
+            state = replace(
+                state, base=with_foreign(state.base, orphans), others=others, failed={**state.failed, **failed}
+            )
+        return state
 
     def rebound(self, state: State, pod: RunningPod) -> State:
         """Move a pod outside the queues to the emptiest other node. kube-scheduler binds its replacement without quota.
@@ -343,10 +363,9 @@ class Controllers:
         if not roomy:
             return state
         best = min(roomy, key=lambda node: (dominant_share(node.capacity - free[node.name], node.capacity), node.name))
-        moved, base = replace(pod, node=best.name), without_foreign(state.base, [pod.name])
-        nodes = tuple(replace(n, occupied=n.occupied + pod.resources) if n.name == best.name else n for n in base.nodes)
+        moved = replace(pod, node=best.name)
         others = {**state.others, pod.name: (workload, moved)} if workload else state.others
-        return replace(state, base=replace(base, nodes=nodes, foreign=(*base.foreign, moved)), others=others)
+        return replace(state, base=with_foreign(without_foreign(state.base, [pod.name]), [moved]), others=others)
 
     def recreated(self, state: State, workload: str, pod: RunningPod, restarts: int = 0) -> Gang | None:
         """Return a gang of one for the replacement of a pod that was in no gang."""

@@ -260,7 +260,8 @@ class Model:
         after = self.controllers.lose(state, pods, cause, is_drain=is_drain)
         changed = [name for name, gang in after.gangs.items() if state.gangs.get(name) is not gang]
         settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
-        return replace(after, base=replace(after.base, settings=settings)).changed()
+        after = replace(after, base=replace(after.base, settings=settings))
+        return self.controllers.without_failed_jobs(after, changed).changed()
 
     def add(self, state: State, app: Application) -> tuple[State, str]:
         """Submit a batch gang that is not in the snapshot. Return the new state and the name of its workload."""
@@ -455,7 +456,7 @@ class Model:
         if rejected:
             state = state.without_workloads({state.gangs[name].workload for name in rejected})
             state = replace(state, failed={**state.failed, **rejected})
-        return state
+        return self.controllers.without_failed_jobs(state, touched) if victims else state
 
     def _marked(self, gang: Gang, cycle: Cycle) -> Gang:
         reserves = gang.name in cycle.reserving

@@ -69,6 +69,8 @@ class Scheduler:
     """Whether a cycle that evicts pods makes random choices, and may bind its preemptors only in a later session."""
     counts_succeeded_pods = True
     """Whether pods that have succeeded count towards the minimum of their gang."""
+    charges_failed_jobs = True
+    """Whether the pods that a failed job leaves running still count against its queue."""
     choices: Choices | None = None
     """The choices of the next cycle. The model sets them."""
 

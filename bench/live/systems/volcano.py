@@ -155,6 +155,8 @@ class Volcano(LiveCluster):
         return next((spec[key] for spec in specs for key in ("minAvailable", "minMember") if key in spec), work.minimum)
 
     def gang_name(self, work: Work, items: list[Object]) -> str:
-        groups = (obj for obj in items if obj["kind"] == "PodGroup" and work.kind != "VolcanoJob")
+        if work.kind in ("VolcanoJob", "RayJob", "RayCluster"):
+            return f"{work.namespace}/{work.name}"
+        groups = (obj for obj in items if obj["kind"] == "PodGroup")
         names = (obj["metadata"]["name"] for obj in groups if work_of(obj, items) == work.name)
         return f"{work.namespace}/{next(names, work.name)}"

@@ -59,6 +59,7 @@ class KueueScheduler(Scheduler):
     has_admission = True
     interleaves = True
     reclaims_by_pod = True
+    charges_failed_jobs = False  # its Workload is finished
     races = frozenset({"waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
@@ -222,7 +223,8 @@ class KueueScheduler(Scheduler):
         # A Workload that has failed alone twice fails every time, and each of its backoffs lets the others through.
         is_futile = timer.is_harmless and gang.has_timed_out_alone
         is_deactivated = config.backoff_limit is not None and workload.requeues >= config.backoff_limit
-        is_deleted = gang.status.controller is not None and gang.status.controller.on_pod_loss is PodLoss.IGNORE
+        owner = gang.status.controller  # a job is only suspended, but plain pods are deleted
+        is_deleted = owner is not None and owner.on_pod_loss is PodLoss.IGNORE and not owner.loss_rule
         text = f"{name} is evicted at the waitForPodsReady timeout ({timer.seconds} s)"
         state = state.changed(Step(Event.TIMEOUT, (name,), text, count=int(timer.is_harmless)))
         if is_futile or is_deactivated or is_deleted:

@@ -20,6 +20,7 @@ class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
 
     chooses_victims = True
+    charges_failed_jobs = False  # the operator deletes the PodGroup
     races = frozenset({"random victims", "outdated phases"})
 
     def may_evict(self, cluster: Cluster) -> bool:

@@ -149,7 +149,9 @@ class WorkloadReader:
         jobs: dict[int, Job] = {}
         for pod, unit in units.items() if policies - {PreemptionPolicy.NEVER} else ():
             if unit is Unit.JOB and (job := pod.workload) and job.controller.may_abort:
-                controller = replace(job.controller, on_pod_loss=PodLoss.REPLACE, loss_rule="", by_task_group=())
+                own = job.controller
+                controller = replace(own, on_pod_loss=PodLoss.REPLACE, loss_rule="", by_task_group=())
+                controller = replace(controller, on_drain=own.on_drain or own)
                 pod.workload = jobs.setdefault(id(job), replace(job, controller=controller))
 
     def _within_resource_quotas(self, pods: Sequence[Pod]) -> Sequence[Pod]:

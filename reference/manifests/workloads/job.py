@@ -22,6 +22,9 @@ from reference.parsing.document import Field
 
 FAIL_JOB: Final = "podFailurePolicy: FailJob"
 MAX_FAILED_INDEXES: Final = "maxFailedIndexes"
+_PER_INDEX: Final = "backoffLimitPerIndex"
+_NO_LIMIT: Final = 2**31 - 1
+"""The default ``backoffLimit`` of a Job with a limit for each index."""
 _WORK_QUEUE: Final = Controller(on_pod_loss=PodLoss.IGNORE, loss_rule="a work queue after its first success")
 
 
@@ -93,16 +96,21 @@ def _after_eviction(spec: Field, action: str, failed: int) -> Controller:
     per_index = spec.get("backoffLimitPerIndex")
     if action != "Ignore" and per_index and (action == "FailIndex" or not whole_number(per_index, 0)):
         if spec.get("maxFailedIndexes") is None:
-            return Controller(on_pod_loss=PodLoss.IGNORE, loss_rule="backoffLimitPerIndex")
+            return Controller(on_pod_loss=PodLoss.IGNORE, loss_rule=_PER_INDEX)
         is_last = not whole_number(spec.get("maxFailedIndexes"), 0)
         return Controller(on_pod_loss=PodLoss.ABORT if is_last else PodLoss.UNKNOWN, loss_rule=MAX_FAILED_INDEXES)
-    if action != "Ignore" and per_index and failed >= whole_number(per_index, 0):  # some index may have no retry left
-        return Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule="backoffLimitPerIndex")
-    if action == "Ignore" or (per_index and not spec.get("backoffLimit")):
+    if action == "Ignore":
         return Controller()
-    limit = whole_number(spec.get("backoffLimit"), 6)
-    rule_text, left = f"backoffLimit: {limit}", max(limit - failed, 0)
-    return Controller(on_pod_loss=PodLoss.ABORT, loss_rule=rule_text, tolerated_losses=left)
+    limit = whole_number(spec.get("backoffLimit"), _NO_LIMIT if per_index else 6)
+    left, retries = max(limit - failed, 0), max(whole_number(per_index, 0) - failed, 0)
+    if not per_index or left <= retries:
+        return Controller(on_pod_loss=PodLoss.ABORT, loss_rule=f"backoffLimit: {limit}", tolerated_losses=left)
+    # One index may have had all failures so far. Each eviction costs an index at most one retry.
+    if limit < _NO_LIMIT or not retries:
+        return Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule=_PER_INDEX, tolerated_losses=retries)
+    return Controller(
+        on_pod_loss=PodLoss.RESTART_POD, loss_rule=_PER_INDEX, restarts_left=retries, after_last_restart=PodLoss.UNKNOWN
+    )
 
 
 def _matches_eviction(rule: Field, template: Field, exit_code: int, has_condition: bool) -> bool:

@@ -49,18 +49,23 @@ def _controller(definition: Field, pod_sets: Sequence[PodSet]) -> Controller:
     policy, rules = section(definition, "spec", "failurePolicy"), list[tuple[str, PodLoss, str]]()
     used = at(definition, "status", "restartsCountTowardsMax") or at(definition, "status", "restarts")
     left, is_counted = max(whole_number(policy.get("maxRestarts"), 0) - whole_number(used, 0), 0), False
-    for each in section(definition, "spec").list_of("replicatedJobs"):
-        name, job = text_at(each, "name"), job_controller(section(each, "template", "spec"))
-        # Each Job counts its own failures, so only a limit of 0 holds for all of them together.
-        if not job.loss_rule or job.tolerated_losses:
+    listed = section(definition, "spec").list_of("replicatedJobs")
+    jobs = {text_at(each, "name"): job_controller(section(each, "template", "spec")) for each in listed}
+    jobs = {name: job for name, job in jobs.items() if job.loss_rule and not job.restarts_left}
+    tolerated = min((job.tolerated_losses for job in jobs.values()), default=0)
+    is_one_job = sum(whole_number(each.get("replicas"), 1) for each in listed) == 1
+    for name, job in jobs.items():
+        if job.tolerated_losses and not tolerated:
             continue
         actions = _actions(policy, name, _FAILURE_REASONS.get(job.loss_rule, "BackoffLimitExceeded"))
         is_counted |= bool(left) and any(each in ("RestartJobSet", "RestartJob") for each in actions)
         reaction = either([(_reaction(each, left), job.loss_rule) for each in actions], "onJobFailureMessagePatterns")
-        # With a failed index, the Job fails only when its other pods have ended.
-        reaction = reaction if job.on_pod_loss is PodLoss.ABORT else (PodLoss.UNKNOWN, job.loss_rule)
+        # With a failed index, the Job fails only when its other pods have ended. Each Job counts its own failures.
+        is_certain = job.on_pod_loss is PodLoss.ABORT and (is_one_job or not tolerated)
+        reaction = reaction if is_certain else (PodLoss.UNKNOWN, job.loss_rule)
         rules += [(own.name, *reaction) for own in pod_sets if own.selector[REPLICATED_JOB] == name]
-    return Controller(may_need=Needs.ALL_PODS, by_task_group=tuple(rules), restarts_left=left if is_counted else None)
+    controller = Controller(may_need=Needs.ALL_PODS, by_task_group=tuple(rules), tolerated_losses=tolerated)
+    return replace(controller, restarts_left=left) if is_counted else controller
 
 
 def _actions(policy: Field, job: str, reason: str) -> list[str]:

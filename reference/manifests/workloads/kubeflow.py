@@ -101,9 +101,12 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
-    elif not is_mpi and _never_restarts(obj):  # the job fails, and only a cleanPodPolicy removes its other pods
-        reaction = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT
-        controller = replace(controller, on_pod_loss=reaction, loss_rule="restartPolicy: Never")
+    reaction = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT  # only a cleanPodPolicy removes its other pods
+    fatal = tuple((role, reaction, rule) for role, rule in _fatal_roles(obj))
+    if len(fatal) == len(pod_sets) > 0:
+        controller = replace(controller, on_pod_loss=reaction, loss_rule=fatal[0][2])
+    else:
+        controller = replace(controller, by_task_group=fatal)
     # The remaining pods of a failed job may wait for their peers without end.
     is_abandoned = keeps_failed and obj.has_condition("Failed")
     caveats = (kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts
@@ -126,11 +129,18 @@ def _as_mpi(spec: Field) -> Resources:
     return effective_request(patched(spec, initContainers=None, resources=None, overhead=None))
 
 
-def _never_restarts(obj: Object) -> bool:
-    """Return whether any pod that fails, as an evicted one does, fails the job."""
+def _fatal_roles(obj: Object) -> Iterator[tuple[str, str]]:
+    """Yield the roles in which a pod that fails, as an evicted one does, fails the job. Each has its setting."""
     default = "OnFailure" if obj.kind in ("PyTorchJob", "PaddleJob") else "Never"
-    replicas = section(obj.spec, REPLICA_SPECS[obj.kind]).members()
-    return all((text_at(each, "restartPolicy") or default) == "Never" for _, each in replicas)
+    has_no_retry = not whole_number(at(obj.spec, "runPolicy", "backoffLimit"), 1)
+    has_spare_workers = obj.kind == "MPIJob" or obj.spec.optional("enableDynamicWorker", Field.boolean, False)
+    for kind, replica in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
+        if (role := kind.lower()) == "worker" and has_spare_workers:
+            continue
+        if has_no_retry:
+            yield role, "backoffLimit: 0"
+        elif obj.kind != "MPIJob" and (text_at(replica, "restartPolicy") or default) == "Never":
+            yield role, "restartPolicy: Never"
 
 
 def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:

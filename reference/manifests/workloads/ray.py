@@ -98,7 +98,10 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if text_at(obj.status, "jobDeploymentStatus") == "Running":
         # The job's driver ends with the head. A retry gets a new cluster.
         left = max(whole_number(obj.spec.get("backoffLimit"), 0) - whole_number(obj.status.get("failed"), 0), 0)
-        if left or not keeps_pods:
+        if (left or not keeps_pods) and mode == "K8sJobMode":  # the head returns, and so may the submitter
+            cause = "whether its submitter can submit the job to a new head"
+            controller = replace(controller, by_task_group=(("headgroup", PodLoss.UNKNOWN, cause),))
+        elif left or not keeps_pods:
             rule = "headgroup", PodLoss.RESTART, "the loss of the head"
             controller = replace(controller, by_task_group=(rule,), restarts_left=left)
     elif is_elastic and not finished:

@@ -127,6 +127,74 @@ def test_a_failed_training_job_keeps_its_other_pods(tmp_path, cleanup, expected)
     assert (outlook(result), result.lost) == (expected, ("default/w",))
 
 
+def torch_pods(owner, **nodes):
+    name = "training.kubeflow.org/"
+    labels = {role: {name + "job-name": "w", name + "replica-type": role} for role in nodes}
+    pods = [bound(f"w-{role}", where, labels[role], "w", owner) for role, where in nodes.items()]
+    return [owner, *pods, pod_group("w", 2, owner)]
+
+
+def master_and_worker(master, worker, **spec):
+    policies = {"Master": master, "Worker": worker}
+    roles = {role: {"restartPolicy": each, "template": template()} for role, each in policies.items()}
+    return stored(training(spec={"pytorchReplicaSpecs": roles, **spec}))
+
+
+def test_the_pods_of_a_failed_training_job_hold_their_nodes_but_no_quota(tmp_path):
+    queue = volcano_queue("default", capability={"cpu": "2"})
+    running = torch_pods(master_and_worker("Never", "Never"), master="n1", worker="n2")
+    objects = [node(1), node(3, "n2"), queue, *STOCK[1:], *running, volcano_job("next", 2)]
+    result = answer(tmp_path, objects, drain=["n1"], gangs=["next"])
+    assert (outlook(result), [pod.node for pod in result.snapshot.foreign]) == ("starts", ["n2"])
+
+
+@pytest.mark.parametrize(
+    ("owner", "drained", "is_lost"),
+    [
+        (master_and_worker("Never", "OnFailure"), "n1", True),
+        (master_and_worker("Never", "OnFailure"), "n2", False),
+        (master_and_worker("OnFailure", "OnFailure", runPolicy={"backoffLimit": 0}), "n2", True),
+        (master_and_worker("Never", "Never", elasticPolicy={"minReplicas": 1}), "n2", True),
+    ],
+)
+def test_the_role_of_a_lost_pod_decides_whether_a_training_job_fails(tmp_path, owner, drained, is_lost):
+    objects = [node(2), node(2, "n2"), *STOCK, *torch_pods(owner, master="n1", worker="n2")]
+    assert bool(answer(tmp_path, objects, drain=[drained]).lost) is is_lost
+
+
+@pytest.mark.parametrize(
+    ("spec", "failed", "reactions"),
+    [
+        ({"backoffLimitPerIndex": 2}, 0, "restart_pod restart_pod unknown"),
+        ({"backoffLimitPerIndex": 2, "backoffLimit": 2**31 - 1}, 1, "restart_pod unknown unknown"),
+        ({"backoffLimitPerIndex": 2, "backoffLimit": 1}, 0, "replace abort abort"),
+        ({"backoffLimitPerIndex": 1, "backoffLimit": 9}, 0, "replace unknown unknown"),
+    ],
+)
+def test_an_index_is_sure_to_return_only_while_it_has_a_retry(tmp_path, spec, failed, reactions):
+    old = stored(job("old", 2, schedulerName="volcano")) | {"status": {"failed": failed}}
+    old["spec"] |= spec
+    (found,) = load(saved(tmp_path, [node(4), *STOCK, old])).cluster.gangs().values()
+    assert [found.controller.reaction([""], n + 1, n)[0].value for n in range(3)] == reactions.split()
+
+
+@pytest.mark.parametrize(("pods", "is_lost"), [(6, False), (7, True)])
+def test_a_drain_can_use_up_the_retries_of_a_job_set(tmp_path, pods, is_lost):
+    jobs = [{"name": "r", "template": {"spec": job("r", pods, schedulerName="volcano")["spec"]}}]
+    owner = stored(obj("jobset.x-k8s.io/v1alpha2", "JobSet", "w", spec={"replicatedJobs": jobs}))
+    labels = {"jobset.sigs.k8s.io/jobset-name": "w", "jobset.sigs.k8s.io/replicatedjob-name": "r"}
+    running = [owner, *(bound(f"w-{i}", "n1", labels, "w", owner) for i in range(pods)), pod_group("w", pods, owner)]
+    assert bool(answer(tmp_path, [node(8), node(8, "n2"), *STOCK, *running], drain=["n1"]).lost) is is_lost
+
+
+def test_a_drain_fails_a_job_that_kueue_would_only_suspend(tmp_path):
+    old = stored(kueue_job("old", 2))
+    old["spec"] |= {"backoffLimit": 0}
+    queues = kueue_queues(preemption={"withinClusterQueue": "LowerPriority"})
+    objects = [node(1), node(2, "n2"), *queues, old, *pods_of(old, ["n1", "n2"])]
+    assert answer(tmp_path, objects, drain=["n1"]).lost == ("default/old",)
+
+
 def test_a_restarted_group_loses_its_place(tmp_path):
     objects = [node(1), node(2, "n2"), *STOCK, *leader_worker_set(["n1", "n2"]), volcano_job("next", 2)]
     assert outlook(answer(tmp_path, objects, drain=["n1"], gangs=["next"])) == "starts"
@@ -304,3 +372,20 @@ def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
     new = volcano_job("new", random.randint(1, 5))
     result = answer(folder, objects, submit=[saved(folder, [new], "new.json")])
     assert outlook(result) == outlooks(saved(folder, [*objects, new], "after.json")).get("default/new", "starts")
+
+
+@settings(max_examples=8, deadline=None, derandomize=True)
+@given(st.integers(0, 10**6))
+def test_what_if_agrees_with_a_review_of_the_patched_and_grown_cluster(tmp_path_factory, seed):
+    random, folder = Random(seed), tmp_path_factory.mktemp("cluster")
+    old = stored(job("old", size := random.randint(1, 3), schedulerName="volcano"))
+    waiting = [volcano_job(name, random.randint(1, 7)) for name in ("a", "b")]
+    objects = [node(4), STOCK[1], old, *pods_of(old, ["n1"] * size), *waiting]
+    before, after = (volcano_queue("default", capability={"cpu": str(random.randint(3, 9))}) for _ in range(2))
+    grows = random.random() < 0.5
+    result = answer(folder, [*objects, before], after, add_nodes={"n1": 1} if grows else None, gangs=["a", "b"])
+    changed = saved(folder, [*objects, after, *[node(4, "n2")] * grows], "after.json")
+    said = {each.gang: each.diagnosis.outlook.value for each in result.gangs if each.diagnosis}
+    assert said == outlooks(changed)
+    verdicts = ([each.result.verdict for each in one.checks] for one in (result.comparison.after, review(changed)))
+    assert next(verdicts) == next(verdicts)
