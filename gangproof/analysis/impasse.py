@@ -11,6 +11,7 @@ from functools import cached_property
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.deadlocks import holders
+from gangproof.analysis.opening import Opening
 from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
@@ -39,6 +40,10 @@ class Impasse:
     def _room(self) -> Room | None:
         return Room(self._analysis.rules.inventory) if self._analysis.rules else None
 
+    @cached_property
+    def _opening(self) -> Opening:
+        return Opening(self._analysis, has_sequel=True)
+
     def blocks(self, gang: str, final: State | None, budget: Budget) -> State | None:
         """If the gang cannot start, return the state in which it has had its best chance. Raises Exhausted.
 
@@ -46,7 +51,7 @@ class Impasse:
         """
         if not self._analysis.has_known_races:
             return None
-        runs, opening = Runs(self._model, budget), self._analysis.opening
+        runs, opening = Runs(self._model, budget), self._opening
         if blocked := self._blocks_in(self._model.initial, gang, final, runs):
             return blocked
         if final and self._analysis.present().is_idle and self._blocks_in(self._analysis.present(), gang, final, runs):

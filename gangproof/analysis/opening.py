@@ -18,11 +18,15 @@ _MIN_STEPS: Final = 12
 
 
 class Opening:
-    """The states in which the scheduler can first become idle. There is one, unless the snapshot leaves a race open."""
+    """The states in which the scheduler can first become idle. There is one, unless the snapshot leaves a race open.
 
-    def __init__(self, analysis: Analysis) -> None:
+    Without ``has_sequel``, states that would differ only after some work has ended count once.
+    """
+
+    def __init__(self, analysis: Analysis, *, has_sequel: bool = False) -> None:
         model, self._analysis = analysis.model, analysis
-        self._view, part = Immediate(Transitions(model)), Part(set(model.initial.gangs), set(model.initial.members))
+        self._view = Immediate(Transitions(model, staying=() if has_sequel else model.workloads.keys()))
+        part = Part(set(model.initial.gangs), set(model.initial.members))
         self._region = Region(self._view, part, is_small=is_small(model, model.initial, part.workloads))
         self.ends: list[State] = []
         self._is_complete: bool | None = None

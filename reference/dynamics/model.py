@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import cached_property
+from functools import cached_property, partial
 from typing import Final
 
 from reference.cluster import (
@@ -27,19 +28,24 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
 from reference.dynamics.pods import first_pods, in_node_order, is_held, refreshed, with_bound
+from reference.dynamics.released import bind_preferring
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
 from reference.dynamics.stages import after_stage
 from reference.dynamics.state import Gang, State
+from reference.dynamics.ties import distinct_nodes
 from reference.dynamics.workloads import Workload, split_pods, workloads_of
 from reference.framework import PolicyRun
 from reference.framework.causes import causes_of, known_cause, with_causes
 from reference.framework.choices import Choices, every_outcome
+from reference.framework.ties import NodeChoices, Nodes
 
 MAX_ENDING_STEPS: Final = 8
 """The pods of a workload that ends gradually end in at most this many steps."""
 _MAX_CACHED: Final = 20_000
 _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
+_NODE_VISITS_PER_CYCLE: Final = 20_000
+"""So does the search for tied nodes."""
 _MAX_REPEATS: Final = 64
 """An eviction loop counts as endless if no controller has given up after this many turns."""
 DEADLINE: Final = "deadline"
@@ -297,30 +303,54 @@ class Model:
             if state.is_idle:
                 return
 
-    def other_cycles(self, state: State) -> Iterator[State]:
-        """Yield the state after each way in which the first of ``cycles`` can evict pods. More cycles follow."""
+    def other_cycles(self, state: State, *, pods_end: bool = True) -> Iterator[State]:
+        """Yield the state after the first of ``cycles``, for each choice of nodes and victims. More cycles follow."""
         state = self._before_cycle(state)
-        if not _victims(first := self.cycle(state)):
+        nodes, first = self._distinct_nodes(state, pods_end), self.cycle(state)
+        if not (nodes or (self.scheduler.chooses_victims and _victims(first))):
+            yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
-        if not self.scheduler.chooses_victims:
-            yield self._with_other_causes(self._after_cycle(state, first))
-            return
+        cycles: list[Cycle] = []
 
-        def run(choices: Choices) -> Cycle:
+        def step() -> State:
             self.before_cycle()
+            cycles[:] = [self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
+            self._note(cycles[0])
+            return self._after_cycle(state, cycles[0])
+
+        for after in self._under_every_choice(state, step, nodes):
+            yield self._with_other_causes(after)
+            # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
+            if (evictions := cycles[0].placement.evictions) and self.scheduler.chooses_victims:
+                early = self._apply(state, Cycle(Placement((), (), evictions=evictions)))
+                if len(early.pods) < len(state.pods) - len(evictions):
+                    yield replace(early.changed(), broken=early.broken)
+
+    def other_bindings(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
+        """Yield the state after a step that serves some gangs out of turn, for each choice of nodes."""
+        if nodes := self._distinct_nodes(state, pods_end):
+            yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
+
+    def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:
+        if not (self.scheduler.draws_nodes and any(gang.left for gang in state.gangs.values())):
+            return None
+        nodes, scans = distinct_nodes(state, may_evict=self.may_evict, pods_end=pods_end), itertools.count(1)
+        per_cycle = _NODE_VISITS_PER_CYCLE // (len(state.base.nodes) + 1) + 1
+        return nodes and replace(nodes, after_scan=lambda: None if next(scans) % per_cycle else self.before_cycle())
+
+    def _under_every_choice(self, state: State, step: Callable[[], State], nodes: Nodes | None) -> Iterator[State]:
+        def run(choices: Choices) -> State:
             self.scheduler.choices = choices
             try:
-                return self.scheduler.cycle(self.cluster_of(state), None, state.memory)
+                after = step()
             finally:
                 self.scheduler.choices = None
+            is_last = not after.absent and not any(gang.lacks_pods for gang in after.gangs.values())
+            if isinstance(choices, NodeChoices) and is_last and after.evictions == state.evictions:
+                choices.drop_last_series()
+            return after
 
-        for cycle in every_outcome(run):
-            self._note(cycle)
-            yield self._with_other_causes(self._after_cycle(state, cycle))
-            # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
-            early = self._apply(state, Cycle(Placement((), (), evictions=cycle.placement.evictions)))
-            if len(early.pods) < len(state.pods) - len(cycle.placement.evictions):
-                yield replace(early.changed(), broken=early.broken)
+        return every_outcome(run, partial(NodeChoices, nodes) if nodes else Choices)
 
     def _before_cycle(self, state: State) -> State:
         """After a timeout or a stage, the others see the free room before the next pods are created."""
@@ -474,14 +504,11 @@ class Model:
                 count -= sum(group.max_pods for group in apps[-1].task_groups)
         self.before_cycle()
         cluster = replace(self.cluster_of(state), applications=tuple(apps))
-        cycle = self.scheduler.bind(_sorted_first(cluster, first) if first else cluster)
+        cycle = bind_preferring(self.scheduler, cluster, first) if first else self.scheduler.bind(cluster)
         cells = (*cycle.placement.assignments, *cycle.placement.partial)
-        partial = tuple(replace(each, node=first) if each.node == f" {first}" else each for each in cells)
-        placement = replace(cycle.placement, assignments=(), admitted=(), partial=partial)
+        placement = replace(cycle.placement, assignments=(), admitted=(), partial=cells)
         state = self._apply(state, replace(cycle, placement=placement)).changed()
-        return state.with_gangs(
-            in_node_order(state.gangs[app.name]) for app in apps if first and app.name in state.gangs
-        )
+        return state.with_gangs(in_node_order(state.gangs[app.name]) for app in apps if app.name in state.gangs)
 
     # Other events
 
@@ -584,16 +611,6 @@ def _observe(state: State, workloads: Collection[str]) -> State:
 
 def _victims(cycle: Cycle) -> set[str]:
     return {each.victim for each in cycle.placement.evictions if each.preemptor}
-
-
-def _sorted_first(cluster: Cluster, node: str) -> Cluster:
-    """Rename a node so that it wins the ties, which the reference schedulers break by name."""
-
-    def moved(pods: tuple[RunningPod, ...]) -> tuple[RunningPod, ...]:
-        return tuple(replace(pod, node=f" {node}") if pod.node == node else pod for pod in pods)
-
-    nodes = tuple(replace(each, name=f" {node}") if each.name == node else each for each in cluster.nodes)
-    return replace(cluster, nodes=nodes, running=moved(cluster.running), foreign=moved(cluster.foreign))
 
 
 def _protected(state: State, gang: str) -> tuple[str, ...]:

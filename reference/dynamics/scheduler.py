@@ -67,6 +67,8 @@ class Scheduler:
     """The names of its own ``actions``, ``alternatives`` and choices. A proof is used only if it covers them all."""
     chooses_victims = False
     """Whether a cycle that evicts pods makes random choices, and may bind its preemptors only in a later session."""
+    draws_nodes = False
+    """Whether its runs let ``choices`` break the ties between nodes."""
     counts_succeeded_pods = True
     """Whether pods that have succeeded count towards the minimum of their gang."""
     charges_failed_jobs = True
@@ -92,7 +94,7 @@ class Scheduler:
 
         def causes() -> Mapping[str, Reason]:
             fresh = kind(policy, options)
-            fresh.choices = choices and Choices(choices.script)
+            fresh.choices = choices and choices.again()
             return causes_of(fresh.cycle(cluster, None, memory).placement.pending)
 
         self._kept.choices = choices
@@ -104,6 +106,9 @@ class Scheduler:
             yield Action(Event.ENQUEUE)
         if self.interleaves or not state.is_settling:
             yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
+        for node in self.tied_nodes(state):
+            loose = dict.fromkeys(g.workload for g in state.gangs.values() if g.left and self.places_singly(g))
+            yield from (Action(Event.BIND, (name,), node=node) for name in loose)
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         """Yield the states in which it can be when its cluster has been changed. ``state`` has its old memory."""
@@ -134,7 +139,7 @@ class Scheduler:
         return Cycle(Placement((), ()))
 
     def tied_nodes(self, state: State) -> Sequence[str]:
-        """Return the nodes that a random choice among equal scores may prefer, if that can change who starts."""
+        """Deprecated in favour of ``draws_nodes``. Return the nodes that may win a tie for a single pod."""
         return ()
 
     def alternatives(self, state: State, names: Collection[str]) -> Iterable[State]:

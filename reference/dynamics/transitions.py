@@ -37,7 +37,7 @@ class Transitions:
         self, model: Model, start: State | None = None, *, any_arrival: bool = False, staying: Collection[str] = ()
     ) -> None:
         self.model, self.any_arrival, self._start, self._staying = model, any_arrival, start, staying
-        self.may_evict = model.may_evict
+        self.may_evict, self._pods_end = model.may_evict, not model.workloads.keys() <= {*staying}
 
     def initial_states(self, ignoring: Collection[str] = ()) -> Iterator[State]:
         """Yield every first state that fits the snapshot, the likeliest first. None differ only in ``ignoring``."""
@@ -94,7 +94,10 @@ class Transitions:
             state = model.controllers.create(state)
         yield self._noted(model.next_state(state, action))
         if action == Action(Event.CYCLE):
-            yield from (self._noted(replace(each, is_settling=True)) for each in model.other_cycles(state))
+            others = model.other_cycles(state, pods_end=self._pods_end)
+            yield from (self._noted(replace(each, is_settling=True)) for each in others)
+        elif action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node:
+            yield from map(self._noted, model.other_bindings(state, action, pods_end=self._pods_end))
 
     def rest(self, state: State) -> Rest | None:
         """Return None unless a run can stay in this state until a workload is submitted or a timeout passes."""

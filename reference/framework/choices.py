@@ -17,6 +17,15 @@ class Choices:
         self._counts: list[int] = []
         self._answers: dict[Hashable, int] = {}
 
+    @property
+    def made(self) -> int:
+        """How many choices the run has made."""
+        return len(self._counts)
+
+    def again(self) -> Choices:
+        """Return the choices for a repetition of this run."""
+        return Choices(self.script)
+
     def choose(self, options: Sequence[T], question: Hashable = None) -> T:
         """Return one of the options. A ``question`` that a run asks again gets the same answer."""
         if len(options) > 1 and (question is None or question not in self._answers):
@@ -32,10 +41,10 @@ class Choices:
             yield from ((*same, option) for option in range(1, self._counts[position]))
 
 
-def every_outcome(run: Callable[[Choices], T]) -> Iterator[T]:
+def every_outcome(run: Callable[[Choices], T], make: Callable[[Sequence[int]], Choices] = Choices) -> Iterator[T]:
     """Yield the result of ``run`` under every script, starting with those that have the fewest deviations."""
     scripts: deque[Iterator[tuple[int, ...]]] = deque([iter([()])])
     while scripts:
         for script in scripts.popleft():
-            yield run(choices := Choices(script))
+            yield run(choices := make(script))
             scripts.append(choices.deviations())

@@ -12,6 +12,7 @@ from typing import Any, Final, TypeVar, cast
 from reference.cluster import Reason
 from reference.framework.causes import DeferredCauses
 from reference.framework.choices import Choices
+from reference.framework.ties import NodeChoices
 
 T = TypeVar("T")
 
@@ -29,6 +30,11 @@ class Kept:
         self._rerun: Callable[[], Mapping[str, Reason]] = dict
         self.choices: Choices | None = None
         """The random choices of this run. Without them, each takes its first option."""
+
+    @property
+    def ties(self) -> NodeChoices | None:
+        """The same choices, if they include the ties between nodes. Otherwise the first name wins."""
+        return self.choices if isinstance(self.choices, NodeChoices) else None
 
     def next_run(self, rerun: Callable[[], Mapping[str, Reason]]) -> Kept:
         """Begin a run. ``rerun`` repeats it from nothing for its reasons, if those are read after the next one."""

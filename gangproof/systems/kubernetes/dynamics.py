@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import cache, partial
 
-from gangproof.systems.kubernetes.ties import tie_breaks, tied_nodes
 from reference.cluster import Application, Cluster, Constraints, Resources, Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State
@@ -18,7 +17,7 @@ from reference.schedulers.kubernetes.batch import resume
 class KubernetesScheduler(Scheduler):
     """It has no queues whose order would connect gangs on different nodes."""
 
-    interleaves = True
+    interleaves = draws_nodes = True
     counts_succeeded_pods = False
     races = frozenset({"retries", "tied nodes"})
 
@@ -30,7 +29,6 @@ class KubernetesScheduler(Scheduler):
         if has_failed and waiting[1:] and any(gang.definition.is_gang for gang in waiting):
             hopeful = (gang for gang in _hopeful(state, waiting) if not _is_behind_a_nomination(state, gang))
             yield from (Action(Event.CYCLE, (gang.name,)) for gang in hopeful)
-        yield from tie_breaks(self, state)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """Its memory is whether it has tried the waiting gangs."""
@@ -47,12 +45,6 @@ class KubernetesScheduler(Scheduler):
 
     def is_coupled(self, gangs: Collection[Gang]) -> bool:
         return False
-
-    def tied_nodes(self, state: State) -> Sequence[str]:
-        gangs = [*state.gangs.values(), *(gang for own in state.absent.values() for gang in own)]
-        if not any(gang.left and self.places_singly(gang) for gang in gangs):
-            return ()
-        return tied_nodes(state, may_evict=len({gang.definition.priority for gang in gangs}) > 1)
 
     def settings_after(self, before: State, after: State, cycle: Cycle, changed: Collection[str]) -> Settings:
         """The new pods of a group with ``disruptionMode: all`` are evicted together with its others."""

@@ -7,7 +7,6 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 
 from gangproof.systems.kubernetes.dynamics import has_unequal_priorities
-from gangproof.systems.kubernetes.ties import tie_breaks, tied_nodes
 from reference.cluster import (
     NOTHING,
     Application,
@@ -57,14 +56,13 @@ class KueueScheduler(Scheduler):
     """The settings hold each Workload's admission, and its gang has the labels and the size that follow from it."""
 
     has_admission = True
-    interleaves = True
+    interleaves = draws_nodes = True
     reclaims_by_pod = True
     charges_failed_jobs = False  # its Workload is finished
     races = frozenset({"waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         yield from super().actions(model, state)
-        yield from tie_breaks(self, state)
         if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
             # The jobs that are admitted together create their pods in any order.
@@ -112,7 +110,8 @@ class KueueScheduler(Scheduler):
         return _cycle(placement, (), run.changes())
 
     def bind(self, cluster: Cluster) -> Cycle:
-        return Cycle(bind_admitted(reduce_with_caveats(cluster, self.policy.features, "kueue")[0]).placement)
+        reduced, _ = reduce_with_caveats(cluster, self.policy.features, "kueue")
+        return Cycle(bind_admitted(reduced, self.tables(cluster)).placement)
 
     def places_singly(self, gang: Gang) -> bool:
         """Kueue chooses the nodes of a gang with a topology, so the order of its pods changes nothing."""
@@ -121,10 +120,6 @@ class KueueScheduler(Scheduler):
             if gang.status.holds_quota
             else not _is_managed(gang) and not gang.definition.is_gang
         )
-
-    def tied_nodes(self, state: State) -> Sequence[str]:
-        """Running pods count too: the last ones of a job decide what the next job finds."""
-        return tied_nodes(state, may_evict=True)
 
     def may_create(self, state: State, gang: Gang) -> bool:
         """A job is suspended until it is admitted."""

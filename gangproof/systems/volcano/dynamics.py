@@ -19,9 +19,9 @@ from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
 class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
 
-    chooses_victims = True
     charges_failed_jobs = False  # the operator deletes the PodGroup
-    races = frozenset({"random victims", "outdated phases"})
+    chooses_victims = draws_nodes = True
+    races = frozenset({"random victims", "outdated phases", "tied nodes"})
 
     def may_evict(self, cluster: Cluster) -> bool:
         settings = cluster.settings.volcano

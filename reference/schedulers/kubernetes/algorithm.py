@@ -15,9 +15,11 @@ from gangproof._aliases import ignores_released_argument
 from reference.cluster import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
+from reference.framework.ties import Candidate as TiedNode
+from reference.framework.ties import NodeChoices
 from reference.records import record
 from reference.schedulers.kubernetes.api import Pod
-from reference.schedulers.kubernetes.findnode import find_node, why_unschedulable
+from reference.schedulers.kubernetes.findnode import best_nodes, find_node, why_unschedulable
 from reference.schedulers.kubernetes.groups import Group
 from reference.schedulers.kubernetes.index import Index
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
@@ -89,7 +91,16 @@ class Algorithm:
     """One root's cycle on one snapshot. Without ``explains``, a result does not say why a pod found no node."""
 
     @ignores_released_argument("root", 4)
-    def __init__(self, snapshot: Snapshot, index: Index, options: Options, *, explains: bool = True) -> None:
+    def __init__(
+        self,
+        snapshot: Snapshot,
+        index: Index,
+        options: Options,
+        *,
+        explains: bool = True,
+        ties: NodeChoices | None = None,
+    ) -> None:
+        self.ties = ties
         self.snapshot = snapshot
         self.explains = explains
         self.index = index
@@ -137,7 +148,8 @@ class Algorithm:
             return Result(Code.UNSCHEDULABLE, reason=reason, steps=failed.steps)
         self._score(group, candidates)
         most = max(candidate.score for candidate in candidates)
-        best = min((c for c in candidates if c.score == most), key=lambda c: self.snapshot.order_of(c.name))
+        tied = sorted((c for c in candidates if c.score == most), key=lambda c: self.snapshot.order_of(c.name))
+        best = self.ties.domain(tied) if self.ties else tied[0]
         self.tried.append(Tried(group.name, best.name, is_choice=True))
         for pod, node in best.result.assignments:
             self.snapshot.assume(pod, node)
@@ -178,10 +190,12 @@ class Algorithm:
 
     def _simulate(self, group: Group, nodes: Sequence[NodeInfo] | None) -> Result:
         """Place the group on ``nodes``. The pods stay assumed only if it is feasible."""
-        mark = self.snapshot.mark()
+        mark, attempt = self.snapshot.mark(), self.ties.begin() if self.ties else None
         result = self._children(group, nodes) if group.is_composite else self._pods(group, nodes)
         if result.code is not Code.SUCCESS:
             self.snapshot.rollback(mark)
+            if self.ties and attempt:
+                self.ties.discard(attempt)
         return result
 
     def _pods(self, group: Group, nodes: Sequence[NodeInfo] | None) -> Result:
@@ -245,10 +259,17 @@ class Algorithm:
 
     def find(self, pod: Pod, nodes: Sequence[NodeInfo] | None) -> NodeInfo | None:
         """Find a node for one pod, through the index if possible."""
-        if nodes is None and self.options.indexed and self.index.answers(pod):
-            return self.index.find(pod)
         everywhere = self.snapshot.infos if nodes is None else nodes
-        return find_node(self.snapshot, pod, everywhere, self.options)
+        if nodes is None and self.options.indexed and self.index.answers(pod):
+            best = self.index.find(pod)
+        else:
+            best = find_node(self.snapshot, pod, everywhere, self.options)
+        if self.ties is None:
+            return best
+        tied = best_nodes(self.snapshot, pod, everywhere, self.options) if best else ()
+        owner = pod.name.rpartition("|")[0]  # its gang and task group
+        name = self.ties.node(pod.name, owner, [TiedNode(info.node.name, info.key, info.pods) for info in tied])
+        return self.snapshot.by_name.get(name)
 
 
 def _too_few(least: int, remaining: int, scheduled: int) -> Reason:

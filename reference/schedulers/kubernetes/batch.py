@@ -33,6 +33,7 @@ from reference.errors import InputError
 from reference.framework.kept import Kept
 from reference.framework.quotas import Quotas
 from reference.framework.reasons import reworded
+from reference.framework.ties import ALWAYS_SCORED_NODES
 from reference.schedulers.kubernetes.api import MAX_LEVELS
 from reference.schedulers.kubernetes.bound_pods import Tables
 from reference.schedulers.kubernetes.events import Outcome, Record
@@ -56,7 +57,6 @@ SUPPORTED_FEATURES: Final = frozenset(
     }
 )
 """The supported cluster features."""
-ALWAYS_SCORED_NODES: Final = 100
 
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
@@ -140,6 +140,7 @@ class _Run:
     def __init__(self, cluster: Cluster, settings: KubernetesSettings, options: Options, kept: Kept) -> None:
         self.cluster, self._kept = cluster, kept
         self.scheduler = Scheduler(options)
+        self.scheduler.ties = kept.ties
         self.quotas = Quotas(cluster)
         self.log: list[Record] = []
         self.evictions: list[Eviction] = []

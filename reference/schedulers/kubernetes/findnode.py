@@ -19,6 +19,7 @@ from reference.framework.scores import (
     pod_affinity_scores,
     topology_spread_scores,
 )
+from reference.framework.ties import ALWAYS_SCORED_NODES
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.nodeinfo import NodeInfo
 from reference.schedulers.kubernetes.options import Options, Plugin
@@ -88,15 +89,22 @@ def total_scores(snapshot: Snapshot, pod: Pod, feasible: Placement, options: Opt
 @ignores_released_argument("root", 2)
 def find_node(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) -> NodeInfo | None:
     """Return the pod's nominated node if that passes, or else the feasible node with the highest score."""
+    return next(iter(best_nodes(snapshot, pod, nodes, options)), None)
+
+
+def best_nodes(snapshot: Snapshot, pod: Pod, nodes: Placement, options: Options) -> list[NodeInfo]:
+    """Return every node that upstream may choose. The first is that of ``find_node``."""
     filters = Filters(snapshot, pod)
     own = snapshot.by_name.get(snapshot.nominated_node.get(pod.name, ""))
     if own is not None and own in nodes and filters.accept_with_nominated(own):
-        return own
+        return [own]
     feasible = [info for info in nodes if filters.accept_with_nominated(info)]
-    if not feasible:
-        return None
+    if len(feasible) < 2:
+        return feasible
     totals = total_scores(snapshot, pod, feasible, options)
-    return feasible[max(range(len(feasible)), key=lambda i: (totals[i], -feasible[i].rank))]
+    ranked = sorted(zip(totals, feasible, strict=True), key=lambda each: (-each[0], each[1].rank))
+    is_sampled = len(feasible) > ALWAYS_SCORED_NODES and not options.profile.scores_all_nodes
+    return [info for total, info in ranked if is_sampled or total == ranked[0][0]]
 
 
 def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:

@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Node
 from reference.framework.reasons import reworded
+from reference.framework.ties import NodeChoices
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code, Result
 from reference.schedulers.kubernetes.api import CompositePodGroup, Condition, Pod, PodGroup, Reason
 from reference.schedulers.kubernetes.events import EventName, Outcome, Record
@@ -51,6 +52,8 @@ class Scheduler:
         self.running: Cycle | None = None
         self.parked: dict[str, Assignment] = {}
         """Nominations that a run over a snapshot keeps itself, also for pods that are not queued at the moment."""
+        self.ties: NodeChoices | None = None
+        """If set, these choose among the best nodes and domains."""
         self._binding: set[str] = set()
         self._candidates: Candidates | None = None
 
@@ -215,7 +218,7 @@ class Scheduler:
         if self.queue.entries.get(root) is not cycle.entry:
             return Record(EventName.CYCLE, root, Outcome.HIERARCHY_CHANGED, reason="the group was deleted")
         self.snapshot.nominate(self._nominations(root))
-        algorithm = Algorithm(self.snapshot, self.index, self.options)
+        algorithm = Algorithm(self.snapshot, self.index, self.options, ties=self.ties)
         result = algorithm.run(cycle.tree)
         record = self._decided(cycle, result)
         return replace(record, tried=tuple(algorithm.tried)) if algorithm.tried else record

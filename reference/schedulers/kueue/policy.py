@@ -73,9 +73,9 @@ def admit(cluster: Cluster) -> tuple[Placement, Admission]:
     return _with_quota(Placement((), (), evictions=tuple(sorted(_evictions(cluster, run)))), run), run
 
 
-def bind_admitted(cluster: Cluster) -> ScheduleResult:
+def bind_admitted(cluster: Cluster, kept: Kept | None = None) -> ScheduleResult:
     """Run kube-scheduler alone, on the waiting pods of the Workloads that have quota."""
-    return bind(cluster, Admission(State(cluster), ()), ())
+    return bind(cluster, Admission(State(cluster), ()), (), kept)
 
 
 def admit_and_bind(

@@ -11,6 +11,7 @@ from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
 from reference.framework.kept import Kept
 from reference.framework.neighbourhood import selects
+from reference.framework.ties import ALWAYS_SCORED_NODES
 from reference.schedulers.limits import refuse_too_many_pods
 from reference.schedulers.result import ScheduleResult
 from reference.schedulers.volcano.api import PodGroupPhase, TaskStatus
@@ -36,7 +37,6 @@ SUPPORTED_FEATURES: Final = frozenset(
 """The cluster features that every edition supports."""
 
 _LOGGED = frozenset({StepKind.COMMIT, StepKind.DISCARD, StepKind.ENQUEUE})
-_NODES_ALWAYS_SCORED: Final = 100
 
 
 def knows(options: Mapping[str, object]) -> frozenset[Feature]:
@@ -62,7 +62,8 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     chosen = Options.parse(options)
     refuse_too_many_pods(cluster)
     run = _Run(Snapshot(cluster, chosen, kept))
-    run.snapshot.scheduler.ties.choices = kept.choices
+    ties = run.snapshot.scheduler.ties
+    ties.choices, ties.nodes = kept.choices, kept.ties
     run.settle()
     run.snapshot.keep(kept)
     placement = run.placement(kept)
@@ -74,8 +75,8 @@ def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
     if placement.evictions:
         text = "Volcano visits pods in random order, so victims can differ"
         yield Caveat("victims", text, effects=Effect.NONE)
-    if placement.assignments and len(cluster.nodes) > _NODES_ALWAYS_SCORED:
-        text = f"above {_NODES_ALWAYS_SCORED} nodes Volcano scores only a sample, so it may choose other nodes"
+    if placement.assignments and len(cluster.nodes) > ALWAYS_SCORED_NODES:
+        text = f"above {ALWAYS_SCORED_NODES} nodes Volcano scores only a sample, so it may choose other nodes"
         yield Caveat("percentage-nodes-to-find", text, effects=Effect.NONE)
     # Volcano lists the nodes that have pods with affinity terms only when a session opens.
     pods = [

@@ -11,6 +11,7 @@ from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from reference.cluster import PODS
 from reference.cluster.amounts import resource_name
 from reference.framework.neighbourhood import Filter, Neighbourhood
+from reference.framework.ties import ALWAYS_SCORED_NODES, Candidate
 from reference.schedulers.volcano.api import Job, PodGroupPhase, Queue, Task, TaskStatus, TopologyMode
 from reference.schedulers.volcano.hypernodes import TOP, HyperNodes
 from reference.schedulers.volcano.index import NodeIndex, Rank
@@ -390,7 +391,7 @@ class Session:
 
     def best(self, task: Task) -> NodeInfo | None:
         """Return the best of all nodes, or None."""
-        if self.configuration.index:
+        if self.configuration.index and not self.ties.nodes:
             node = self.index.best(task, self.admits, self.rank)
             if node is None:
                 return None
@@ -405,6 +406,17 @@ class Session:
 
         ``near`` is the HyperNode of the job's other tasks, if it has a topology.
         """
+        tied = self._tied(task, nodes, near)
+        if self.ties.nodes is None:
+            return tied[0] if tied else None
+        owner, candidates = (
+            (task.job.name, task.role, task.shape),
+            [Candidate(n.name, n.amounts, n.tasks) for n in tied],
+        )
+        return self.nodes.get(self.ties.nodes.node(task.name, owner, candidates))
+
+    def _tied(self, task: Task, nodes: Sequence[NodeInfo], near: str) -> list[NodeInfo]:
+        """Return every node that upstream may choose, starting with ours."""
         if self.configuration.index:
             ranks = self.index.ranked(task, nodes, self.admits, self.rank)
             if ranks and (others := self.pre_predicate(task)):
@@ -412,14 +424,14 @@ class Session:
         else:
             ranks = [(rank, n) for n in self.admitting(task, nodes) if (rank := self.rank(task, n)) is not None]
         if not ranks:
-            return None
-        first = min(rank[0] for rank, _ in ranks)
+            return []
+        first, is_sampled = min(rank[0] for rank, _ in ranks), self.ties.nodes and len(ranks) > ALWAYS_SCORED_NODES
         ranks = [each for each in ranks if each[0][0] == first]
         batch = self.batch_scores(task, [node for _, node in ranks], near)
-        scores = [batch.get(node.name, 0) - rank[1] for rank, node in ranks]
-        best = max(scores)
-        equal = [node for score, (_, node) in zip(scores, ranks, strict=True) if score == best]
-        return min(equal, key=lambda node: self.ties.node(task, node.name))
+        scores = {node: batch.get(node.name, 0) - rank[1] for rank, node in ranks}
+        best = max(scores.values())
+        tied = (node for node, score in scores.items() if is_sampled or score == best)
+        return sorted(tied, key=lambda node: (-scores[node], self.ties.node(task, node.name)))
 
     def gradients(self, job: Job) -> list[list[str]] | None:
         """Return the HyperNodes to try, tier by tier, or None if the job may go anywhere.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from reference.framework.choices import Choices
+from reference.framework.ties import NodeChoices
 from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.plugins.plugin import Key
 
@@ -12,6 +13,8 @@ class Ties:
 
     choices: Choices | None = None
     """If set, these decide the order in which an eviction visits nodes and their pods."""
+    nodes: NodeChoices | None = None
+    """If set, these choose among the best nodes and HyperNodes."""
 
     def job(self, job: Job) -> Key:
         return (job.number, job.name)

@@ -6,7 +6,9 @@ discarded. If the job is only pipelined, the statement stays open and holds its 
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import TypeVar
 
 from reference.cluster import InterPodConstraints, ReasonCode
 from reference.framework.neighbourhood import company
@@ -17,6 +19,8 @@ from reference.schedulers.volcano.nodes import NodeInfo
 from reference.schedulers.volcano.plugins.plugin import Score
 from reference.schedulers.volcano.session import Session
 from reference.schedulers.volcano.statement import Operation, Statement, StepKind
+
+T = TypeVar("T")
 
 
 def allocate(session: Session) -> None:
@@ -97,7 +101,7 @@ def _place_in_best_domain(
                 solutions[name] = _Solution(list(statement.operations), left, score)
             statement.discard()
         if solutions:
-            best = min(solutions, key=lambda name: (-solutions[name].score, name))
+            best = _best_domain(session, {name: solutions[name].score for name in sorted(solutions)})
             statement = Statement(session)
             statement.recover(solutions[best].operations)
             tasks[:] = solutions[best].left
@@ -110,6 +114,13 @@ def _place_in_best_domain(
         job.failure = Failure(tasks[-1], (), ReasonCode.NO_TOPOLOGY_DOMAIN)
     job.reason = job.reason or "no HyperNode within the highest tier allowed can hold the job"
     return None
+
+
+def _best_domain(session: Session, scores: Mapping[T, Score]) -> T:
+    """Upstream picks any of the HyperNodes with the best score."""
+    best = max(scores.values())
+    tied = [each for each, score in scores.items() if score == best]
+    return session.ties.nodes.domain(tied) if session.ties.nodes else tied[0]
 
 
 def _place_until_ready(session: Session, job: Job, tasks: list[Task], domain: str, statement: Statement) -> None:
@@ -186,7 +197,7 @@ def _best_for_sub_job(
                 trial.discard()
         job.fit_errors.clear()
         if solutions:
-            return max(solutions, key=lambda each: each.score)
+            return solutions[_best_domain(session, {i: each.score for i, each in enumerate(solutions)})]
     return None
 
 
@@ -195,7 +206,8 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: in
 
     Returns None and changes nothing if too few fit, even once terminating pods are gone.
     """
-    statement = Statement(session)
+    statement, ties = Statement(session), session.ties.nodes
+    attempt = ties.begin() if ties else None
     errors = ErrorCache(session, tasks)
     near = job.allocated_hyper_node
     topology = job.spec.network_topology
@@ -238,6 +250,8 @@ def _place(session: Session, job: Job, tasks: list[Task], domain: str, count: in
     if len(statement.operations) == count if count else session.job_ready(job) or session.job_pipelined(job):
         return statement
     statement.discard()
+    if ties and attempt:
+        ties.discard(attempt)
     return None
 
 

@@ -1,12 +1,11 @@
-"""kube-scheduler picks at random among the nodes with the best score."""
+"""The kinds of nodes, as ``Scheduler.tied_nodes`` returned them for kube-scheduler."""
 
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Sequence
-from dataclasses import replace
+from collections.abc import Hashable, Sequence
 
-from reference.dynamics import Action, Event, Scheduler, State
+from reference.dynamics import State
 from reference.framework.scores import HOSTNAME
 
 
@@ -26,15 +25,3 @@ def tied_nodes(state: State, *, may_evict: bool) -> Sequence[str]:
             zones = frozenset(pair for pair in node.labels.items() if pair[0] != HOSTNAME)
             alike.setdefault((node.available, zones, admits, frozenset(pods[node.name].items())), node.name)
     return list(alike.values())
-
-
-def tie_breaks(scheduler: Scheduler, state: State) -> Iterator[Action]:
-    """Yield the binding of each workload's next single pod, with each kind of node as the winner of a tie."""
-    gangs = (gang for gang in state.gangs.values() if scheduler.places_singly(gang))
-    pods = {gang.workload: gang.left.task_groups[0] for gang in gangs if gang.left}
-    tied = set(scheduler.tied_nodes(state) if pods else ())
-    free = replace(state.base, running=tuple(state.pods.values())).free_by_node() if tied else {}
-    for name, group in pods.items():
-        nodes = (node for node in state.base.nodes if node.name in tied and node.admits(group.constraints))
-        roomy = [node.name for node in nodes if node.counted(group.pod_resource).fits_in(free[node.name])]
-        yield from (Action(Event.BIND, (name,), node=node) for node in roomy if roomy[1:])

@@ -1,0 +1,45 @@
+"""Which nodes of a state are interchangeable, so that a tie between them needs no choice."""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable
+
+from reference.cluster import RunningPod, TaskGroup
+from reference.cluster.status import Lifetime
+from reference.dynamics.state import State
+from reference.framework.scores import HOSTNAME
+from reference.framework.ties import Nodes
+
+
+def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | None:
+    """Return None if no tie can change which pods find room. Without ``pods_end``, no work ends in the runs."""
+    gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
+    apps = [gang.definition for gang in gangs if may_evict or gang.lacks_pods]
+    groups = [group for app in apps for group in app.task_groups]
+    is_additive = all(map(_is_additive, groups)) and not any(app.all_topology for app in apps)
+    if is_additive and len({(each.min_resource, each.constraints, _rules(each)) for each in groups}) < 2:
+        return None
+    bound = (*state.pods.values(), *state.base.foreign)
+    has_rules = any(_rules(each) for each in (*groups, *bound))
+    has_labels = has_rules or not is_additive or any(each.constraints.preferred_terms for each in groups)
+    pods = defaultdict[str, Counter[Hashable]](Counter)
+    for pod in bound:
+        if may_evict or has_rules or pod.is_terminating or (pods_end and pod.lifetime is not Lifetime.SERVICE):
+            pods[pod.node][pod.application or pod.lifetime, pod.resources, has_rules and pod.neighbours] += 1
+    constraints, numbers, kinds = {each.constraints for each in groups}, dict[Hashable, int](), {}
+    for node in state.base.nodes:
+        labels = frozenset(pair for pair in node.labels.items() if pair[0] != HOSTNAME) if has_labels else None
+        kind = tuple(map(node.admits, constraints)), node.taints, labels, frozenset(pods[node.name].items())
+        kinds[node.name] = numbers.setdefault(kind, len(numbers))
+    return Nodes(kinds, is_additive, pods_end or may_evict or has_rules)
+
+
+def _rules(pod: TaskGroup | RunningPod) -> Hashable:
+    own = pod.neighbours
+    return own if own.has_required_rules or own.preferred else None
+
+
+def _is_additive(group: TaskGroup) -> bool:
+    own = group.neighbours
+    return not (own.affinity or own.spread) and all(term.topology_key == HOSTNAME for term in own.anti_affinity)
