@@ -53,6 +53,12 @@ class Sessions(Runs):
                     yield self.cycle(state, choice)
                     yield self.cycle(state, choice, binds=False)  # the victims' controllers may react first
 
+    def other_ties(self, state: State, only: str = "") -> Iterator[State]:
+        """Yield the cycles in which another of the tied nodes comes first."""
+        jobs = [job for job in state.jobs if job.waiting and only in ("", job.name)]
+        roomy = sorted({name for job in jobs for name in self.roomy_nodes(state, job)})
+        return (after for name in roomy[1:] if (after := self.cycle(state, Choice(only, (name,)))) != state)
+
     def roomy_nodes(self, state: State, job: Job) -> list[str]:
         """Return the nodes with the CPUs for one of its waiting pods. Without any, it can only evict."""
         least = min(self.groups[job.name, group].min_resource["vcore"] for group in job.waiting)
@@ -137,6 +143,7 @@ class Volcano(Sessions):
         yield after._replace(is_busy=after != state and not self.is_free)
 
     def random_steps(self, state: State) -> Iterator[State]:
+        yield from (each._replace(is_busy=not self.is_free) for each in self.other_ties(state))
         if self.may_evict and any(job.waiting for job in state.jobs):
             for decisions in self.outcomes(*self.visible(state, "")):
                 yield self.applied(state, decisions)._replace(is_busy=not self.is_free)
@@ -190,13 +197,12 @@ class Kubernetes(Sessions):
         if state.is_busy:  # the first attempts are in the order of the queue
             after = self.cycle(state, Choice())
             yield after._replace(is_busy=after != state)
+            yield from self.other_ties(state)
             return
         for job in (job for job in state.jobs if job.waiting):
-            nodes, gang = self.roomy_nodes(state, job), self.gangs[job.name]
-            if nodes or self.outranks_a_pod(state, job.name):
+            if self.roomy_nodes(state, job) or self.outranks_a_pod(state, job.name):
                 yield self.cycle(state, Choice(job.name))
-            for node in nodes[1:] if not gang.is_gang else ():  # any of the nodes with the best score
-                yield self.cycle(state, Choice(job.name, (node,)))
+                yield from self.other_ties(state, job.name)
 
     def optional_steps(self, state: State) -> Iterator[State]:
         yield self.cycle(state, Choice())
