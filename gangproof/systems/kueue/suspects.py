@@ -179,6 +179,7 @@ class KueueCounting(Proof):
             if entry.needs_admission and not self._finds_quota(entry):
                 refused.add(name)
             tree[workload.queue].charge(own)
+        looping = self._may_loop()
         for name, usage in keeping.items():
             tree[contest.workloads[name].queue].charge(usage, -1)
         others = {*stuck, *self._services.intersection(self._entries), *contest.held}
@@ -191,7 +192,7 @@ class KueueCounting(Proof):
         heads = [(managed[n][1], self._is_too_large(managed[n][0])) for n in refused]
         heads += [(contest.workloads[n], False) for n in contest.held if not contest.workloads[n].admission]
         strict = [(each, is_large) for each, is_large in heads if tree[each.queue].spec.strict_fifo]
-        closed = {tree[w.queue] if is_large else contest.root(w) for w, is_large in strict} | self._may_loop()
+        closed = {tree[w.queue] if is_large else contest.root(w) for w, is_large in strict} | looping
         is_blocked = self._blocks and bool(contest.held or managed.keys() & set(stuck))
         for name, (entry, workload) in managed.items():
             if entry.needs_admission and (is_blocked or not closed.isdisjoint(tree[workload.queue].path())):
@@ -237,14 +238,16 @@ class KueueCounting(Proof):
         return True
 
     def _may_loop(self) -> set[QuotaNode]:
-        """Return the cohorts with what all known preemption loops need: fair sharing, and preemption of both kinds."""
-        contest, priorities = self._contest, dict[str, set[int]]()
-        for entry in self._entries.values() if contest.settings.fair_sharing else ():
-            priorities.setdefault(entry.app.queue, set()).add(entry.app.priority)
-        mixed = (contest.tree[name] for name, own in priorities.items() if len(own) > 1 and name in contest.tree)
-        roots = {each.path()[-1] for each in mixed if each.spec.within_cluster_queue is not PreemptionPolicy.NEVER}
-        return {
-            root
-            for root in roots & contest.crowded
-            if any(each.spec.reclaim_within_cohort is not PreemptionPolicy.NEVER for each in root.walk())
-        }
+        """Return the cohorts whose evictions are not proved to end. ``tree`` has the quota that is never released.
+
+        Evictions by priority end. A queue loses its Workloads to others only while it borrows, the most important one
+        last. So that one finishes if each of them fits the nominal quota, and a loop needs two queues of another kind.
+        """
+        contest, borrowers = self._contest, set[QuotaNode]()
+        for workload in filter(None, (entry.workload for entry in self._entries.values())):
+            queue, usage = contest.tree[workload.queue], contest.most_usage(workload, may_change=True)
+            if any(queue.borrows(key, amount) for key, amount in usage.items() if amount):
+                borrowers.add(queue)
+        counts = Counter(queue.path()[-1] for queue in borrowers)
+        roots = (queue.path()[-1] for queue in borrowers if queue.spec.reclaim_within_cohort is PreemptionPolicy.ANY)
+        return {root for root in roots if counts[root] > 1 and root in contest.crowded}

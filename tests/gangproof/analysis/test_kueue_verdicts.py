@@ -11,6 +11,8 @@ from bench.peers.kueue.clusters import HOST, pod_spec
 from gangproof.analysis.diagnosis import prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, verify
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from gangproof.systems.kueue.backing import unbacked_quotas
 from gangproof.systems.kueue.room import Pods, QuotaRoom, Rival
 from reference.cluster import Resources
@@ -102,6 +104,27 @@ def test_a_preemption_loop_is_found_before_it_starts():
     jobs = [waiting("other", 5), waiting("small", 2, at="r"), waiting("large", 5, 1, at="r")]
     assert answers(*queues, *jobs)[0][3] == "h"
     assert answers(*queues, *jobs, fairSharing={})[0][3] == "v"
+
+
+@pytest.mark.parametrize(("fits_nominal", "is_proved"), [(False, False), (True, True)])
+def test_reclaiming_is_proved_to_end_only_if_the_workloads_fit_their_nominal_quota(fits_nominal, is_proved):
+    policy = {"preemption": {"withinClusterQueue": "LowerPriority", "reclaimWithinCohort": "Any"}}
+    nominal = {"q": 4, "r": 6, "s": 5}
+    sizes = {
+        "q": [(2, 9), (4, 2), (5, 0)],
+        "r": [(1, 9), (5, 1), (2, 0), (2, 2)],
+        "s": [(1, 9), (5, 2), (4, 0), (4, 0)],
+    }
+    sizes["s"] += [(6, 0)]
+    objects = [each for name, quota in nominal.items() for each in queue(name, {"a": quota}, **policy)]
+    for at, own in sizes.items():
+        limit = nominal[at] if fits_nominal else 9
+        objects += [waiting(f"{at}{i}", min(size, limit), priority, at) for i, (size, priority) in enumerate(own)]
+    cluster = run(*objects).cluster
+    roomy = replace(cluster, nodes=tuple(replace(node, capacity=node.capacity * 9) for node in cluster.nodes))
+    analysis = Analysis(roomy, "kueue")
+    assert is_proved or analysis.present().looping
+    assert bool(analysis.may_wait(Budget(30, 10**6))) is not is_proved
 
 
 @pytest.mark.parametrize(("system", "outlook"), [("kubernetes", "stuck"), ("coscheduling", "unknown")])
