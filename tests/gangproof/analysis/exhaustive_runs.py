@@ -175,7 +175,7 @@ class Runs:
 
     def at_end(self, state: State, looping: set[str]) -> None:
         found = self.found
-        if DEADLOCK not in found.violated and self.is_deadlock(state):
+        if DEADLOCK not in found.violated and self.is_deadlock(state, looping):
             found.violated.add(DEADLOCK)
         if state.coming:  # a later arrival may evict what blocks a gang
             return
@@ -189,10 +189,11 @@ class Runs:
             found.looping |= looping
             found.stranded |= stranded
 
-    def is_deadlock(self, state: State) -> bool:
+    def is_deadlock(self, state: State, looping: Collection[str]) -> bool:
         """Return whether several gangs hold a part, and one would get further without the others."""
         holders = [job for job in state.jobs if (job.pods or self.holds_quota(job)) and not self.runs(job)]
         holders = [job for job in holders if (job.pods or job.uncreated) and (self.is_free or not job.has_succeeded)]
+        holders = [job for job in holders if job.name not in looping]  # what they hold changes all the time
         if not holders or len({job.name for job in holders} | self.reserving(state)) < 2:
             return False
         for job in holders:

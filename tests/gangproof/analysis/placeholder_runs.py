@@ -196,10 +196,6 @@ class Placeholders(Runs):
             after = self.evicted(state, after, job, lost) if lost else self.with_job(after, job)
             if lost:
                 after = after._replace(is_busy=not self.is_free)
-        # A gang that has lost all its pods is submitted anew.
-        for old, job in ((old, job) for old in state.jobs for job in after.jobs if old.name == job.name):
-            if self.gangs[job.name].is_gang and self.is_whole(old) and not job.pods:
-                after = self.with_job(after, job._replace(is_reserving=True, spent=()))
         return after
 
     def run_core(
