@@ -99,22 +99,32 @@ def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
     return violation(analysis.cluster, text, {gang.name: reason}, found.state.steps)
 
 
+def below_minimum(model: Model) -> dict[str, Gang]:
+    """Return the gangs that run below their minimum in the snapshot."""
+    return {
+        name: gang
+        for name, gang in model.snapshot.gangs.items()
+        if gang.definition.is_gang
+        and (gang.lacks_pods or gang.status.state is GangState.SHORT_OF_PODS)
+        and gang.runs_pods
+        and not gang.has_minimum
+        and not model.initial.gangs[name].awaits_stage
+    }
+
+
+def overtaken(analysis: Analysis, state: State, names: Collection[str]) -> Violation:
+    """Describe gangs that were in the middle of their start when others got the rest of their room."""
+    text = f"{listed(names)} can be left running below the minimum"
+    return violation(analysis.cluster, text, {name: holding(state, name) for name in names}, state.steps)
+
+
 def already_below(analysis: Analysis) -> Violation | None:
     """Describe the gangs that are below their minimum in the snapshot.
 
     A gang that the scheduler is about to complete was only caught in the middle of binding.
     """
-    short = {
-        name: gang
-        for name, gang in analysis.model.snapshot.gangs.items()
-        if gang.definition.is_gang
-        and (gang.lacks_pods or gang.status.state is GangState.SHORT_OF_PODS)
-        and gang.runs_pods
-        and not gang.has_minimum
-        and not analysis.model.initial.gangs[name].awaits_stage
-    }
     reasons = {}
-    for name, gang in short.items():
+    for name, gang in below_minimum(analysis.model).items():
         cause = analysis.cluster.on_hold().get(name) or Reason("its other pods do not exist", ReasonCode.SHORT_OF_PODS)
         if gang.left or gang.uncreated:
             present = analysis.present()

@@ -34,7 +34,8 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
             return -uncreated - sum(sum(gang.waiting.values()) for gang in gangs), -uncreated
         return len(state.pods_of(name)), -uncreated
 
-    names = holders(runs.model, state)
+    looping = {state.gangs[name].workload for name in state.looping & state.gangs.keys()}  # they keep nothing
+    names = [name for name in holders(runs.model, state) if name not in looping]
     reserving = {name for name in names if any(pod.is_placeholder for pod in state.pods_of(name))}  # also services
     alone = ((name, runs.alone(variants.without(state, reserving - {name}), name)) for name in names)
     return sorted(names) if names[1:] and any(pods(each, name) > pods(state, name) for name, each in alone) else []
@@ -43,7 +44,8 @@ def deadlocked(runs: Runs, state: State) -> list[str]:
 def behind_reservation(state: State) -> tuple[str, ...]:
     """Return a gang that holds a part while another reserves the node that it needs, and that other gang."""
     for name, gang in state.gangs.items():
-        if gang.pods and not gang.has_started and (cause := cause_of(state, name)).code is ReasonCode.NODE_RESERVED:
+        is_partial = gang.pods and gang.lacks_pods and gang.workload not in state.running
+        if is_partial and (cause := cause_of(state, name)).code is ReasonCode.NODE_RESERVED:
             rivals = (n for n, g in state.gangs.items() if g.left and g.left.counts_as == cause.details.get("holder"))
             if other := next((each for each in rivals if each != name), ""):
                 return name, other

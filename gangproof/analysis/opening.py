@@ -20,11 +20,12 @@ _MIN_STEPS: Final = 12
 class Opening:
     """The states in which the scheduler can first become idle. There is one, unless the snapshot leaves a race open.
 
-    Without ``has_sequel``, states that would differ only after some work has ended count once.
+    With ``has_sequel``, ``ends`` has every state in which work can first end. Otherwise states count once if they
+    would differ only after that.
     """
 
     def __init__(self, analysis: Analysis, *, has_sequel: bool = False) -> None:
-        model, self._analysis = analysis.model, analysis
+        model, self._analysis, self._has_sequel = analysis.model, analysis, has_sequel
         self._view = Immediate(Transitions(model, staying=() if has_sequel else model.workloads.keys()))
         part = Part(set(model.initial.gangs), set(model.initial.members))
         self._region = Region(self._view, part, is_small=is_small(model, model.initial, part.workloads))
@@ -37,7 +38,8 @@ class Opening:
             share = budget.share(max(2 * self._region.effort, _MIN_STEPS))
             try:
                 for found in self._region.explore(self, lambda state, action: True, share):
-                    if found.state.is_idle and not self._view.actions(found.state):
+                    is_paused = self._has_sequel and not (found.state.is_idle or found.state.is_settling)
+                    if is_paused or (found.state.is_idle and not self._view.actions(found.state)):
                         self.ends.append(found.state)
                 self._is_complete = True
             except Exhausted:

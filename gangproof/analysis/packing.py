@@ -1,7 +1,8 @@
 """Tells a workload that cannot fit from one that the scheduler's greedy choice of nodes has failed to fit.
 
 With pods of several shapes, a small pod may take the only node that fits a large one. If that node is still busy, the
-small pod goes elsewhere. So such a workload can fail on an emptied cluster, and start on a fuller one.
+small pod goes elsewhere. So such a workload can fail on an emptied cluster, and start on a fuller one. So can one
+that gets another flavor, or fewer pods, when less quota is free.
 """
 
 from __future__ import annotations
@@ -30,6 +31,8 @@ def may_fit_otherwise(runs: Runs, before: State, after: State, workload: str, ne
     gangs = after.members[workload][0] if workload in after.members else []
     if not any(gang.waiting and cause_of(after, gang.name).code in _NO_NODE for gang in gangs):
         return False
+    if any(runs.model.scheduler.may_admit_otherwise(before, gang.name) for gang in gangs):
+        return True
     app = _missing_pods(runs.model, before, after, workload, needs)
     if app is None or not _is_order_sensitive(app):
         return False

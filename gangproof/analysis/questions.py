@@ -215,7 +215,8 @@ class _Minimum(_Invariant):
         self._threats = list(itertools.islice(rules.threats(), _MAX_LISTED_THREATS))
         is_listed = analysis.has_known_races and len(self._threats) < _MAX_LISTED_THREATS
         preemptors = {name for name, _ in self._threats} if is_listed else rules.inventory.left
-        self._breaking = {gangs[name].workload for name in (*preemptors, *self._singly)}
+        self._starting = [n for n in counterexamples.below_minimum(analysis.model) if not analysis.is_uncontended(n)]
+        self._breaking = {gangs[name].workload for name in (*preemptors, *self._singly, *self._starting)}
         stuck = analysis.may_hold(budget) if self.soft else ()
         self._stuck = {gangs[name].workload for name in self.soft}.intersection(stuck)
         super().__init__(analysis, self._breaking | self._stuck)
@@ -265,12 +266,14 @@ class _Minimum(_Invariant):
         state = found.state
         controllers = self.analysis.model.controllers
         # A gang whose other pods are about to be created is only in the middle of its start.
-        if (
-            state.broken
-            and not state.timed_out
-            and state.broken.keys() - {*controllers.retrying(state), *controllers.competing(state)}
+        early = {*controllers.retrying(state), *controllers.competing(state)} if state.broken else ()
+        if not state.timed_out and any(
+            name not in early or why.code is ReasonCode.PREEMPTED for name, why in state.broken.items()
         ):
             return counterexamples.broken(self.analysis, state)
+        starting = (state.gangs[name] for name in self._starting if name in state.gangs and state.is_idle)
+        if names := [gang.name for gang in starting if gang.runs_pods and not (gang.has_minimum or gang.has_started)]:
+            return counterexamples.overtaken(self.analysis, state, names)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
             self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {condition(self.analysis.model, state)}"
         resumed = (state.gangs[name] for name in state.timed_out if name in self.soft and name in state.gangs)

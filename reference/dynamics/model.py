@@ -306,8 +306,9 @@ class Model:
     def other_cycles(self, state: State, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after the first of ``cycles``, for each choice of nodes and victims. More cycles follow."""
         state = self._before_cycle(state)
-        nodes, first = self._distinct_nodes(state, pods_end), self.cycle(state)
-        if not (nodes or (self.scheduler.chooses_victims and _victims(first))):
+        nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
+        if not (nodes or (may_draw and any(gang.left for gang in state.gangs.values()))):
+            first = self.cycle(state)
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
         cycles: list[Cycle] = []
@@ -316,7 +317,9 @@ class Model:
             self.before_cycle()
             cycles[:] = [self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
             self._note(cycles[0])
-            return self._after_cycle(state, cycles[0])
+            after = self._after_cycle(state, cycles[0])
+            is_default = not (self.scheduler.choices and self.scheduler.choices.script)
+            return after if is_default else replace(after, is_idle=False)  # its next cycle draws again
 
         for after in self._under_every_choice(state, step, nodes):
             yield self._with_other_causes(after)
@@ -325,6 +328,15 @@ class Model:
                 early = self._apply(state, Cycle(Placement((), (), evictions=evictions)))
                 if len(early.pods) < len(state.pods) - len(evictions):
                     yield replace(early.changed(), broken=early.broken)
+
+    def before_evictions(self, state: State) -> State | None:
+        """Return the state in which the next cycle has done all but evict, if work can end before it does."""
+        state = self._before_cycle(state)
+        if not _victims(self.cycle(state)):
+            return None
+        self.before_cycle()
+        cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
+        return cycle and replace(self._apply(state, cycle), is_idle=False, causes={})
 
     def other_bindings(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after a step that serves some gangs out of turn, for each choice of nodes."""
@@ -361,7 +373,12 @@ class Model:
         after = self._apply(state, cycle)
         has_changed = len(after.steps) != len(state.steps)
         after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
-        return after if self.controllers.competing(after) else self.controllers.create(after)
+        if self.controllers.competing(after) or (later := self.controllers.create(after)) is after:
+            return after
+        # A gang that gets more pods at once was only in the middle of its start.
+        grown = {name for name, gang in after.gangs.items() if later.gangs[name].uncreated != gang.uncreated}
+        broken = {n: why for n, why in later.broken.items() if n not in grown or why.code is ReasonCode.PREEMPTED}
+        return replace(later, broken=broken)
 
     def _with_other_causes(self, state: State) -> State:
         others = dict(self._other_causes(state)) if state.is_idle else {}
@@ -389,7 +406,7 @@ class Model:
             name not in state.causes
             or ((cause := known_cause(state.causes, name)) and cause.code is ReasonCode.PREEMPTED)
             for name, gang in state.gangs.items()
-            if gang.left and not gang.has_started
+            if gang.left and gang.workload not in state.running
         )
 
     def _other_causes(self, state: State) -> Iterator[tuple[str, Reason]]:

@@ -122,6 +122,10 @@ class Scheduler:
         """Return the policy as it runs on ``kept``, if it can."""
         return self.policy
 
+    def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle | None:
+        """Run a cycle without its evictions, if these come only after a delay."""
+        return None
+
     def admit(self, cluster: Cluster) -> Cycle:
         """Run only the admission step."""
         return Cycle(Placement((), ()))
@@ -179,6 +183,10 @@ class Scheduler:
     def may_create(self, state: State, gang: Gang) -> bool:
         """Return whether the gang's controller is free to create pods."""
         return True
+
+    def may_admit_otherwise(self, state: State, gang: str) -> bool:
+        """Return whether the nodes or the size of a gang depend on the quota that is free when it is admitted."""
+        return False
 
     def restarted(self, state: State, gang: Gang) -> Gang:
         """Return a gang whose controller has deleted all its pods to start again."""

@@ -96,6 +96,8 @@ class Transitions:
         if action == Action(Event.CYCLE):
             others = model.other_cycles(state, pods_end=self._pods_end)
             yield from (self._noted(replace(each, is_settling=True)) for each in others)
+            if paused := model.before_evictions(state):
+                yield replace(paused, is_settling=self._is_unseen(state))
         elif action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node:
             yield from map(self._noted, model.other_bindings(state, action, pods_end=self._pods_end))
 
@@ -135,12 +137,16 @@ class Transitions:
     def _endings(self, state: State) -> list[Action]:
         return [each for each in self.model.endings(state) if each.subjects[0] not in self._staying]
 
+    def _is_unseen(self, state: State) -> bool:
+        """Return whether the scheduler has yet to see some gangs of the snapshot, which it does before work ends."""
+        return state.is_settling and bool(state.absent) and not self.any_arrival
+
     def _noted(self, state: State) -> State:
         """Once the scheduler is idle, work can end, and the controllers that were refused back off."""
         controllers = self.model.controllers
         if not state.is_idle or controllers.competing(state):
             return state
-        is_settling = state.is_settling and bool(state.absent) and not self.any_arrival
+        is_settling = self._is_unseen(state)
         refused = controllers.refused(state) if state.base.resource_quotas else state.backing_off
         refused |= {name for name in state.backing_off if name in state.gangs and state.gangs[name].uncreated}
         if (is_settling, refused) == (state.is_settling, state.backing_off):

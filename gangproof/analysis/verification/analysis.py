@@ -37,11 +37,13 @@ from reference.framework import PolicyRun
 
 COVERED_RACES: Final = frozenset(
     {
+        "delayed evictions",
         "outdated phases",
         "random victims",
         "reservations",
         "retries",
         "single requests",
+        "sleeping workloads",
         "tied nodes",
         "unseen gangs",
         "waking queues",

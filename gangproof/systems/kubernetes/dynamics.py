@@ -24,8 +24,8 @@ class KubernetesScheduler(Scheduler):
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """A group that has failed is tried again when its back-off ends, so any waiting gang can get freed room."""
         yield from super().actions(model, state)
-        waiting = [gang for gang in state.gangs.values() if gang.left]
-        has_failed = state.memory is not None or any(gang.status.message for gang in waiting)
+        waiting = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
+        has_failed = not state.is_settling or state.memory is not None or any(gang.status.message for gang in waiting)
         if has_failed and waiting[1:] and any(gang.definition.is_gang for gang in waiting):
             hopeful = (gang for gang in _hopeful(state, waiting) if not _is_behind_a_nomination(state, gang))
             yield from (Action(Event.CYCLE, (gang.name,)) for gang in hopeful)

@@ -59,10 +59,12 @@ class KueueScheduler(Scheduler):
     interleaves = draws_nodes = True
     reclaims_by_pod = True
     charges_failed_jobs = False  # its Workload is finished
-    races = frozenset({"waking queues", "tied nodes"})
+    races = frozenset({"sleeping workloads", "waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         yield from super().actions(model, state)
+        if state.is_settling and not state.steps and (names := _without_set_aside(model, state)):
+            yield Action(Event.CYCLE, names)
         if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
             # The jobs that are admitted together create their pods in any order.
@@ -124,6 +126,14 @@ class KueueScheduler(Scheduler):
     def may_create(self, state: State, gang: Gang) -> bool:
         """A job is suspended until it is admitted."""
         return gang.status.holds_quota or gang.name not in _workloads(state)
+
+    def may_admit_otherwise(self, state: State, gang: str) -> bool:
+        flavors = Flavors(_settings(state.base))
+        workload = flavors.workloads.get(gang)
+        if workload is None or workload.admission or (queue := flavors.queues.get(workload.queue)) is None:
+            return False
+        options = (each for pod_set in workload.pod_sets for each in flavors.options(queue, pod_set).values())
+        return any(each[1:] for each in options) or any(each.min_count < each.count for each in workload.pod_sets)
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         """kube-scheduler binds the pods that a ResourceQuota admits, however few, and those of each stage."""
@@ -265,6 +275,21 @@ def _early_queues(state: State) -> Iterator[tuple[str, ...]]:
     has_topology = any(each.levels for each in settings.flavors)
     early = (each.name for each in settings.queues if each.name in waiting and (has_topology or each.strict_fifo))
     return (tuple(waiting[name]) for name in early if len(waiting) > 1)
+
+
+def _without_set_aside(model: Model, state: State) -> tuple[str, ...]:
+    """Return the waiting gangs without the Workloads that Kueue may have tried and set aside before the snapshot.
+
+    The Workloads behind those become heads earlier, and so meet other heads of their cohort.
+    """
+    settings = _settings(state.base)
+    waiting = [w for w in settings.workloads if not w.admission and w.name in state.gangs and state.gangs[w.name].left]
+    if len({each.queue for each in waiting}) < 2:
+        return ()
+    cycle, strict = model.cycle(state), {each.name for each in settings.queues if each.strict_fifo}
+    admitted = {each.queue for each in waiting if each.name in cycle.enqueued}
+    aside = {w.name for w in waiting if w.name not in cycle.enqueued and w.queue in admitted - strict}
+    return tuple(n for n, gang in state.gangs.items() if gang.left and n not in aside) if aside else ()
 
 
 def _reclaimed(workload: Workload, groups: Collection[tuple[str, str]]) -> Workload:

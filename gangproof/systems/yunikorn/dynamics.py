@@ -6,7 +6,7 @@ import itertools
 import math
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, after_evictions, reserve_by_age, seen_gangs
@@ -33,6 +33,12 @@ _NEVER: Final = 2**62
 _DISTURBED: Final = Reservations(frozenset(), is_disturbed=True)
 
 
+@dataclass(frozen=True, slots=True)
+class _Preemption(Cycle):
+    asks: tuple[tuple[str, str], ...] = ()
+    """The gang and task group of the request that has preempted."""
+
+
 class YuniKornScheduler(Scheduler):
     """The core runs until its reservations and preemptions are done, with its placeholder timers stopped.
 
@@ -40,22 +46,36 @@ class YuniKornScheduler(Scheduler):
     """
 
     requests_race, no_memory = True, Reservations(frozenset())
-    races = frozenset({"single requests", "reservations", "unseen gangs"})
+    races = frozenset({"single requests", "reservations", "unseen gangs", "delayed evictions"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """The shim creates placeholders one by one, so the core may get those of several new gangs in any order.
 
         Once an ask has waited, the core serves it first.
         """
-        if state.ending or state.memory not in (self.no_memory, _DISTURBED):
+        memory = state.memory
+        if state.ending or not isinstance(memory, Reservations) or memory.waited or memory.nodes or memory.counted:
             return
         gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
-        if state.is_settling and state.memory != _DISTURBED:  # in the snapshot as it is, the order of creation is known
+        if state.is_settling and not memory.is_disturbed:  # in the snapshot as it is, the order of creation is known
             gangs = [state.gangs[name] for name in self.racing(state, [gang.name for gang in gangs])]
         requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
         if gangs[1:] or state.absent or model.may_evict:
             yield from (Action(Event.BIND, pods=each) for each in requests)
-            yield from (Action(Event.EVICT, pods=each) for each in requests if model.may_evict)
+        spent = dict(memory.preempted)
+        for ((name, group),) in requests if model.may_evict else ():
+            if spent.get((name, group), 0) < state.gangs[name].waiting.get(group, 1):
+                yield Action(Event.EVICT, pods=((name, group),))
+
+    def before_binding(self, state: State, cycle: Cycle) -> State:
+        """Count the requests that have preempted out of turn and still wait. Each preempts only once."""
+        if cycle.memory is not None or not isinstance(state.memory, Reservations):
+            return state
+        spent = Counter(dict(state.memory.preempted)) + Counter(cycle.asks if isinstance(cycle, _Preemption) else ())
+        spent -= Counter(
+            (each.application, each.task_group) for each in cycle.placement.partial for _ in range(each.count)
+        )
+        return replace(state, memory=replace(state.memory, preempted=frozenset(spent.items())))
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         """A node can join in the middle of a cycle, and a restarted shim submits the pods in any order."""
@@ -73,12 +93,7 @@ class YuniKornScheduler(Scheduler):
         """``known`` is of no use, because the policy runs past the timeouts."""
         kept, too_late = self.tables(cluster, memory), list[str]()
         while True:
-            run, dropped = self._core(cluster, kept)
-            if isinstance(memory, Reservations):
-                memory.restore(run, cluster)
-            else:
-                reserve_by_age(run, cluster)
-            run.decide()
+            run, dropped = self._restored(cluster, kept, memory)
             late = _asks_behind(timer := _first_timer(run), run, cluster)
             for ask in (ask for name in too_late for ask in late[name]):
                 ask.preemption_checked = _NEVER
@@ -90,6 +105,29 @@ class YuniKornScheduler(Scheduler):
             dropped += _delay_caveats(timer, too_late)
         else:
             run.keep(kept)
+        return self._result(run, cluster, kept, memory, dropped)
+
+    def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle:
+        """An ask preempts only after ``preemption.delay``, and then tries at intervals."""
+        run, dropped = self._restored(cluster, kept := self.tables(cluster, memory), memory)
+        for ask in (ask for name in run.gangs for ask in run.pending(name)):
+            ask.preemption_checked = _NEVER
+        run.finish(timeouts=False)
+        return self._result(run, cluster, kept, memory, dropped)
+
+    def _restored(self, cluster: Cluster, kept: Kept, memory: Hashable) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
+        """Return the core after it has served the asks that have room."""
+        run, dropped = self._core(cluster, kept)
+        if isinstance(memory, Reservations):
+            memory.restore(run, cluster)
+        else:
+            reserve_by_age(run, cluster)
+        run.decide()
+        return run, dropped
+
+    def _result(
+        self, run: SnapshotGangs, cluster: Cluster, kept: Kept, memory: Hashable, dropped: tuple[Caveat, ...]
+    ) -> Cycle:
         waiting = {name: gang for name, gang in run.gangs.items() if not gang.is_running}
         reserving = frozenset(name for name, gang in waiting.items() if gang.unreserved)
         had_placeholders = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
@@ -123,9 +161,10 @@ class YuniKornScheduler(Scheduler):
             return Cycle(Placement((), ()), dropped + _delay_caveats(timer, [gang]))
         node = _allocated(run, gang, task_group)
         partial = (Assignment(gang, task_group, node, 1),) if node else ()
-        return Cycle(
+        return _Preemption(
             Placement((), (), evictions=tuple(sorted(run.evictions)), partial=partial),
             dropped,
+            asks=((gang, task_group),),
             reserving=frozenset(name for name, each in run.gangs.items() if each.unreserved),
             resumed=frozenset(name for name, each in run.gangs.items() if each.preempted and each.application.is_gang),
         )

@@ -78,7 +78,8 @@ class Reservations:
             queue.set_allocating(app.name)
             partition.users.increase([q.name for q in queue.path()], app.name, app.user.name, app.user.groups, NOTHING)
         for (name, group), count in self.preempted:
-            for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][:count]:
+            pending = run.pending(name) if name in run.gangs else ()
+            for each in [ask for ask in pending if ask.task_group == group][:count]:
                 each.triggered_preemption = True
         for (name, group), count in self.blocked:  # the other gangs reserve nodes first
             for each in [ask for ask in asks.get(name, ()) if ask.task_group == group][-count:]:

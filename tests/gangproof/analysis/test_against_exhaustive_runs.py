@@ -79,6 +79,26 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
     assert check(system, seed)[list(Question).index(Question.NEVER_STARTS)] is not Verdict.UNKNOWN
 
 
+@pytest.mark.parametrize(
+    ("system", "family", "seed"),
+    [
+        pytest.param("kubernetes", "plain", 101, id="others overtake a gang in the middle of its start"),
+        pytest.param("kubernetes", "evictions", 11, id="a late pod is tried before a pod that outranks it"),
+        pytest.param("volcano", "controllers", 80, id="the controller of a victim backs off"),
+        pytest.param("volcano", "controllers", 87, id="a gang that has started ends in an eviction loop"),
+        pytest.param("yunikorn", "evictions", 20, id="a victim finishes before the preemption delay"),
+        pytest.param("yunikorn", "evictions", 37, id="a replacement waits behind a reservation"),
+        pytest.param("yunikorn", "evictions", 58, id="an ask preempts only once"),
+        pytest.param("kueue", "controllers", 6, id="the next pod is created at once"),
+        pytest.param("kueue", "plain", 49, id="another flavor if less quota is free"),
+    ],
+)
+def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
+    (found,) = checked(system, [seed], family)
+    assert found.verdicts
+    assert not found.unchecked
+
+
 def test_a_late_pod_does_not_block_its_own_gang() -> None:
     assert check("volcano", 608, operators=True)[list(Question).index(Question.BELOW_MINIMUM)] is Verdict.HOLDS
 
