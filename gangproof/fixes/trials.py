@@ -272,7 +272,10 @@ class Trials:
         before, after = self.before, trial.after
         if (before.may_evict or after.may_evict) and trial.plan.stages:
             states, is_complete = after.landings
-            if victims := after.victims_in(states) - after.victims - before.victims:
+            victims = after.victims_in(states) - after.victims - before.victims
+            if victims and Question.BELOW_MINIMUM in goal.questions:  # these can be evicted without the fix too
+                victims -= set(before.result(Question.BELOW_MINIMUM).gangs)
+            if victims:
                 yield Obstacle(f"{sample(sorted(victims))} would be evicted between its steps")
             if not is_complete:
                 yield Obstacle("pods may be evicted between its steps", orders=len(states) + 1)
