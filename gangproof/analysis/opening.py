@@ -56,10 +56,11 @@ class Opening:
 
 
 def starts_in(model: Model, state: State, name: str) -> bool:
-    """Return whether a gang of the snapshot has got the pods that it needs for now."""
+    """Return whether a gang of the snapshot has got the pods that it needs for now, and kept them."""
     gang = state.gangs.get(name)
     if gang is None:  # it has failed, perhaps only after its start
         return state.has_started(name) and not model.snapshot.gangs[name].has_started
     workload = model.workloads[gang.workload]
-    is_running = gang.has_started or gang.awaits_stage or model.controllers.has(state, workload, workload.needs)
+    has_kept = gang.has_started and (not gang.losses or gang.workload in state.running)
+    is_running = has_kept or gang.awaits_stage or model.controllers.has(state, workload, workload.needs)
     return is_running and name not in state.looping

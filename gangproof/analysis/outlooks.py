@@ -205,7 +205,9 @@ class Outlooks:
 
     def _wants_more(self, name: str) -> bool:
         """Return whether it has started at once, but with fewer pods than it asks for."""
-        return self._present.has_started(name) and not self._starts_now(name) and name not in self._overtaken
+        has_lost_pods = name in self._present.gangs and self._present.gangs[name].losses > 0
+        is_short = self._present.has_started(name) and not self._starts_now(name)
+        return is_short and (has_lost_pods or name not in self._overtaken)
 
     def _qualified(self, name: str, answer: Answer, cause: Reason) -> Answer:
         """Allow for what the model leaves out."""

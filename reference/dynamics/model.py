@@ -307,8 +307,8 @@ class Model:
         """Yield the state after the first of ``cycles``, for each choice of nodes and victims. More cycles follow."""
         state = self._before_cycle(state)
         nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
-        if not (nodes or (may_draw and any(gang.left for gang in state.gangs.values()))):
-            first = self.cycle(state)
+        first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
+        if not may_draw and (not nodes or _is_futile(state, first, nodes)):
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
         cycles: list[Cycle] = []
@@ -338,9 +338,13 @@ class Model:
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
         return cycle and replace(self._apply(state, cycle), is_idle=False, causes={})
 
-    def other_bindings(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
-        """Yield the state after a step that serves some gangs out of turn, for each choice of nodes."""
-        if nodes := self._distinct_nodes(state, pods_end):
+    def other_bindings(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
+        """Yield the state after a step that serves some gangs out of turn, for each choice of nodes.
+
+        ``first`` is its ``next_state``.
+        """
+        nodes = self._distinct_nodes(state, pods_end)
+        if nodes and not (first.steps == state.steps and _is_futile(state, Cycle(_NOTHING_PLACED), nodes)):
             yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
 
     def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:
@@ -628,6 +632,15 @@ def _observe(state: State, workloads: Collection[str]) -> State:
 
 def _victims(cycle: Cycle) -> set[str]:
     return {each.victim for each in cycle.placement.evictions if each.preemptor}
+
+
+def _is_futile(state: State, cycle: Cycle, nodes: Nodes) -> bool:
+    """Return whether a cycle has changed nothing, and cannot on other nodes: each gang lacks room for equal pods."""
+    placement, pods = cycle.placement, (*state.pods.values(), *state.base.foreign)
+    if placement.assignments or placement.partial or placement.evictions or cycle.enqueued or not nodes.is_additive:
+        return False
+    is_uniform = not any(gang.left and gang.left.task_groups[1:] for gang in state.gangs.values())
+    return is_uniform and not any(pod.is_terminating for pod in pods)
 
 
 def _protected(state: State, gang: str) -> tuple[str, ...]:
