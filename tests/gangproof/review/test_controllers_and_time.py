@@ -551,7 +551,9 @@ def test_the_pending_pods_of_a_job_fail_with_it(tmp_path, scheduler, limit, outl
         low["spec"]["template"]["spec"]["priorityClassName"] = "hi"
     report = explain_pending(written(tmp_path / "cluster.json", [node(2), *CLASSES, conf, running(low, 2), high]))
     assert ([name for name in report.starting if "lo" in name], len(report.starting)) == ([], 1)
-    assert {each.outlook for each in report.pending} == {outlook}
+    is_race = scheduler == "yunikorn" and not limit  # its running pods may finish within the preemption delay
+    expected = (Outlook.UNKNOWN, True) if is_race else (outlook, False)
+    assert {(each.outlook, each.depends_on_order) for each in report.pending} == {expected}
 
 
 @pytest.mark.parametrize(("quota", "outlooks"), [(3, []), (4, ["unknown"]), (5, ["unknown"]), (6, [])])
