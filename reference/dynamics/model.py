@@ -336,7 +336,7 @@ class Model:
             return None
         self.before_cycle()
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
-        return cycle and replace(self._apply(state, cycle), is_idle=False, causes={})
+        return replace(self._apply(state, cycle), is_idle=False, causes={}) if cycle else None
 
     def other_bindings(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after a step that serves some gangs out of turn, for each choice of nodes.

@@ -21,7 +21,7 @@ def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | 
     if is_additive and len({(each.min_resource, each.constraints, _rules(each)) for each in groups}) < 2:
         return None
     bound = (*state.pods.values(), *state.base.foreign)
-    has_rules = any(_rules(each) for each in (*groups, *bound))
+    has_rules = any(map(_rules, groups)) or any(map(_rules, bound))
     has_labels = has_rules or not is_additive or any(each.constraints.preferred_terms for each in groups)
     pods = defaultdict[str, Counter[Hashable]](Counter)
     for pod in bound:
