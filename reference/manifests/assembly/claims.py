@@ -11,7 +11,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Application, Caveat, Cluster, Constraints, Effect, Resources, total
+from reference.cluster import Application, Caveat, Cluster, Constraints, Effect, Node, Resources, total
 from reference.cluster.gang import with_one_pod
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.amounts import largest
@@ -113,6 +113,8 @@ class _Competition:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._slots: dict[tuple[Constraints, Resources], int] = {}
+        self._nodes: dict[Constraints, dict[str, Node]] = {}
+        self._used_by: dict[str, set[tuple[str, int]]] = {}
 
     @functools.cached_property
     def _waiting(self) -> dict[str, Application]:
@@ -121,6 +123,7 @@ class _Competition:
 
     @functools.cached_property
     def _bounds(self) -> tuple[int, Resources, Resources, dict[str, Resources]]:
+        """The number of waiting pods, their largest and their total request, and the room on each node."""
         groups = [group for gang in self._waiting.values() for group in gang.task_groups]
         most = functools.reduce(largest, {each.pod_resource for each in groups}, Resources())
         demand = total(each.pod_resource * each.max_pods for each in groups)
@@ -132,7 +135,7 @@ class _Competition:
         for group in gang.task_groups:
             if (key := (group.constraints, group.pod_resource)) not in self._slots:
                 size = Resources({name: most[name] for name in group.pod_resource})
-                usable = (node for node in self._cluster.nodes if node.admits(group.constraints))
+                usable = self._admitting(group.constraints).values()
                 fitting = (node for node in usable if node.counted(group.pod_resource).fits_in(free[node.name]))
                 self._slots[key] = sum(max(_slots(free[node.name], node.counted(size)), 1) for node in fitting)
             if self._slots[key] < count:
@@ -144,25 +147,42 @@ class _Competition:
         cluster, other = self._cluster, self._waiting.get(rival)
         if other is None:
             return False
-        common = (queue for queue in cluster.queues.path(gang.queue) if queue in cluster.queues.path(other.queue))
-        if any(not (cluster.queue_usage(q.name) + self._bounds[2]).fits_in_limit(q.maximum) for q in common):
+        common = {q.name for q in cluster.queues.path(gang.queue)} & {q.name for q in cluster.queues.path(other.queue)}
+        if not common.isdisjoint(self._full_queues):
             return True
-        return not self.has_room(gang) and any(
-            any(node.admits(each.constraints) for each in gang.task_groups)
-            and any(node.admits(each.constraints) for each in other.task_groups)
-            for node in cluster.nodes
+        own, others = (
+            {name for g in each.task_groups for name in self._admitting(g.constraints)} for each in (gang, other)
         )
+        return not self.has_room(gang) and not own.isdisjoint(others)
+
+    @functools.cached_property
+    def _full_queues(self) -> set[str]:
+        """The queues whose maximum may not hold all waiting pods."""
+        limited = (queue for queue in self._cluster.queues if queue.maximum)
+        return {
+            q.name
+            for q in limited
+            if not (self._cluster.queue_usage(q.name) + self._bounds[2]).fits_in_limit(q.maximum)
+        }
+
+    def _admitting(self, rules: Constraints) -> dict[str, Node]:
+        if rules not in self._nodes:
+            self._nodes[rules] = {node.name: node for node in self._cluster.nodes if node.admits(rules)}
+        return self._nodes[rules]
+
+    def _users(self, resource: str) -> set[tuple[str, int]]:
+        """Return the queue and the priority of everything that has or wants a resource."""
+        if resource not in self._used_by:
+            pods = (pod for pod in (*self._cluster.running, *self._cluster.foreign) if resource in pod.resources)
+            gangs = (e for e in self._cluster.applications if any(resource in g.min_resource for g in e.task_groups))
+            self._used_by[resource] = {(p.queue, p.priority) for p in pods} | {(g.queue, g.priority) for g in gangs}
+        return self._used_by[resource]
 
     def caveats(self, gang: Application, resource: str) -> Iterator[Caveat]:
         """Yield where the model treats a device or an attachment like any resource, and the scheduler does not."""
-        cluster = self._cluster
-        users = {(pod.queue, pod.priority) for pod in (*cluster.running, *cluster.foreign) if resource in pod.resources}
-        others = (each for each in cluster.applications if each is not gang)
-        users |= {(e.queue, e.priority) for e in others if any(resource in g.min_resource for g in e.task_groups)}
-        has_queues = cluster.system in ("volcano", "kai", "yunikorn") and any(
-            q not in ("", gang.queue) for q, _ in users
-        )
-        if has_queues:
+        cluster, users = self._cluster, self._users(resource)
+        shares = cluster.system in ("volcano", "kai", "yunikorn")
+        if shares and any(queue not in ("", gang.queue) for queue, _ in users):
             text = f"the model shares {resource} between the queues, and {cluster.system} does not"
             yield Caveat(resource, text, effects=Effect.BLOCKS | Effect.MOVES_PODS | Effect.SKIPS_EVICTION)
         elif any(priority < gang.priority for _, priority in users):

@@ -99,6 +99,8 @@ def _doubt(driver: str, volumes: Volumes, users: _Users, *, has_left_over: bool)
     limit = f"a node may reach the attachment limit of {driver}"
     if any(map(_has_placeholders, users)):
         return f"{limit}, which YuniKorn's placeholders do not count", Effect.BLOCKS
+    if any(volume.is_uncounted for pod in users for _, volume in volumes.of_pod[pod]):
+        return f"{limit}, but the scheduler counts a static volume only once it is bound", Effect.BLOCKS | Effect.ADMITS
     groups = (volumes.users[m.namespace, m.name] for own in users.values() for m in own if not m.is_per_pod)
     if any(len(pods) > 1 or pods[0].count > 1 for pods in groups):
         return f"{limit}, and pods that share a volume count once", Effect.BLOCKS_LATER | Effect.ADMITS

@@ -13,7 +13,7 @@ from reference.cluster import Effect, Node, Resources
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.claimed import both
 from reference.manifests.core.constraints import read_node_selector
-from reference.manifests.core.devices import OF_CLASS, Device, Devices
+from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS, Device, Devices
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, whole_number
 from reference.manifests.core.pods import Pod
@@ -90,7 +90,7 @@ class DeviceClaims:
             for number in {each.number for _, each in own if each and each.kind == RESOURCE_CLAIM[1]}:
                 self._users.setdefault(number, []).append(pod)
         self._demands = {pod: self._demand(pod, own) for pod, own in sources.items()}
-        has_classes = bool(index.of("resource.k8s.io", "DeviceClass"))
+        has_classes = bool(index.of(*DEVICE_CLASS))
         self._stated = {
             p: shape.request for p in self._pods if (has_classes or _names_class(p)) and (shape := shapes.stated(p))
         }
@@ -138,7 +138,7 @@ class DeviceClaims:
                 continue
             if source.kind == RESOURCE_CLAIM[1] and source.metadata.get("deletionTimestamp"):
                 demand.doubts.append(f"{name} is being deleted")
-            if source.status.get("allocation"):
+            if source.kind == RESOURCE_CLAIM[1] and source.status.get("allocation"):
                 demand.allocated.append(source)
             elif sum(each.count for each in self._users.get(source.number, ())) > 1:
                 demand.lose_count(f"several pods share {name}, which is not modelled")
@@ -219,6 +219,10 @@ class DeviceClaims:
             found += [
                 (refused[key], Effect.BLOCKS) for name in demand.counts if (key := (pod.namespace, name)) in refused
             ]
+            if any(name.startswith(OF_CLASS) for name in self._stated.get(pod, ())):
+                if not demand.is_counted or system not in ("", "kubernetes"):
+                    text = "it asks for a DeviceClass as an extended resource, whose amount is not known"
+                    found.append((text, Effect.BLOCKS | Effect.ADMITS))
             if system == "yunikorn" and not found:
                 found.append(("YuniKorn checks ResourceClaims, but is not known to allocate them", Effect.BLOCKS))
             elif demand.is_counted and demand.counts and unknown:

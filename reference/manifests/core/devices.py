@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Caveat, Cluster, Node, Resources
+from reference.cluster import Caveat, Cluster, Effect, Node, Resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.pods import Pod
@@ -92,7 +92,8 @@ class Devices:
                     doubt = supply.doubt or ("ResourceClaims may hold some of its devices" if self.are_claimed else "")
                     if doubt := doubt or ("" if is_default else f"{cluster.system} may not count its devices"):
                         text = f"DRA may supply {name} through DeviceClass {supply.name}, but {doubt}"
-                        yield Caveat("DeviceClass", text, gang.name)
+                        effects = Effect.BLOCKS if supply.is_counted else Effect.BLOCKS | Effect.ADMITS
+                        yield Caveat("DeviceClass", text, gang.name, effects=effects)
 
 
 def _current(slices: Sequence[Object]) -> list[Field]:

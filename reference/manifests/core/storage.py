@@ -64,6 +64,8 @@ class Volume:
     """Whether pods on different nodes cannot use it at the same time."""
     is_late: bool = False
     """Whether it is chosen or created for the node of its first pod."""
+    is_uncounted: bool = False
+    """Whether it exists but is not bound yet, so that the scheduler does not know its driver."""
     problem: str = ""
     """Why no pod can use the claim."""
     doubt: str = ""
@@ -199,6 +201,7 @@ class Storage:
         volumes = [self._existing(each, claim) for each in options]
         terms, is_late = any_of([each.terms for each in volumes]), self._is_late(claim)
         volume = replace(volumes[0], terms=terms, is_single_node=any(each.is_single_node for each in volumes))
+        volume = replace(volume, is_uncounted=is_late)
         names, is_uniform = frozenset(each.name for each in options), len(set(volumes)) == 1
         rivals = sum(count for others, count in self._demand.items() if others & names)
         if rivals > len(names) or (rivals > 1 and not is_uniform):

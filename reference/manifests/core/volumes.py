@@ -36,8 +36,9 @@ class Volumes:
 
     def __init__(self, pods: Sequence[Pod], index: Index, nodes: Mapping[str, Node]) -> None:
         self._index, self._nodes = index, nodes
+        self._lacking: dict[str, list[str]] = {}
         mounts = read_mounts(pods, index)
-        counted = ((mount, pod.count) for pod, own in mounts.items() for mount in own) if mounts else ()
+        counted = ((mount, pod.count) for pod, own in mounts.items() for mount in own)
         self.storage = Storage(index, list(nodes.values()), counted)
         self.of_pod = {pod: [(each, self._volume(each, pod)) for each in own] for pod, own in mounts.items()}
         self.users: dict[Key, list[Pod]] = {}
@@ -64,7 +65,7 @@ class Volumes:
         """The pods of one template share their rules, so their volumes must be alike."""
         kept = [self.storage.volume(Mount(each.namespace, each.name, each.field)) for each in mount.kept]
         volumes = kept if len(kept) >= pod.count and kept else [*kept, self.storage.volume(mount)]
-        if len({replace(each, is_late=False) for each in volumes}) == 1:
+        if len({replace(each, is_late=False, is_uncounted=False) for each in volumes}) == 1:
             return volumes[0]
         doubt = "stands for claims that differ, because earlier pods have left some of them"
         return Volume(any_of([each.terms for each in volumes]), volumes[0].driver, doubt=doubt)
@@ -84,7 +85,7 @@ class Volumes:
             own = replace(own, hold=own.hold or Reason(f"{name} {problem}", code, kind=kind, name=mount.full_name))
         elif pod.is_waiting and doubt:
             own = own.doubting(SUBJECT, f"{name} {doubt}")
-        elif pod.is_waiting and pod.message and not self._index.of(*CSI_NODE):
+        elif pod.is_waiting and pod.message and not self.storage.drivers:
             own = own.doubting(CSI_NODE[1], "the input has no CSINodes: no attachment limit applies", Effect.ASSUMES)
         pod.claimed = own
 
@@ -95,16 +96,21 @@ class Volumes:
 
     def _note_nodes(self, pod: Pod, shapes: Shapes, candidates: Mapping[str, int]) -> None:
         for mount, volume in self.of_pod[pod]:
-            if have := self.storage.drivers.get(volume.driver):
-                lacking = (name for name in candidates if name not in have and self._index.find(*CSI_NODE, name))
-                if node := next(lacking, ""):
-                    text = f"node {node} lacks the driver {volume.driver} of PersistentVolumeClaim {mount.full_name}"
-                    pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}, but the scheduler may choose it")
+            if node := next((name for name in self._without_driver(volume.driver) if name in candidates), ""):
+                text = f"node {node} lacks the driver {volume.driver} of PersistentVolumeClaim {mount.full_name}"
+                pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}, but the scheduler may choose it")
         if pod.claimed.terms and (shape := shapes.stated(pod)) and shape.neighbours.spread:
             selected = [node for node in self._nodes.values() if not node.why_not_selected(shape.constraints)]
             if len(matching(pod.claimed.terms, selected)) < len(selected):
                 text = "its topology spread also counts the nodes that its volumes cannot reach, which is not modelled"
                 pod.claimed = pod.claimed.doubting(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
+
+    def _without_driver(self, driver: str) -> list[str]:
+        """A provisioner that no CSINode lists is taken for one that needs nothing on the nodes."""
+        if driver not in self._lacking:
+            have = self.storage.drivers.get(driver)
+            self._lacking[driver] = [each.name for each in self._index.of(*CSI_NODE) if have and each.name not in have]
+        return self._lacking[driver]
 
     def _share(
         self, mount: Mount, volume: Volume, users: Sequence[Pod], shapes: Shapes, candidates: Candidates
@@ -115,27 +121,31 @@ class Volumes:
             for pod in waiting:
                 text = f"{count} pods use {name}, but {_EXCLUSIVE} admits one at a time"
                 pod.claimed = pod.claimed.doubting(_EXCLUSIVE, text)
-            return
-        if volume.is_single_node and sum(pod.count for pod in staying) > 1:
+        elif volume.is_single_node and sum(pod.count for pod in staying) > 1:
             self._keep_together(mount, staying, shapes, candidates)
-            return
-        nodes = [self._nodes[each] for each in {node for pod in waiting for node in candidates(pod)}]
-        if not volume.is_late or len(nodes) < 2:
-            return
-        for pod in waiting:
-            if self.storage.domains(volume, nodes) > 1 or volume.terms[1:]:
-                text = f"{name} gets its volume near its first pod, and its other pods may find no room there"
-                pod.claimed = pod.claimed.doubting(SUBJECT, text)
-            elif volume.driver and _binds_as_a_gang(pod):  # the volume is created only when the whole gang has nodes
-                text = f"until {name} is bound, all pods of the gang must fit the node of the first one"
-                pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}: bind the claim first, with a single pod")
+        elif volume.is_late and len(nodes := _all_nodes(waiting, candidates)) > 1:
+            is_zonal = volume.terms[1:] or self.storage.domains(volume, map(self._nodes.__getitem__, nodes)) > 1
+            for pod in waiting:
+                if is_zonal:
+                    text = f"{name} gets its volume near its first pod, and its other pods may find no room there"
+                    pod.claimed = pod.claimed.doubting(SUBJECT, text)
+                elif not volume.is_uncounted and _binds_as_a_gang(
+                    pod
+                ):  # the volume is created only when the whole gang has nodes
+                    text = f"until {name} is bound, all pods of the gang must fit the node of the first one"
+                    pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}: bind the claim first, with a single pod")
 
     def _keep_together(self, mount: Mount, users: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> None:
         waiting, hosts = [pod for pod in users if pod.is_waiting], {pod.node for pod in users if pod.is_bound}
         label = next((pod.claimed.shared_volume for pod in users if pod.claimed.shared_volume), mount.full_name)
         for pod in users:
             pod.claimed = replace(pod.claimed, shared_volume=pod.claimed.shared_volume or label)
-        nodes = hosts.union(*map(candidates, waiting))
+        if len(hosts) > 1 and any(
+            pod.is_bound and text_at(pod.source, "status", "phase") == "Pending" for pod in users
+        ):
+            for pod in users:  # one of them waits for the attachment
+                pod.has_failing_peer = True
+        nodes = hosts | _all_nodes(waiting, candidates)
         if len(nodes) < 2 or (len(hosts) < 2 and all(_stays_with(pod, users, shapes) for pod in waiting)):
             return
         count = sum(pod.count for pod in users)
@@ -168,12 +178,10 @@ class Volumes:
         for mount, claim, _ in self.storage.new_claims:
             for limit in self._index.in_namespace(CORE, "LimitRange", mount.namespace):
                 for rule in (each for each in limit.spec.list_of("limits") if text_at(each, "type") == CLAIM[1]):
-                    least, most = (at(rule, key, "storage") for key in ("min", "max"))
-                    low, high = (
-                        amount_of(least, "memory") if least else 0,
-                        amount_of(most, "memory") if most else INT64_MAX,
-                    )
-                    if not low <= claim_size(claim) <= high:
+                    sizes = {
+                        key: amount_of(size, "memory") for key in ("min", "max") if (size := at(rule, key, "storage"))
+                    }
+                    if not sizes.get("min", 0) <= claim_size(claim) <= sizes.get("max", INT64_MAX):
                         yield (mount.namespace, mount.name), f"is outside the sizes of LimitRange {limit.full_name}"
         for quota in self._index.of(CORE, "ResourceQuota"):
             for key, hard in section(quota.spec, "hard").members():
@@ -189,6 +197,10 @@ class Volumes:
                 if used + sum(amount for _, amount in new) > amount_of(hard, "memory", is_limit=True):
                     text = f"may be refused: the new claims exceed {key} of ResourceQuota {quota.full_name}"
                     yield from (((mount.namespace, mount.name), text) for mount, _ in new)
+
+
+def _all_nodes(pods: Sequence[Pod], candidates: Candidates) -> set[str]:
+    return set[str]().union(*{id(each): each for each in map(candidates, pods)}.values())
 
 
 def _binds_as_a_gang(pod: Pod) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import replace
 from reference.cluster import Effect, Operator, Reason, ReasonCode, Requirement, Resources
 from reference.cluster.settings.kueue import KueueSettings, Transformation
 from reference.manifests.assembly.builder import ClusterBuilder
-from reference.manifests.core.claimed import NO_CLAIMS, Claimed, matching
+from reference.manifests.core.claimed import NO_CLAIMS, Claimed, Terms, matching
 from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.device_claims import SUBJECT, claim_sources, device_requests
 from reference.manifests.core.devices import OF_CLASS
@@ -56,8 +56,11 @@ def apply_claims(
 ) -> KueueSettings:
     """Adapt the claims of the managed pods. Return the settings with the quota that devices and attachments need."""
     pods = [pod for pod in (*managed, *builder.stand_ins.values()) if pod.claimed is not NO_CLAIMS]
+    if not pods:
+        return settings
+    flavors = _Flavors(builder, settings)
     for pod in (each for each in pods if each.is_waiting):
-        _hide_from_flavors(pod, builder, settings)
+        pod.claimed = flavors.adapted(pod.claimed)
         if pod.spec.mapping().get("resourceClaims"):
             _check_devices(pod, builder, config)
     names = sorted({name for pod in pods for name in pod.claimed.request})
@@ -65,24 +68,36 @@ def apply_claims(
     return replace(settings, transformations=(*settings.transformations, *charges))
 
 
-def _hide_from_flavors(pod: Pod, builder: ClusterBuilder, settings: KueueSettings) -> None:
-    """Kueue compares affinity with a flavor's labels, but not volumes. So these become the names of nodes."""
-    claimed, nodes = pod.claimed, builder.nodes.values()
-    if not (claimed.terms or claimed.request):
-        return
-    named = (replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes)
-    out_of_reach = builder.nodes.keys() - {node.name for node in matching(claimed.terms, named)}
-    keys = {each.key for term in claimed.terms for each in term}
-    if not all(claimed.terms) or any(key in keys for flavor in settings.flavors for key, _ in flavor.node_labels):
-        others = ((Requirement(NODE_NAME, Operator.NOT_IN, tuple(sorted(out_of_reach))),),)
-        claimed = replace(claimed, terms=others if out_of_reach else ())
-    unsuited = nodes if claimed.request else [builder.nodes[name] for name in out_of_reach]
-    for flavor in (each for each in settings.flavors if each.levels):
-        if any(node.labels.items() >= set(flavor.node_labels) for node in unsuited):
-            text = f"Kueue chooses the nodes of flavor {flavor.name} without looking at volumes and devices"
-            claimed = replace(claimed, may_stray=True).doubting("topology", text, Effect.BLOCKS | Effect.MOVES_PODS)
-            break
-    pod.claimed = claimed
+class _Flavors:
+    """Kueue compares a pod's affinity with the labels of a flavor, but does not see its volumes and devices."""
+
+    def __init__(self, builder: ClusterBuilder, settings: KueueSettings) -> None:
+        self._flavors, self._known = settings.flavors, dict[tuple[Terms, bool], tuple[Terms, str]]()
+        self._nodes = [replace(node, labels={**node.labels, NODE_NAME: name}) for name, node in builder.nodes.items()]
+
+    def adapted(self, claimed: Claimed) -> Claimed:
+        """Return the claims with terms that no flavor can conflict with."""
+        if (key := (claimed.terms, bool(claimed.request))) not in self._known:
+            self._known[key] = self._adapt(*key)
+        terms, topology_flavor = self._known[key]
+        claimed = replace(claimed, terms=terms)
+        if not topology_flavor:
+            return claimed
+        text = f"Kueue chooses the nodes of flavor {topology_flavor} without looking at volumes and devices"
+        return replace(claimed, may_stray=True).doubting("topology", text, Effect.BLOCKS | Effect.MOVES_PODS)
+
+    def _adapt(self, terms: Terms, has_request: bool) -> tuple[Terms, str]:
+        """Also return a flavor whose topology has a node that may not suit the pod."""
+        in_reach = {node.name for node in matching(terms, self._nodes)}
+        others = [node for node in self._nodes if node.name not in in_reach]
+        keys = {each.key for term in terms for each in term}
+        if not all(terms) or any(key in keys for flavor in self._flavors for key, _ in flavor.node_labels):
+            terms = ((Requirement(NODE_NAME, Operator.NOT_IN, tuple(n.name for n in others)),),) if others else ()
+        unsuited = self._nodes if has_request else others
+        flavors = (
+            f for f in self._flavors if f.levels and any(n.labels.items() >= set(f.node_labels) for n in unsuited)
+        )
+        return terms, next((each.name for each in flavors), "")
 
 
 def _check_devices(pod: Pod, builder: ClusterBuilder, config: Configuration) -> None:

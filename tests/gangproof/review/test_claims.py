@@ -422,6 +422,39 @@ def test_claims_and_the_extended_resource_take_the_same_devices(count, expected,
     assert answer(NODES, objects, running, gang("kubernetes", 2, **FROM_TEMPLATE)) == expected
 
 
+@pytest.mark.parametrize("resource", ["example.com/gpu", "deviceclass.resource.kubernetes.io/gpu.example.com"])
+@pytest.mark.parametrize(("expression", "expected"), [(None, "starts"), ("true", "unknown")])
+def test_a_class_as_an_extended_resource(resource, expression, expected, answer):
+    own = device_class(expression=expression, extendedResourceName="example.com/gpu")
+    containers = [{"name": "c", "resources": {"limits": {resource: 4}}}]
+    assert answer(NODES, own, GPUS[1:], gang("kubernetes", 2, containers=containers)) == expected
+
+
+@pytest.mark.parametrize(("switch", "expected"), [(True, "starts"), (False, "unknown")])
+def test_volcano_has_a_switch_for_devices(switch, expected, answer):
+    plugins = [
+        {"name": "gang"},
+        {"name": "predicates", "arguments": {"predicate.DynamicResourceAllocationEnable": switch}},
+    ]
+    data = {"volcano-scheduler.conf": yaml.safe_dump({"actions": "enqueue, allocate", "tiers": [{"plugins": plugins}]})}
+    settings = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data=data)
+    assert answer(NODES, GPUS, claim_template(), settings, gang("volcano", 2, **FROM_TEMPLATE)) == expected
+
+
+@pytest.mark.parametrize(("zones", "expected"), [("ab", "starts"), ("b", "unknown")])
+def test_kueue_chooses_a_domain_wherever_the_volume_is(zones, expected, answer):
+    topology = obj(KUEUE, "Topology", "t", spec={"levels": [{"nodeLabel": HOST}]})
+    flavor = obj(KUEUE, "ResourceFlavor", "f", spec={"topologyName": "t", "nodeLabels": {"pool": "p"}})
+    nodes = [machine("n1", "a", pool="p"), machine("n2", "b", cpu=8, pool="p")]
+    found = answer(nodes, bound(zones=zones), topology, kueue_queues(flavor), queued(1, **mounting("data")))
+    assert found == expected
+
+
+def test_the_scheduler_does_not_count_a_static_volume_before_it_is_bound(answer):
+    running = [*bound("old"), holder("n1", **mounting("old")), csi_node("n1", 1)]
+    assert answer(NODES, running, STATIC, volume("v", "a"), claim(), job(1, **mounting("data"))) == "unknown"
+
+
 def test_no_pod_is_evicted_for_a_device(answer):
     running = [allocated_claim("c", "n1", 4), holder("n1", **using("c"))]
     assert answer(NODES[0], GPUS[:2], claim_template(), running, job(1, priority=9, **FROM_TEMPLATE)) == "unknown"

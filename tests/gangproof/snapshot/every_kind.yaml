@@ -27,6 +27,32 @@
    {nodeSelectorTerms: [{matchExpressions: [{key: acme.example/serial, operator: Gt, values: ["7700000"]}]}]}}}}
 - {apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: ledger, namespace: acme, uid: u9},
    spec: {volumeName: disk, storageClassName: fast, accessModes: [ReadWriteOnce]}, status: {phase: Bound}}
+- {apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: late, uid: u50, annotations: {}},
+   provisioner: disk.acme.example, volumeBindingMode: WaitForFirstConsumer,
+   allowedTopologies: [{matchLabelExpressions: [{key: acme.example/pool, values: [blue]}]}]}
+- {apiVersion: storage.k8s.io/v1, kind: CSIDriver, metadata: {name: disk.acme.example, uid: u51}, spec: {storageCapacity: true}}
+- {apiVersion: storage.k8s.io/v1, kind: CSINode, metadata: {name: ip-10-20-30-40.acme.internal, uid: u52},
+   spec: {drivers: [{name: disk.acme.example, topologyKeys: [acme.example/pool], allocatable: {count: 1}}]}}
+- {apiVersion: storage.k8s.io/v1, kind: CSIStorageCapacity, metadata: {name: room, namespace: acme, uid: u53},
+   storageClassName: late, capacity: 9Gi, nodeTopology: {matchLabels: {acme.example/pool: blue}}}
+- {apiVersion: storage.k8s.io/v1, kind: VolumeAttachment, metadata: {name: stale, uid: u54},
+   spec: {attacher: disk.acme.example, nodeName: ip-10-20-30-40.acme.internal, source: {persistentVolumeName: spare}}}
+- {apiVersion: v1, kind: PersistentVolume, metadata: {name: spare, uid: u55}, status: {phase: Released},
+   spec: {storageClassName: late, capacity: {storage: 1Gi}, csi: {driver: disk.acme.example}, claimRef: {name: gone}}}
+- {apiVersion: resource.k8s.io/v1, kind: ResourceClaimTemplate, metadata: {name: chips, namespace: acme, uid: u56},
+   spec: {spec: {devices: {requests: [{exactly: {deviceClassName: accelerator, count: 1}}]}}}}
+- {apiVersion: resource.k8s.io/v1, kind: ResourceClaim, metadata: {name: chip, namespace: acme, uid: u57},
+   spec: {devices: {requests: [{exactly: {deviceClassName: accelerator}}]}},
+   status: {allocation: {devices: {results: [{driver: asic.acme.example, pool: local, device: first}]}}}}
+- apiVersion: v1
+  kind: Pod
+  metadata: {name: claimant, namespace: acme, uid: u58}
+  spec:
+    containers: [{name: app}]
+    resourceClaims: [{name: one, resourceClaimName: chip}, {name: two, resourceClaimTemplateName: chips}]
+    volumes: [{name: scratch, ephemeral: {volumeClaimTemplate: {spec:
+      {storageClassName: late, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]
+  status: {phase: Pending, resourceClaimStatuses: [{name: two, resourceClaimName: claimant-two}]}
 - {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: guard, namespace: acme, uid: u10},
    spec: {minAvailable: 1, selector: {matchLabels: {app: billing}}}, status: {}}
 - apiVersion: v1

@@ -52,7 +52,7 @@ def test_no_name_survives() -> None:
 
 def with_private_types(objects: list[dict[str, Any]]) -> list[dict[str, Any]]:
     objects = copy.deepcopy(objects)
-    by_name = {each["metadata"]["name"]: each for each in objects}
+    by_name = {each["metadata"]["name"]: each for each in objects if each["kind"] != "CSINode"}
     pod, node = by_name["billing-0"], by_name["ip-10-20-30-40.acme.internal"]
     pod["status"]["conditions"] += [{"type": "target-health.elbv2.k8s.aws/k8s-acmens-acmesvc-1f", "status": "True"}]
     pod["metadata"]["ownerReferences"][0]["apiVersion"] = "ml.acmecorp.com/v1"
