@@ -63,8 +63,10 @@ class Volumes:
 
     def _volume(self, mount: Mount, pod: Pod) -> Volume:
         """The pods of one template share their rules, so their volumes must be alike."""
+        if not mount.kept:
+            return self.storage.volume(mount)
         kept = [self.storage.volume(Mount(each.namespace, each.name, each.field)) for each in mount.kept]
-        volumes = kept if len(kept) >= pod.count and kept else [*kept, self.storage.volume(mount)]
+        volumes = kept if len(kept) >= pod.count else [*kept, self.storage.volume(mount)]
         if len({replace(each, is_late=False, is_uncounted=False) for each in volumes}) == 1:
             return volumes[0]
         doubt = "stands for claims that differ, because earlier pods have left some of them"

@@ -34,7 +34,7 @@ import gangproof
 from gangproof.api.snapshot.anonymize import anonymize
 from gangproof.api.snapshot.redact import redact
 from gangproof.cli import run
-from reference.manifests import load
+from reference.manifests import load, to_native
 from reference.parsing.pruning import REMOVED
 
 KUEUE = "kueue.x-k8s.io/v1beta2"
@@ -464,3 +464,19 @@ def test_a_copy_of_a_node_has_its_devices(tmp_path, capsys):
     path = written(tmp_path / "c.json", [NODES, GPUS, claim_template(4), gang("volcano", 3, **FROM_TEMPLATE)])
     assert run(["what-if", str(path), "--gang", "g", "--add-nodes", "1", "n1", "--json"]) == 0
     assert [len(each["nodes"]) for each in json.loads(capsys.readouterr().out)["gangs"]] == [3]
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+def test_every_command_takes_claims(system, tmp_path, capsys):
+    objects = [NODES, GPUS, claim_template(), storage_class(), bound(zones="ab"), csi_node("n1", 3), csi_node("n2", 3)]
+    if system == "kueue":
+        objects += [kueue_configuration("v0.18.3", "gpu.example.com"), *kueue_queues(**{"example.com/gpu": 8})]
+    mounts = {"volumes": [*mounting("data")["volumes"], *ephemeral()["volumes"]], **FROM_TEMPLATE}
+    own = gang(system, 2, **mounts)
+    path = written(tmp_path / "c.json", [*objects, own[-1:] if system == "kueue" else own])
+    cluster = load(path).cluster
+    (native := tmp_path / "native.json").write_text(json.dumps(to_native(cluster)))
+    assert load(native).cluster == cluster
+    for command in (["schedule"], ["compare"], ["simulate"], ["what-if", "--gang", "g"], ["lint"]):
+        assert run([*command, str(path), "--json"]) in (0, 1, 3), capsys.readouterr().err
+    assert run(["review", str(path), "-o", str(tmp_path / "report.html")]) in (1, 3)
