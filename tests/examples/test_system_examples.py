@@ -36,7 +36,9 @@ def test_supported_and_ignored_rules(name: str) -> None:
     assert [warning.text for warning in result.warnings] == warnings
 
 
-@pytest.mark.parametrize("name", [*USED, "raycluster", "user-limits", "volcano-namespaces"])
+@pytest.mark.parametrize(
+    "name", [*USED, "predicate-cache", "ray-node-types", "raycluster", "user-limits", "volcano-namespaces"]
+)
 def test_the_commands_of_the_readme_run(
     name: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -15,7 +15,15 @@ from gangproof.cli import cli, run
 from gangproof.render.answers.schemas import schemas
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
-OTHER_INPUTS = {"async-interface", "gang-conservation", "gang-log", "logs", "scenarios", "volcano-order"}
+OTHER_INPUTS = {
+    "async-interface",
+    "gang-conservation",
+    "gang-log",
+    "logs",
+    "ray-node-types",
+    "scenarios",
+    "volcano-order",
+}
 ALTERNATIVES = {"volcano-namespaces": "*.yaml", "volcano-weights": "*/"}
 CLUSTERS = [
     str(path.relative_to(EXAMPLES))
