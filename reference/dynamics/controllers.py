@@ -52,7 +52,7 @@ class Controllers:
         caveats: dict[Caveat, None],
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
-        self._charges_failed_jobs = scheduler.charges_failed_jobs
+        self._charges_failed_jobs, self._has_placeholders = scheduler.charges_failed_jobs, scheduler.requests_race
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
         self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
@@ -321,6 +321,8 @@ class Controllers:
         counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
         gone = {pod.name for pod in lost}
         pods = tuple(pod for pod in gang.pods if pod.name not in gone)
+        if self._has_placeholders and gang.definition.is_gang and gang.runs_pods and not pods:
+            gang = replace(gang, is_resumed=True)  # the application lives on, and placeholders are created only once
         if reaction is PodLoss.IGNORE:
             counts = Counter()
             if controller.keeps_failed_pods and not self._charges_failed_jobs:
