@@ -144,9 +144,11 @@ def drawn(system: str, seeds: Iterable[int], family: str | None = None) -> Itera
     return ((family or MIXES[system][seed % len(MIXES[system])], seed) for seed in seeds)
 
 
-def checked(system: str, seeds: Iterable[int], family: str | None = None) -> list[Comparison]:
+def checked(
+    system: str, seeds: Iterable[int], family: str | None = None, time_limit: float = TIME_LIMIT
+) -> list[Comparison]:
     """Return the comparisons of these seeds, after asserting that none has a false answer."""
-    found = {each: compare(search_of(system, *each)) for each in drawn(system, seeds, family)}
+    found = {each: compare(search_of(system, *each), time_limit) for each in drawn(system, seeds, family)}
     false = {seed: each.false for seed, each in found.items() if each.false}
     assert not false, false
     return list(found.values())

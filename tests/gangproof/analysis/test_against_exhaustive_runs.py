@@ -46,13 +46,14 @@ def test_many_clusters(system: str, count: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(1800)
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("count", [40, pytest.param(1000, id="thousand")])
 @pytest.mark.parametrize("family", ["evictions", "controllers"])
 @pytest.mark.parametrize("system", SEARCHES)
-def test_clusters_of_a_family(system: str, family: str) -> None:
-    found = checked(system, range(100), family)
+def test_clusters_of_a_family(system: str, family: str, count: int) -> None:
+    found = checked(system, range(count), family, time_limit=3)  # one in ten would use up any limit
     assert {each.verdicts.get(Question.DEADLOCK) for each in found} >= {Verdict.HOLDS, Verdict.VIOLATED}
-    assert sum(bool(each.unchecked) for each in found) <= 5
+    assert sum(bool(each.unchecked) for each in found) <= count // 20
 
 
 @pytest.mark.parametrize("seed", [26, 50, 53])
@@ -89,6 +90,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("yunikorn", "evictions", 20, id="a victim finishes before the preemption delay"),
         pytest.param("yunikorn", "evictions", 37, id="a replacement waits behind a reservation"),
         pytest.param("yunikorn", "evictions", 58, id="an ask preempts only once"),
+        pytest.param("yunikorn", "controllers", 60, id="a gang that restarts gets no new placeholders"),
         pytest.param("kueue", "controllers", 6, id="the next pod is created at once"),
         pytest.param("kueue", "plain", 49, id="another flavor if less quota is free"),
     ],
