@@ -73,8 +73,10 @@ class PodClass:
 def pod_classes(groups: Iterable[TaskGroup]) -> tuple[PodClass, ...]:
     """Return the classes of the members of ``groups``, in order of first appearance."""
     counts: Counter[tuple[Resources, Constraints]] = Counter()
-    for group in groups:
-        counts[group.pod_resource, group.constraints] += group.min_member
+    listed = list(groups)  # the jobs of a trace share few objects, and their ids are quick to count
+    by_id = {id(group): group for group in listed}
+    for key, times in Counter(map(id, listed)).items():
+        counts[by_id[key].pod_resource, by_id[key].constraints] += by_id[key].min_member * times
     return tuple(PodClass(request, constraints, count) for (request, constraints), count in counts.items())
 
 

@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from reference.cluster import Cluster, Node
+from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
 from reference.parsing.memory import collector_paused
@@ -61,22 +61,25 @@ def simulate(
 
 def check_workload(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
     """Raise InputError if ``scheduler`` cannot run ``workload``."""
-    _refuse_features(cluster, workload, scheduler)
+    gangs = workload.gangs()
+    _refuse_features(cluster, workload, gangs, scheduler)
     for problem in workload.problems(cluster):
         raise InputError(problem.text, problem.EXPECTED, where=f"trace: {problem.where}")
-    for app in workload.gangs():
+    for app in gangs:
         if (pods := sum(group.max_pods for group in app.task_groups)) > MAX_PODS:
             raise InputError(f"{pods:,} pods", f"at most {MAX_PODS:,} in a gang", where=f"job {app.name!r}")
 
 
-def _refuse_features(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
+def _refuse_features(
+    cluster: Cluster, workload: Workload, gangs: Sequence[Application], scheduler: OnlineScheduler
+) -> None:
     """Raise InputError for the first rule that the scheduler does not support."""
     # The engine cannot tell when a gang of composite groups is complete.
     known = scheduler.knows - {Feature.COMPOSITE} if isinstance(scheduler, KnowsFeatures) else frozenset()
     who = f"the simulation of {scheduler.name}"
     refuse(replace(cluster, applications=()), known, who)
     # The scheduler has the workloads of a snapshot already. Their jobs only say which pods the work needs.
-    used = {feature for app in workload.gangs() for feature in gang_features(app)} & (RULES - known)
+    used = {feature for app in gangs for feature in gang_features(app)} & (RULES - known)
     for number, job in enumerate(job for job in workload.jobs if used and not job.has_controller):
         if unknown := sorted(f.value for f in set(gang_features(job.application)) & (RULES - known)):
             expected = f"only features that {who} supports; see docs/designers/simulation.md"

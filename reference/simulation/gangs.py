@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import itertools
+import operator
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -40,6 +41,8 @@ class OfAttempt:
     group: str = ""
     pod: int = 0
 
+
+_name: Callable[[TaskGroup], str] = operator.attrgetter("name")
 
 _MAX_LOSSES_PER_POD = 100
 """Timeouts can evict a workload without end. Past this, each loss costs it an attempt, so that the run ends."""
@@ -107,9 +110,13 @@ class Gangs:
     def _bind(self, job: TrackedJob, alike: list[Bound]) -> None:
         """Bind pods of one task group. Those that it still needs cannot start the gang, so they are bound together."""
         first = alike[0]
-        group = next((g for g in job.job.application.task_groups if g.name == first.task_group), None)
-        joins = job.state is JobState.RUNNING and first.task_group in job.open_groups and not first.placeholder
-        if group is None or not (joins or job.state is JobState.PENDING):
+        for group in job.job.application.task_groups:
+            if group.name == first.task_group:
+                break
+        else:
+            raise self._invalid(first)
+        joins = job.state is not JobState.PENDING
+        if joins and (job.state is not JobState.RUNNING or group.name not in job.open_groups or first.placeholder):
             raise self._invalid(first)
         if first.placeholder:
             self._allocate(job, group, alike)
@@ -120,9 +127,9 @@ class Gangs:
             count = job.bound[group.name] = job.bound.get(group.name, 0) + len(pods)
             if count > group.max_pods:
                 raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {step[0]}")
-            if job.state is JobState.RUNNING:
+            if joins:
                 self._join(job, pods[0])
-            elif job.is_whole:
+            elif joins := job.is_whole:
                 self._start(job)
 
     def _allocate(self, job: TrackedJob, group: TaskGroup, bounds: Sequence[Bound]) -> list[Pod]:
@@ -187,7 +194,7 @@ class Gangs:
         job.attempt += 1
         job.state = JobState.PENDING
         job.bound.clear()
-        job.open_groups = {group.name for group in application.task_groups}
+        job.open_groups = set(map(_name, application.task_groups))
         self.log.add_each(self.now, "submit", _submission, job.job, (job.attempt,))
         self.progress = self.now
         if self.fleet:
@@ -202,8 +209,7 @@ class Gangs:
         job.started = self.now if job.started is None else job.started
         application, epoch = job.job.application, job.epoch
         self.log.add_each(self.now, "start", _attempt, job.job, (job.attempt,))
-        names = [group.name for group in application.task_groups]
-        for duration, name in sorted(zip(job.job.durations, names, strict=True)):
+        for duration, name in sorted(zip(job.job.durations, map(_name, application.task_groups), strict=True)):
             end = job.ends[name] = self.now + duration
             self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
             if members := job.members(name):
@@ -221,7 +227,7 @@ class Gangs:
             self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.epoch, pod=pod.number)))
 
     def _end_group(self, job: TrackedJob, group: str) -> None:
-        name = job.name
+        name = job.job.application.name
         if pods := job.members(group):
             self._drop(job, pods)
             self.log.add_each(self.now, "finish_pod", _of_pod, job.job, pods)
@@ -232,7 +238,7 @@ class Gangs:
         job.open_groups.discard(group)
         self.progress = self.now
         if not job.open_groups:
-            self._say("finish", application=job.name)
+            self.log.add(self.now, SIMULATION, "finish", {"application": name})
             self._over(job, JobState.FINISHED, "")
 
     def _fail_pod(self, job: TrackedJob, detail: object) -> None:

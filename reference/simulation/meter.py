@@ -61,10 +61,17 @@ class _Amounts:
 class _Pods:
     """The pod-time of equal pods. Each adds the time at which it goes, and subtracts that at which it came."""
 
-    __slots__ = ("area", "count")
+    __slots__ = ("amounts", "area", "count")
 
     def __init__(self) -> None:
         self.area = self.count = 0
+        self.amounts: tuple[list[tuple[str, int]], list[tuple[str, int]]] | None = None
+        """What a pod takes of a node that does not limit pods, and of one that does."""
+
+
+def _no_room(pods: Sequence[Pod], node: str, why: str) -> ValueError:
+    last = max(pod.number for pod in pods if pod.node == node)
+    return ValueError(f"node {node!r} has no room for pod {last}: {why}")
 
 
 def _areas(pods: Iterable[tuple[Resources, _Pods]], end: int) -> dict[str, int]:
@@ -130,21 +137,23 @@ class Meter:
 
     def change(self, pods: Sequence[Pod], queue: str, sign: int, now: int) -> None:
         """Add equal pods to their nodes, or remove them if ``sign`` is -1. Raises ValueError if one does not fit."""
-        request, counts = pods[0].resources, dict[str, int]()
+        request = pods[0].resources
+        held = self._allocated[queue, request]
+        if held.amounts is None:
+            asked = [each for each in request.items() if each[1]]
+            held.amounts = [each for each in asked if each[0] != PODS], asked
+        counts: dict[str, int] = {}
         for pod in pods:
             counts[pod.node] = counts.get(pod.node, 0) + sign
         for node, count in counts.items():
             usage = self._touched[node] = self._nodes[node]
             free = usage.free
-            for name, amount in request.items():
-                if amount and (usage.limits_pods or name != PODS):
-                    left = free[name] = free.get(name, 0) - amount * count
-                    if left < 0 < count:
-                        last = max(pod.number for pod in pods if pod.node == node)
-                        raise ValueError(f"node {node!r} has no room for pod {last}: {name} {amount} > {left + amount}")
+            for name, amount in held.amounts[usage.limits_pods]:
+                left = free[name] = free.get(name, 0) - amount * count
+                if left < 0 < count:
+                    raise _no_room(pods, node, f"{name} {amount} > {left + amount}")
         for pod in pods if self._shared_gpu else ():
             self._nodes[pod.node].assign(pod.number, sign * request.amount(self._shared_gpu))
-        held = self._allocated[queue, request]
         held.count += sign * len(pods)
         held.area -= sign * len(pods) * now
 
@@ -173,7 +182,9 @@ class Meter:
             return
         change = 0
         for usage in self._touched.values():
-            key = *usage.free.values(), *(sorted(usage.devices.free) if usage.devices else ())
+            key = tuple(usage.free.values())
+            if usage.devices:
+                key += tuple(sorted(usage.devices.free))
             value = usage.known.get(key)
             if value is None:
                 devices = usage.devices or Devices(usage.free.get(fragmentation.gpu, 0))

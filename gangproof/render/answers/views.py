@@ -90,13 +90,13 @@ def plain(value: object) -> Any:
         return value
     if isinstance(value, (list, tuple)):
         return list(map(plain, value))
+    if isinstance(value, Enum):
+        return value.value
     if type(value) is dict or isinstance(value, Mapping):
         return {
             key if type(key) is str else plain(key): item if type(item) in _SCALARS else plain(item)
             for key, item in value.items()
         }
-    if isinstance(value, Enum):
-        return value.value
     if isinstance(value, Rational):
         return round(float(value), 6)
     if is_dataclass(value):

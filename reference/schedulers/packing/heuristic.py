@@ -18,7 +18,8 @@ import bisect
 import enum
 import heapq
 import itertools
-from collections.abc import Sequence
+import operator
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import ClassVar
@@ -50,6 +51,7 @@ class Gang:
     rank: Rank
     line: Line | None
     """None once it has started."""
+    has_quota: bool
     pods: dict[int, Cell] = field(default_factory=dict)
 
 
@@ -107,7 +109,7 @@ class HeuristicScheduler:
     def submit(self, application: Application, now: int) -> None:
         """Queue a gang, or reject it if it exceeds a queue's maximum on its own."""
         queue, slot = application.queue, ""
-        if self._quotas.limits(queue):
+        if has_quota := self._quotas.limits(queue):
             can_fit = self._quotas.has_room(queue, application.placeholder_ask, if_empty=True)
             if not can_fit and (reason := self._quotas.why_not(application)):
                 self._changes.append(Closed(application.name, Ending.REJECTED, reason))
@@ -117,7 +119,7 @@ class HeuristicScheduler:
         shape = self._room.shape(application)
         key = shape, queue, slot
         line = self._lines.get(key) or self._lines.setdefault(key, Line(key))
-        gang = Gang(application, shape, (*self._urgency(application, shape), next(self._arrivals)), line)
+        gang = Gang(application, shape, (*self._urgency(application, shape), next(self._arrivals)), line, has_quota)
         self._gangs[application.name] = gang
         self._enter(line, bisect.bisect(line.gangs, gang.rank, key=_rank), gang)
         self._is_stable = False
@@ -178,7 +180,7 @@ class HeuristicScheduler:
         # A snapshot frees nothing, and its reasons need the number of pods that fit.
         if shape in self._no_room or (self._has_freed and not self._room.may_fit(shape)):
             return None
-        if not self._quotas.admits(gang.application):
+        if gang.has_quota and not self._quotas.admits(gang.application):
             return None
         cells = self._room.place(self._rule, shape)
         if isinstance(cells, int):
@@ -189,13 +191,12 @@ class HeuristicScheduler:
     def _start(self, line: Line, place: int, cells: Sequence[Cell], now: int) -> None:
         gang = self._leave(line, place)
         application = gang.application
-        if self._quotas.limits(application.queue):
+        if gang.has_quota:
             self._quotas.charge(application.queue, application.placeholder_ask)
             self._quotas.count(application)
         for cell in cells:
             group, node = application.task_groups[cell.group].name, self._room.nodes[cell.node].name
-            for _ in range(cell.pods):
-                number = next(self._numbers)
+            for number in itertools.islice(self._numbers, cell.pods):
                 gang.pods[number] = cell
                 self._changes.append(Bound(application.name, group, number, node))
 
@@ -211,9 +212,9 @@ class HeuristicScheduler:
 
     def _free_ended(self) -> None:
         for (gang, cell), pods in itertools.groupby(self._ended):
-            count, app = len(list(pods)), gang.application
-            self._room.release(cell, count)
-            if self._quotas.limits(app.queue):
+            self._room.release(cell, count := len(list(pods)))
+            if gang.has_quota:
+                app = gang.application
                 self._quotas.charge(app.queue, app.task_groups[cell.group].pod_resource, -count)
         self._ended.clear()
         self._no_room.clear()
@@ -221,10 +222,10 @@ class HeuristicScheduler:
 
     def _end(self, gang: Gang) -> None:
         del self._gangs[gang.application.name]
-        if gang.line is None:
-            self._quotas.count(gang.application, -1)
-        else:
+        if gang.line is not None:
             self._leave(gang.line, bisect.bisect_left(gang.line.gangs, gang.rank, key=_rank))
+        elif gang.has_quota:
+            self._quotas.count(gang.application, -1)
         self._is_stable = False
 
     def _nodes_changed(self) -> None:
@@ -248,5 +249,4 @@ class HeuristicScheduler:
         return self._urgencies[key]
 
 
-def _rank(gang: Gang) -> Rank:
-    return gang.rank
+_rank: Callable[[Gang], Rank] = operator.attrgetter("rank")

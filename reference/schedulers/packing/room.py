@@ -233,7 +233,7 @@ class Room:
         for row, amount in cell.ask.amounts:
             self._pooled[row] += amount * pods
             if row or node in self._limit_pods:
-                self._free[row, node] += amount * pods
+                self._free[row, node] = self._free.item(row, node) + amount * pods
         if node in self._cards:
             if node in self._borrowed:
                 self._borrowed.remove(node)
@@ -256,8 +256,8 @@ class Room:
                 del cells[before:]
             left = ask.count
             for node, pods in self._choices(rule, ask, domain):
-                cell = Cell(group, ask, node, 0)
-                for step in self._steps(ask, node, min(pods, left)) if node in self._cards else (min(pods, left),):
+                cell, most = Cell(group, ask, node, 0), min(pods, left)
+                for step in self._steps(ask, node, most) if node in self._cards else (most,):
                     self.release(cell, -step)
                     cell.pods += step
                 if cell.pods:
@@ -306,10 +306,11 @@ class Room:
 
     def _admits(self, constraints: Constraints) -> Mask | None:
         """Return the nodes that a pod may use, or None for all."""
-        if constraints not in self._allowed:
+        try:
+            return self._allowed[constraints]
+        except KeyError:
             allowed = np.array([node.admits(constraints) for node in self.nodes], dtype=np.bool_) & self._there
-            self._allowed[constraints] = None if allowed.all() else allowed
-        return self._allowed[constraints]
+            return self._allowed.setdefault(constraints, None if allowed.all() else allowed)
 
     def _within(
         self, topology: tuple[TopologyConstraint, ...], asks: Sequence[Ask], outer: Mask | None

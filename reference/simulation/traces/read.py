@@ -70,8 +70,9 @@ def read_trace(
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
     for problem in trace.workload.problems(cluster):
         raise trace.error(problem, file)
-    pods = {(g.pod_resource, g.constraints): app for app in trace.workload.gangs() for g in app.task_groups}
-    for (request, rules), app in pods.items() if any(node.taints for node in cluster.nodes) else ():
+    gangs = trace.workload.gangs() if any(node.taints for node in cluster.nodes) else ()
+    pods = {(g.pod_resource, g.constraints): app for app in gangs for g in app.task_groups}
+    for (request, rules), app in pods.items():
         large = [node for node in cluster.nodes if request.fits_in(node.capacity)]
         if large and not any(node.admits(rules) for node in large):
             text = f"{app.name} cannot start: its tolerations and selectors exclude every node that is large enough"

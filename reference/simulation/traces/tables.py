@@ -73,11 +73,12 @@ def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[
     jobs: list[Job] = []
     rows = tuple(tables.rows(file, text, head, wanted))
     gangs: dict[tuple[str, ...], Application] = {}  # most rows differ only in their names and times
+    shared = [column for column in head.columns if column in wanted and column not in NEEDED]
     for number, row in enumerate(rows):
         cells = cast("dict[str, str]", row.value)  # string_map() would check each cell
-        key = tuple([text for column, text in cells.items() if column not in NEEDED])
+        key = tuple(map(cells.__getitem__, shared))
         like = gangs.get(key) or gangs.setdefault(key, _gang(row))
-        name, queue = row.need("name", "a name").name("the job's name"), like.queue or next(queues)
+        name, queue = cells["name"] or row.need("name", "a name").name("the job's name"), like.queue or next(queues)
         application = Application(name, queue, like.task_groups, number, like.weight, priority=like.priority)
         jobs.append(Job(application, _whole(row, "arrival_ms", 0), (_whole(row, "duration_ms", 1),)))
     return Workload(tuple(jobs)), warnings, rows
