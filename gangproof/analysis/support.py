@@ -146,12 +146,22 @@ class Support:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return f"{name} is not modelled: {reason}"
+        return (
+            self._held_blocker(name, reason)
+            or self._lifting_caveat(name, reason, is_hopeless=is_hopeless)
+            or self._affinity_to_other_work(name)
+        )
+
+    def _held_blocker(self, name: str, reason: Reason) -> str:
         for other, hold in self._cluster.on_hold().items() if reason.code in _BEHIND_OTHERS else ():
             if "check" in hold.details and self._gangs[other].holds_quota:
                 return f"{other} keeps its quota only until admission check {hold.details['check']} is answered"
         for other, hold in self._cluster.on_hold().items() if "after" in reason.details else ():
             if not is_permanent(hold) and _are_jobs_of_one_set(self._gangs[name], self._gangs[other]):
                 return f"its pods are created only after those of {other}, which is on hold: {hold}"
+        return ""
+
+    def _lifting_caveat(self, name: str, reason: Reason, *, is_hopeless: bool) -> str:
         for each in (each for own in self._caveats.values() for each in own):
             may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
@@ -162,19 +172,16 @@ class Support:
             is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
             if is_unfiltered or may_pass or is_misplaced or Effect.ADMITS in each.effects:
                 return each.text
-        selectors = [
-            t.selector for group in self._gangs[name].definition.task_groups for t in group.neighbours.affinity
-        ]
-        if selectors:
-            others = [
-                p.neighbours
-                for p in self._cluster.running
-                if p.application != name and p.lifetime is not Lifetime.SERVICE
-            ]
-            others += [g.neighbours for app in self._cluster.applications if app.name != name for g in app.task_groups]
-            if any(selects(selector, other) for selector in selectors for other in others):
-                return f"{name} has pod affinity to other work, so the answer depends on timing"
         return ""
+
+    def _affinity_to_other_work(self, name: str) -> str:
+        groups, cluster = self._gangs[name].definition.task_groups, self._cluster
+        if not (selectors := [term.selector for group in groups for term in group.neighbours.affinity]):
+            return ""
+        others = [p.neighbours for p in cluster.running if p.application != name and p.lifetime is not Lifetime.SERVICE]
+        others += [g.neighbours for app in cluster.applications if app.name != name for g in app.task_groups]
+        is_selected = any(selects(selector, other) for selector in selectors for other in others)
+        return f"{name} has pod affinity to other work, so the answer depends on timing" if is_selected else ""
 
     def about_evictions(self) -> Iterator[str]:
         """Yield why we cannot say that every gang keeps its minimum."""
@@ -184,7 +191,10 @@ class Support:
         if has_gangs and self._waiting and (volcano is None or {"preempt", "reclaim"} & {*volcano.actions}):
             choosing = (each for each in self._about("") if Effect.CHOOSES_VICTIMS in each.effects)
             yield from (f"{each.text}, and may choose victims" for each in choosing)
-        # Pods tolerate an unreachable node for five minutes by default.
+        yield from self._about_lost_nodes()
+
+    def _about_lost_nodes(self) -> Iterator[str]:
+        """Pods tolerate an unreachable node for five minutes by default."""
         nodes = self._cluster.nodes
         lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
         for pod in self._cluster.running if lost else ():

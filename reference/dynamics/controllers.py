@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import (
@@ -38,6 +38,20 @@ PAST_DEADLINE: Final = Reason("its deadline has passed")
 _LOST_FOR_GOOD: Final = Reason("it has lost pods that no controller creates again", ReasonCode.SHORT_OF_PODS)
 _JOB_FAILED: Final = Reason("its job has failed after the loss of a pod", ReasonCode.SHORT_OF_PODS)
 _NO_CONTROLLER: Final = Controller(on_pod_loss=PodLoss.IGNORE)
+
+
+@dataclass(slots=True)
+class _Loss:
+    """What the controllers do about the pods that are lost in one step."""
+
+    loose: dict[str, tuple[str, RunningPod]]
+    """The lost pods that are in no gang, each with its workload."""
+    changed: list[Gang] = field(default_factory=list)
+    aborted: list[str] = field(default_factory=list)
+    incomplete: list[str] = field(default_factory=list)
+    """The workloads that may need a pod which does not return."""
+    restarts: Counter[str] = field(default_factory=Counter)
+    steps: list[Step] = field(default_factory=list)
 
 
 class Controllers:
@@ -233,50 +247,46 @@ class Controllers:
         """Remove these bound pods, and let their controllers react."""
         if not victims:
             return state
-        outside = {pod.name: pod for pod in state.base.foreign if pod.name in victims}
         hit = {gang.workload for gang in state.gangs.values() if any(pod.name in victims for pod in gang.pods)}
-        loose = {name: state.others[name] for name in victims if name in state.others}
-        hit |= {name for name, _ in loose.values()}
-        loose |= {name: ("", pod) for name, pod in outside.items() if name not in loose}
-        cut = list[str]()
-        aborted, steps, changed, restarts = list[str](), list[Step](), list[Gang](), Counter[str]()
+        hit |= {state.others[name][0] for name in victims if name in state.others}
+        loss = _Loss(_loose_pods(state, victims))
         for name in sorted(hit):
-            gangs, others = state.members[name]
-            reaction, rule = self._reaction(state, self._workloads[name], victims, is_drain)
-            restarts[name] = max((gang.restarts for gang in gangs), default=0) + (reaction in RESTARTS)
-            if reaction in (PodLoss.ABORT, PodLoss.RESTART):
-                verb = "fails" if reaction is PodLoss.ABORT else "restarts"
-                nodes = tuple(pod.node for pod in state.pods_of(name) if pod.name not in victims)
-                steps.append(Step(Event.EVICT, (name,), f"{name} {verb} ({rule})", nodes=nodes))
-                loose |= {pod.name: (name, pod) for pod in others if pod.controller}
-            elif reaction is PodLoss.UNKNOWN:
-                text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
-                self._caveats[
-                    Caveat(
-                        "eviction outcome",
-                        text,
-                        gangs[0].name if gangs else name,
-                        effects=Effect.BLOCKS | Effect.FREES_ROOM,
-                    )
-                ] = None
-            if reaction is PodLoss.IGNORE and self._workloads[name].may_need is Needs.ALL_PODS:
-                cut.append(name)
-            if reaction is PodLoss.ABORT:
-                aborted += self._of_one_job(state, self._workloads[name])
-            else:
-                left = filter(None, (self._after_loss(gang, victims, reaction) for gang in gangs))
-                changed += (self._restarted(state, gang) if reaction is PodLoss.RESTART else gang for gang in left)
-        failed = {g.name: cause for name in aborted for g in state.members[name][0] if not g.has_started}
-        returning = (loose[name] for name in sorted(loose) if loose[name][0] not in aborted)
-        changed += filter(None, (self.recreated(state, name, pod, restarts[name]) for name, pod in returning))
-        after = state.with_gangs(changed).without_workloads(aborted)
-        after = after.without_pods({name for name in victims if name in after.pods} | loose.keys())
-        after = _without_end(after, cut) if cut else after
+            self._react(state, name, loss, self._reaction(state, self._workloads[name], victims, is_drain), victims)
+        after = self._after_reactions(state, loss, victims)
+        failed = {g.name: cause for name in loss.aborted for g in state.members[name][0] if not g.has_started}
         workloads = (self._workloads[name] for name in hit if after.pods_of(name))
         stalled = hit - {each.name for each in workloads if self._has_all_it_may_need(after, each)}
         return replace(
-            after, running=after.running - stalled, failed={**after.failed, **failed}, steps=after.steps + tuple(steps)
+            after, running=after.running - stalled, failed={**after.failed, **failed}, steps=(*after.steps, *loss.steps)
         )
+
+    def _react(self, state: State, name: str, loss: _Loss, found: Reaction, victims: Collection[str]) -> None:
+        """Add the reaction of one workload's controller to ``loss``."""
+        (gangs, others), (reaction, rule) = state.members[name], found
+        loss.restarts[name] = max((gang.restarts for gang in gangs), default=0) + (reaction in RESTARTS)
+        if reaction in (PodLoss.ABORT, PodLoss.RESTART):
+            verb = "fails" if reaction is PodLoss.ABORT else "restarts"
+            nodes = tuple(pod.node for pod in state.pods_of(name) if pod.name not in victims)
+            loss.steps.append(Step(Event.EVICT, (name,), f"{name} {verb} ({rule})", nodes=nodes))
+            loss.loose |= {pod.name: (name, pod) for pod in others if pod.controller}
+        elif reaction is PodLoss.UNKNOWN:
+            text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
+            effects = Effect.BLOCKS | Effect.FREES_ROOM
+            self._caveats[Caveat("eviction outcome", text, gangs[0].name if gangs else name, effects=effects)] = None
+        elif reaction is PodLoss.IGNORE and self._workloads[name].may_need is Needs.ALL_PODS:
+            loss.incomplete.append(name)
+        if reaction is PodLoss.ABORT:
+            loss.aborted += self._of_one_job(state, self._workloads[name])
+        else:
+            left = filter(None, (self._after_loss(gang, victims, reaction) for gang in gangs))
+            loss.changed += (self._restarted(state, gang) if reaction is PodLoss.RESTART else gang for gang in left)
+
+    def _after_reactions(self, state: State, loss: _Loss, victims: Collection[str]) -> State:
+        returning = (loss.loose[name] for name in sorted(loss.loose) if loss.loose[name][0] not in loss.aborted)
+        recreated = filter(None, [self.recreated(state, name, pod, loss.restarts[name]) for name, pod in returning])
+        after = state.with_gangs([*loss.changed, *recreated]).without_workloads(loss.aborted)
+        after = after.without_pods({name for name in victims if name in after.pods} | loss.loose.keys())
+        return _without_end(after, loss.incomplete) if loss.incomplete else after
 
     def _reaction(self, state: State, workload: Workload, victims: Collection[str], is_drain: bool) -> Reaction:
         gangs, others = state.members[workload.name]
@@ -317,6 +327,10 @@ class Controllers:
             return None
         is_counted = reaction in RESTARTS and controller.restarts_left is not None
         gang = replace(gang, losses=gang.losses + len(hit), restarts=gang.restarts + is_counted)
+        return self._without(gang, lost, controller, reaction)
+
+    def _without(self, gang: Gang, lost: list[RunningPod], controller: Controller, reaction: PodLoss) -> Gang:
+        """Return a gang without these pods, and with the requests for those that replace them."""
         known = {group.name for group in gang.definition.task_groups}
         counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
         gone = {pod.name for pod in lost}
@@ -396,6 +410,11 @@ class Controllers:
         if self._admission.charge_like(pod.name, name, "pod"):
             return refreshed(replace(gang, waiting={}, uncreated={"pod": 1}), self._labels)
         return gang
+
+
+def _loose_pods(state: State, names: Collection[str]) -> dict[str, tuple[str, RunningPod]]:
+    outside = {pod.name: ("", pod) for pod in state.base.foreign if pod.name in names}
+    return outside | {name: state.others[name] for name in names if name in state.others}
 
 
 def _without_end(state: State, workloads: Collection[str]) -> State:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Callable, Collection, Hashable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property, partial
 from typing import Final
@@ -13,34 +13,33 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
-    EvictionRule,
     GangState,
     GangStatus,
     Node,
     Placement,
     Reason,
     ReasonCode,
-    RunningPod,
 )
 from reference.cluster.controller import Controller, Needs
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
-from reference.dynamics.events import Action, Event, Step, arriving, binding, finishing, listed
-from reference.dynamics.pods import first_pods, in_node_order, is_held, refreshed, with_bound
+from reference.dynamics.decisions import Decisions
+from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
+from reference.dynamics.endings import Endings
+from reference.dynamics.events import Action, Event, Step, arriving, listed
+from reference.dynamics.first_state import read_state, without_uncreated
+from reference.dynamics.pods import first_pods, in_node_order, is_held
 from reference.dynamics.released import bind_preferring
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
-from reference.dynamics.stages import after_stage
 from reference.dynamics.state import Gang, State
-from reference.dynamics.ties import distinct_nodes
-from reference.dynamics.workloads import Workload, split_pods, workloads_of
+from reference.dynamics.ties import distinct_nodes, is_futile
+from reference.dynamics.workloads import Workload, workloads_of
 from reference.framework import PolicyRun
-from reference.framework.causes import causes_of, known_cause, with_causes
+from reference.framework.causes import known_cause, with_causes
 from reference.framework.choices import Choices, every_outcome
 from reference.framework.ties import NodeChoices, Nodes
 
-MAX_ENDING_STEPS: Final = 8
-"""The pods of a workload that ends gradually end in at most this many steps."""
 _MAX_CACHED: Final = 20_000
 _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
@@ -68,10 +67,12 @@ class Model:
         self.labels = {node.name: node.labels for node in cluster.nodes}
         """The labels of each node that has been in the cluster."""
         self._cycles: dict[Hashable, Cycle] = {}
-        as_read = self._read()
-        refused = self._without_uncreated(as_read)
+        as_read = read_state(cluster, self.workloads, scheduler.starts_resumed(cluster))
+        refused = without_uncreated(as_read, self.labels)
         self.admission = Admission(cluster.resource_quotas, refused)
         self.controllers = Controllers(self.workloads, self.admission, self.labels, scheduler, self.caveats)
+        self._decisions = Decisions(scheduler, self.controllers, self.labels)
+        self._endings = Endings(scheduler, self.controllers, self.labels)
         self._as_read = self.controllers.noted_progress(as_read, as_read.members)
         self.snapshot = (
             self._as_read if refused is as_read else self.controllers.noted_progress(refused, refused.members)
@@ -173,22 +174,24 @@ class Model:
                 return self.controllers.create(state, *action.subjects[:1]).changed()
             case Event.ENQUEUE:
                 self.before_cycle()
-                return self._apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
+                return self._decisions.apply(state, self.scheduler.admit(self.cluster_of(state))).changed()
             case Event.BIND if action.pods:
                 self.before_cycle()
-                return self._apply(state, self.scheduler.allocate(self.cluster_of(state), action.pods)).changed()
+                return self._decisions.apply(
+                    state, self.scheduler.allocate(self.cluster_of(state), action.pods)
+                ).changed()
             case Event.EVICT:
                 self.before_cycle()
                 cycle = self.scheduler.preempt(self.cluster_of(state), *action.pods[0])
                 self.caveats.update(dict.fromkeys(cycle.caveats))
-                after = self._apply(state, cycle)
+                after = self._decisions.apply(state, cycle)
                 return replace(after.changed(), broken=after.broken)
             case Event.BIND:
                 return self._bind_some(state, action.subjects, action.count, action.node)
             case Event.FINISH:
-                return self._finish(state, action.subjects)
+                return self._endings.finish(state, action.subjects)
             case Event.POD_END:
-                return self._end_pods(state, action.subjects, action.node, action.pod)
+                return self._endings.end_pods(state, action.subjects, action.node, action.pod)
             case _:
                 return self.expire(state, next(each for each in self.timers(state) if (each.gang,) == action.subjects))
 
@@ -308,7 +311,7 @@ class Model:
         state = self._before_cycle(state)
         nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
         first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
-        if not may_draw and (not nodes or _is_futile(state, first, nodes)):
+        if not may_draw and (not nodes or is_futile(state, first, nodes)):
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
         cycles: list[Cycle] = []
@@ -325,7 +328,7 @@ class Model:
             yield self._with_other_causes(after)
             # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
             if (evictions := cycles[0].placement.evictions) and self.scheduler.chooses_victims:
-                early = self._apply(state, Cycle(Placement((), (), evictions=evictions)))
+                early = self._decisions.apply(state, Cycle(Placement((), (), evictions=evictions)))
                 if len(early.pods) < len(state.pods) - len(evictions):
                     yield replace(early.changed(), broken=early.broken)
 
@@ -336,7 +339,7 @@ class Model:
             return None
         self.before_cycle()
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
-        return replace(self._apply(state, cycle), is_idle=False, causes={}) if cycle else None
+        return replace(self._decisions.apply(state, cycle), is_idle=False, causes={}) if cycle else None
 
     def other_bindings(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after a step that serves some gangs out of turn, for each choice of nodes.
@@ -344,7 +347,7 @@ class Model:
         ``first`` is its ``next_state``.
         """
         nodes = self._distinct_nodes(state, pods_end)
-        if nodes and not (first.steps == state.steps and _is_futile(state, Cycle(_NOTHING_PLACED), nodes)):
+        if nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes)):
             yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
 
     def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:
@@ -374,7 +377,7 @@ class Model:
         return state if is_resuming or self.controllers.is_between_stages(state) else self.controllers.create(state)
 
     def _after_cycle(self, state: State, cycle: Cycle) -> State:
-        after = self._apply(state, cycle)
+        after = self._decisions.apply(state, cycle)
         has_changed = len(after.steps) != len(state.steps)
         after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
         if self.controllers.competing(after) or (later := self.controllers.create(after)) is after:
@@ -400,7 +403,7 @@ class Model:
             before,
             steps=(*before.steps, Step(Event.RETRY, names, f"{listed(names, 'is', 'are')} tried before the others")),
         )
-        after = self._apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
+        after = self._decisions.apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
         is_settling = state.is_settling or bool(_victims(cycle))
         return replace(after.changed(), broken=after.broken, is_settling=is_settling, memory=before.memory)
 
@@ -447,75 +450,8 @@ class Model:
 
     def repeat(self, state: State, cycle: Cycle) -> State:
         """Return the state after decisions that the scheduler has made in another version of the cluster."""
-        after = self._apply(state, cycle)
+        after = self._decisions.apply(state, cycle)
         return replace(after.changed(), broken={**state.broken, **after.broken})
-
-    def _apply(self, state: State, cycle: Cycle) -> State:
-        placement, before, steps = cycle.placement, state, list[Step]()
-        if lost := [state.gangs[name] for name in cycle.dequeued if name in state.gangs]:
-            steps.append(
-                Step(
-                    Event.EVICT,
-                    (names := tuple(g.name for g in lost)),
-                    f"{listed(names, 'loses its', 'lose their')} quota",
-                )
-            )
-            state = state.with_gangs(replace(gang, status=replace(gang.status, holds_quota=False)) for gang in lost)
-        if new := [name for name in cycle.enqueued if name in state.gangs and not state.gangs[name].status.holds_quota]:
-            steps.append(Step(Event.ENQUEUE, tuple(new), listed(new, "is enqueued", "are enqueued")))
-        changed = {name: replace(g := state.gangs[name], status=replace(g.status, holds_quota=True)) for name in new}
-        victims = {each.victim: each for each in placement.evictions}
-        # A placeholder that is released without a preemptor is replaced by a pod on another node.
-        moved = {n for n, each in victims.items() if each.rule is EvictionRule.PLACEHOLDER_TIMEOUT and n in state.pods}
-        for workload in state.members if victims else ():
-            pods = state.pods_of(workload)
-            if gone := [pod for pod in pods if pod.name in victims and pod.name not in moved]:
-                name = self._names(state, [workload])[0]
-                text = f"{name} loses {len(gone)} of {len(pods)} pod{'s' * (len(pods) > 1)} to "
-                text += victims[gone[0].name].preemptor or "a drain"
-                steps.append(Step(Event.EVICT, (name,), text, nodes=tuple(pod.node for pod in gone)))
-        state = replace(state, steps=state.steps + tuple(steps)).with_gangs(changed.values())
-        state = self.controllers.lose(state, victims.keys(), Reason("its pods are evicted", ReasonCode.PREEMPTED))
-        state = self.scheduler.before_binding(state, cycle)
-        grown: dict[str, dict[str, list[str]]] = {}
-        for each in sorted((*placement.assignments, *placement.partial)):
-            if each.application in state.gangs:
-                grown.setdefault(each.application, {}).setdefault(each.task_group, []).extend([each.node] * each.count)
-        steps, changed = [], {}
-        # In order of arrival: a scheduler takes later pods for newer ones when it chooses victims.
-        for name in sorted(grown, key=lambda name: state.gangs[name].definition.submitted):
-            gang, reserves = state.gangs[name], name in cycle.reserving
-            nodes = {g: where[: gang.waiting[g]] for g, where in grown[name].items() if gang.left and g in gang.waiting}
-            if nodes:
-                changed[name] = with_bound(gang, nodes, self.labels, _protected(state, name))
-                steps += [binding(name, group, where, placeholders=reserves) for group, where in nodes.items()]
-        for name in (*placement.admitted, *cycle.resumed, *changed):
-            if record := changed.get(name) or state.gangs.get(name):
-                changed[name] = self._marked(record, cycle)
-        state = replace(state, steps=state.steps + tuple(steps)).with_gangs(changed.values())
-        touched = [name for name, gang in state.gangs.items() if before.gangs.get(name) is not gang]
-        state = self.controllers.noted_progress(state, {state.gangs[name].workload for name in touched})
-        settings = self.scheduler.settings_after(before, state, cycle, touched)
-        causes = causes_of(placement.pending)
-        broken = {**state.broken, **dict(_below_minimum(before, state, touched, cycle))}
-        base = state.base if settings is state.base.settings else replace(state.base, settings=settings)
-        state = replace(state, base=base, causes=causes, broken=broken, evictions=state.evictions + placement.evictions)
-        state = state if cycle.memory is None else replace(state, memory=cycle.memory)
-        if state.decisions is not None and len(state.steps) > len(before.steps):
-            state = replace(state, decisions=(*state.decisions, cycle))
-        rejected = {name: why for name, why in cycle.rejected.items() if name in state.gangs}
-        if rejected:
-            state = state.without_workloads({state.gangs[name].workload for name in rejected})
-            state = replace(state, failed={**state.failed, **rejected})
-        return self.controllers.without_failed_jobs(state, touched) if victims else state
-
-    def _marked(self, gang: Gang, cycle: Cycle) -> Gang:
-        reserves = gang.name in cycle.reserving
-        if any(pod.is_placeholder is not reserves for pod in gang.pods):
-            gang = replace(gang, pods=tuple(replace(pod, is_placeholder=reserves) for pod in gang.pods))
-        if gang.name in cycle.resumed and not gang.is_resumed:
-            gang = refreshed(replace(gang, is_resumed=True), self.labels)
-        return replace(gang, was_admitted=True) if gang.name in cycle.placement.admitted else gang
 
     def _bind_some(self, state: State, workloads: Iterable[str], count: int, first: str = "") -> State:
         apps = []
@@ -528,7 +464,7 @@ class Model:
         cycle = bind_preferring(self.scheduler, cluster, first) if first else self.scheduler.bind(cluster)
         cells = (*cycle.placement.assignments, *cycle.placement.partial)
         placement = replace(cycle.placement, assignments=(), admitted=(), partial=cells)
-        state = self._apply(state, replace(cycle, placement=placement)).changed()
+        state = self._decisions.apply(state, replace(cycle, placement=placement)).changed()
         return state.with_gangs(in_node_order(state.gangs[app.name]) for app in apps if app.name in state.gangs)
 
     # Other events
@@ -539,82 +475,6 @@ class Model:
         arrived = {gang.workload for gang in new}
         state = replace(state, absent={name: own for name, own in state.absent.items() if name not in arrived})
         return state.with_gangs(gangs).changed(*arriving([gang.name for gang in new]))
-
-    def _finish(self, state: State, workloads: Collection[str]) -> State:
-        stages = {name: stage for name in workloads if (stage := self.controllers.stage(state, name))}
-        whole = [name for name in workloads if name not in stages]
-        state = state.without_workloads(whole).changed(*finishing(self._names(state, whole)))
-        for name, stage in stages.items():
-            gangs = tuple(sorted({gang for gang, _ in stage.groups})) or (name,)
-            text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
-            before, state = state, after_stage(state, name, stage, self.labels)
-            kept = [each for each in gangs if each in state.gangs]
-            settings = self.scheduler.settings_after(before, state, Cycle(_NOTHING_PLACED), kept)
-            state = self.scheduler.after_stage(
-                replace(state, base=replace(state.base, settings=settings)), stage.groups
-            )
-            nodes = tuple(pod.node for pod in stage.pods) if kept else ()
-            state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
-        return state
-
-    def _end_pods(self, state: State, workloads: tuple[str, ...], node: str, pod: str) -> State:
-        """End the next pods of the workload that is ending, or the first pods of another."""
-        if workloads and self.controllers.stage(state, workloads[0]):
-            return self._finish(state, workloads)
-        if workloads:
-            ending = in_steps(state.pods_of(workloads[0]))
-            state = replace(state.without_workloads(workloads, keep_pods=True), ending=ending)
-        now = next((pods for pods in state.ending if pods[0].node == node or pods[0].name == pod), state.ending[0])
-        name = now[0].application or now[0].name
-        text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
-        step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
-        return state.without_pods({pod.name for pod in now}).changed(step)
-
-    def _names(self, state: State, workloads: Iterable[str]) -> list[str]:
-        """Steps name gangs, so that a chart can follow them."""
-        return [each for name in workloads for each in [g.name for g in state.members[name][0]] or [name]]
-
-    # The first state
-
-    def _read(self) -> State:
-        cluster = self.cluster
-        members, _ = split_pods(cluster)
-        left, resumed = {app.name: app for app in cluster.applications}, self.scheduler.starts_resumed(cluster)
-        owners = {gang: name for name, workload in self.workloads.items() for gang in workload.gangs}
-        gangs = {}
-        for name, status in cluster.gangs().items():
-            pods, rest = tuple(members.get(name, ())), left.get(name)
-            if pods or status.state is not GangState.FINISHED:
-                waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
-                gangs[name] = Gang(
-                    owners[name], status.definition, status, rest, pods, waiting, is_resumed=name in resumed
-                )
-        every: Mapping[str, RunningPod] = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
-        others = {pod: (name, every[pod]) for name, workload in self.workloads.items() for pod in workload.pods}
-        return State(replace(cluster, caveats=()), gangs, {pod.name: pod for pod in cluster.running}, others)
-
-    def _without_uncreated(self, state: State) -> State:
-        """The reader gave a quota's room to the oldest workloads. In a run, their controllers race for it."""
-        uncreated: dict[str, Counter[str]] = {}
-        for each in (each for quota in self.cluster.resource_quotas for each in quota.charges if each.uncreated):
-            uncreated.setdefault(each.gang, Counter())[each.task_group] = each.uncreated
-        changed = {n: refreshed(gang, self.labels) for n, gang in state.gangs.items() if gang.is_resumed and gang.left}
-        for name, counts in uncreated.items():
-            gang = state.gangs.get(name)
-            if gang and is_held(gang):
-                changed[name] = replace(gang, uncreated=counts)
-            elif gang:
-                sizes = Counter({group.name: group.max_pods for group in gang.definition.task_groups})
-                lacking = sizes - Counter(pod.task_group for pod in gang.pods)
-                gang = replace(gang, waiting=lacking - counts, uncreated=counts & lacking)
-                changed[name] = refreshed(gang, self.labels)
-        return state.with_gangs(changed.values())
-
-
-def in_steps(pods: Sequence[RunningPod]) -> tuple[tuple[RunningPod, ...], ...]:
-    """Return the groups in which the pods of a workload end, if it ends gradually."""
-    size = -(-len(pods) // MAX_ENDING_STEPS)
-    return tuple(tuple(pods[i : i + size]) for i in range(0, len(pods), size))
 
 
 def is_new(state: State, workload: str) -> bool:
@@ -632,38 +492,3 @@ def _observe(state: State, workloads: Collection[str]) -> State:
 
 def _victims(cycle: Cycle) -> set[str]:
     return {each.victim for each in cycle.placement.evictions if each.preemptor}
-
-
-def _is_futile(state: State, cycle: Cycle, nodes: Nodes) -> bool:
-    """Return whether a cycle has changed nothing, and cannot on other nodes: each gang lacks room for equal pods."""
-    placement, pods = cycle.placement, (*state.pods.values(), *state.base.foreign)
-    if placement.assignments or placement.partial or placement.evictions or cycle.enqueued or not nodes.is_additive:
-        return False
-    is_uniform = not any(gang.left and gang.left.task_groups[1:] for gang in state.gangs.values())
-    return is_uniform and not any(pod.is_terminating for pod in pods)
-
-
-def _protected(state: State, gang: str) -> tuple[str, ...]:
-    volcano = state.base.settings.volcano
-    return next((each.protected for each in volcano.pod_groups if each.name == gang), ()) if volcano else ()
-
-
-def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cycle) -> Iterator[tuple[str, Reason]]:
-    """Yield the gangs that a cycle leaves running below their minimum."""
-    victims = {each.victim: each for each in cycle.placement.evictions if each.preemptor}
-    for name in names:
-        gang, old = after.gangs[name], before.gangs.get(name)
-        if old is None or old.pods == gang.pods or not gang.definition.is_gang or gang.has_minimum:
-            continue
-        if not gang.runs_pods or gang.awaits_stage:
-            continue
-        size = f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs"
-        if len(gang.pods) >= gang.status.minimum:
-            size = "runs with a role below its minimum"
-        if lost := next((victims[pod.name] for pod in old.pods if pod.name in victims), None):
-            if old.has_minimum:
-                text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
-                yield name, Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
-        else:
-            cause = Reason.of(cycle.placement.pending.get(name, "its other pods do not exist yet"))
-            yield name, Reason(f"{size}; {cause}", cause.code, **cause.details)

@@ -10,8 +10,9 @@ from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from reference.cluster import RunningPod
+from reference.dynamics.endings import in_steps
 from reference.dynamics.events import Action, Event
-from reference.dynamics.model import Model, in_steps, is_new
+from reference.dynamics.model import Model, is_new
 from reference.dynamics.state import State
 
 

@@ -22,6 +22,8 @@ _OPERATOR_LABELS: Final = {"RayJob": "ray.io/cluster", "MPIJob": "training.kubef
 _ESSENTIAL_PODS: Final = {SPARK: "executor", "RayJob": "submitter", "MPIJob": "launcher"}
 _JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job-name", "ray.io/cluster")
 _ORDER: Final = list(Needs)
+_Key = tuple[str, str]
+"""How the members of a workload were recognised, and its name."""
 
 
 @record
@@ -87,6 +89,10 @@ class _Members:
     is_spark: bool = False
     is_labelled: bool = False
 
+    @property
+    def task_groups(self) -> list[tuple[GangStatus, TaskGroup]]:
+        return [(gang, group) for gang in self.gangs for group in gang.definition.task_groups]
+
 
 def spark_role(pods: TaskGroup | RunningPod) -> str:
     """Return ``driver``, ``executor`` or the empty string."""
@@ -132,55 +138,72 @@ def split_pods(cluster: Cluster) -> tuple[dict[str, list[RunningPod]], list[Runn
 
 def workloads_of(cluster: Cluster) -> dict[str, Workload]:
     """Return the workloads by name. Pods outside the queues that never end are in none."""
-    gangs, (bound, others) = cluster.gangs(), split_pods(cluster)
-    jobs: dict[tuple[str, str], _Members] = {}
-    clients: dict[str, tuple[str, str]] = {}
-    homes: dict[str, tuple[str, str]] = {}
-    for name, gang in gangs.items():
-        app = gang.definition
-        labels = next((each.neighbours for each in (*app.task_groups, *bound.get(name, ()))), None)
-        key = _job_of(labels, app.namespace) if labels else None
-        if key is None and labels and gang.controller and gang.controller.job_set:
-            key = "label", gang.controller.job_set + labels.label_map.get(COPY_LABEL, "")
-        if key is None and gang.state is GangState.RUNNING:  # a task group may have only its placeholders' labels
-            key = next(filter(None, (_job_of(pod.neighbours, app.namespace) for pod in bound[name][:1])), None)
-        if key is None and app.application_id and gang.controller and gang.controller.may_need is not Needs.ANY_POD:
-            key = homes[app.counts_as] = "application", app.counts_as
-        homes[name] = key = key or ("gang", name)
-        jobs.setdefault(key, _Members()).gangs.append(gang)
-        if labels and (driver := labels.label_map.get(DRIVER_LABEL)):
-            clients[driver] = key
-    lifetimes: dict[str, set[Lifetime]] = {}
-    for pod in others:
-        lifetimes.setdefault(pod.application, set()).add(pod.lifetime)
-    outside = {pod.name for pod in cluster.foreign}
-    for pod in (*others, *cluster.foreign):
-        key = None if pod.is_terminating else clients.get(pod.name) or _job_of(pod.neighbours, pod.namespace)
-        if pod.name in outside and not leaves(pod) and key not in jobs:
-            continue
-        if is_spare(pod):
-            key = homes.get(pod.application)
-        if key is None and not pod.is_terminating:
-            key = _owner_of(pod, homes, gangs, is_alike=len(lifetimes.get(pod.application, ())) == 1)
-        jobs.setdefault(key or ("pod", f"pod {pod.name}"), _Members()).pods.append(pod)
-    found: dict[str, Workload] = {}
-    for (how, name), members in jobs.items():
+    grouping, found = _Grouping(cluster), dict[str, Workload]()
+    bound = grouping.bound
+    for (how, name), members in grouping.jobs.items():
         members.is_spark, members.is_labelled = how == "spark", how in ("label", "application")
-        if len(members.gangs) == 1 and (members.gangs[0].name in bound or not members.pods):
-            name = members.gangs[0].name
-        elif members.is_spark:
-            name = next((p.name for p in members.pods if spark_role(p) == "driver" or p.name in clients), name)
-        while name in found or (name in gangs and gangs[name] not in members.gangs):
+        name = grouping.name_of(members, name)
+        while name in found or (name in grouping.gangs and grouping.gangs[name] not in members.gangs):
             name += "."
-        workload = _workload(name, members, bound, outside)
+        workload = _workload(name, members, bound, grouping.outside)
         needs_peers = any(pod.controller and pod.controller.may_need is not Needs.ANY_POD for pod in members.pods)
         if members.gangs or members.is_spark or members.is_labelled or needs_peers:
-            workload = _with_needs(cluster, workload, members, bound, clients)
+            workload = _with_needs(cluster, workload, members, bound, grouping.clients)
         found[name] = replace(workload, job=job) if (job := _plain_job(members, bound)) else workload
     return found
 
 
-def _job_of(pod: InterPodConstraints, namespace: str) -> tuple[str, str] | None:
+class _Grouping:
+    """The gangs and other pods of each workload. ``clients`` are the Spark drivers that only their executors name."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.gangs, (self.bound, others) = cluster.gangs(), split_pods(cluster)
+        self.outside = {pod.name for pod in cluster.foreign}
+        self.jobs: dict[_Key, _Members] = {}
+        self.clients: dict[str, _Key] = {}
+        self._homes: dict[str, _Key] = {}
+        for gang in self.gangs.values():
+            self._add_gang(gang)
+        lifetimes: dict[str, set[Lifetime]] = {}
+        for pod in others:
+            lifetimes.setdefault(pod.application, set()).add(pod.lifetime)
+        for pod in (*others, *cluster.foreign):
+            self._add_pod(pod, is_alike=len(lifetimes.get(pod.application, ())) == 1)
+
+    def _add_gang(self, gang: GangStatus) -> None:
+        app, controller, pods = gang.definition, gang.controller, self.bound.get(gang.name, [])
+        labels = app.task_groups[0].neighbours if app.task_groups else pods[0].neighbours if pods else None
+        key = _job_of(labels, app.namespace) if labels else None
+        if key is None and labels and controller and controller.job_set:
+            key = "label", controller.job_set + labels.label_map.get(COPY_LABEL, "")
+        if key is None and gang.state is GangState.RUNNING and pods:  # a group may have only its placeholders' labels
+            key = _job_of(pods[0].neighbours, app.namespace)
+        if key is None and app.application_id and controller and controller.may_need is not Needs.ANY_POD:
+            key = self._homes[app.counts_as] = "application", app.counts_as
+        self._homes[gang.name] = key = key or ("gang", gang.name)
+        self.jobs.setdefault(key, _Members()).gangs.append(gang)
+        if labels and (driver := labels.label_map.get(DRIVER_LABEL)):
+            self.clients[driver] = key
+
+    def _add_pod(self, pod: RunningPod, *, is_alike: bool) -> None:
+        key = None if pod.is_terminating else self.clients.get(pod.name) or _job_of(pod.neighbours, pod.namespace)
+        if pod.name in self.outside and not leaves(pod) and key not in self.jobs:
+            return
+        if is_spare(pod):
+            key = self._homes.get(pod.application)
+        if key is None and not pod.is_terminating:
+            key = _owner_of(pod, self._homes, self.gangs, is_alike=is_alike)
+        self.jobs.setdefault(key or ("pod", f"pod {pod.name}"), _Members()).pods.append(pod)
+
+    def name_of(self, members: _Members, default: str) -> str:
+        """Return the name of its only gang, or of its Spark driver."""
+        if len(members.gangs) == 1 and (members.gangs[0].name in self.bound or not members.pods):
+            return members.gangs[0].name
+        drivers = (pod.name for pod in members.pods if spark_role(pod) == "driver" or pod.name in self.clients)
+        return next(drivers, default) if members.is_spark else default
+
+
+def _job_of(pod: InterPodConstraints, namespace: str) -> _Key | None:
     labels = pod.label_map
     copy = labels.get(COPY_LABEL, "")
     if name := labels.get("sparkoperator.k8s.io/app-name"):
@@ -206,8 +229,8 @@ def _plain_job(members: _Members, bound: Mapping[str, Sequence[RunningPod]]) -> 
 
 
 def _owner_of(
-    pod: RunningPod, homes: Mapping[str, tuple[str, str]], gangs: Mapping[str, GangStatus], *, is_alike: bool
-) -> tuple[str, str] | None:
+    pod: RunningPod, homes: Mapping[str, _Key], gangs: Mapping[str, GangStatus], *, is_alike: bool
+) -> _Key | None:
     """YuniKorn puts unrelated pods into one application, so that is the last resort."""
     if pod.application in homes and pod.application not in gangs:
         return homes[pod.application]
@@ -235,49 +258,77 @@ def _with_needs(
     bound: Mapping[str, Sequence[RunningPod]],
     clients: Iterable[str],
 ) -> Workload:
-    gangs = members.gangs
-    groups = [(gang, group) for gang in gangs for group in gang.definition.task_groups]
-    pods = [*members.pods, *(pod for gang in gangs for pod in bound.get(gang.name, ()))]
+    pods = [*members.pods, *(pod for gang in members.gangs for pod in bound.get(gang.name, ()))]
     fallback = Controller(may_need=Needs.ALL_PODS if members.is_labelled else Needs.ANY_POD)
-    stated = (*(gang.controller for gang in gangs), *(pod.controller for pod in members.pods))
+    stated = (*(gang.controller for gang in members.gangs), *(pod.controller for pod in members.pods))
     controller = next(filter(None, stated), fallback)
-    needs, may_need = controller.needs, controller.may_need
-    if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
-        may_need = Needs.ALL_PODS
-    is_gang = any(gang.definition.is_gang for gang in gangs)
-    pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
-    if is_gang or workload.lifetime is Lifetime.SERVICE or len(pod_sets) > len(gangs):
-        may_need = max(may_need, Needs.MINIMUM, key=_ORDER.index)
+    is_service = workload.lifetime is Lifetime.SERVICE
+    workload = replace(
+        _with_kind(workload, members, pods, clients),
+        needs=_required_pods(members.gangs, pods, controller, is_service=is_service),
+        may_need=_sufficient_pods(cluster, members, controller, is_service=is_service),
+        awaits_admission=not pods and _has_unknown_pods(members.gangs),
+    )
+    return _with_late_pods(cluster, workload, members, controller, has_pods=bool(pods))
+
+
+def _required_pods(
+    gangs: Sequence[GangStatus], pods: Sequence[RunningPod], controller: Controller, *, is_service: bool
+) -> Needs:
+    holds = [gang.hold.code for gang in gangs if gang.hold]
+    if holds and ReasonCode.QUOTA not in holds and any(not pod.is_placeholder for pod in pods):
+        return Needs.ANY_POD  # it may have run before, and may end without the pods that it lacks
     is_split = len(gangs) > 1 and bool(controller.depends_on)  # one of its gangs may finish without the others
-    if (is_gang and not controller.is_elastic and not is_split) or workload.lifetime is Lifetime.SERVICE:
-        needs = max(needs, Needs.MINIMUM, key=_ORDER.index)
+    is_rigid = any(gang.definition.is_gang for gang in gangs) and not controller.is_elastic and not is_split
+    return max(controller.needs, Needs.MINIMUM, key=_ORDER.index) if is_rigid or is_service else controller.needs
+
+
+def _sufficient_pods(cluster: Cluster, members: _Members, controller: Controller, *, is_service: bool) -> Needs:
+    groups = members.task_groups
+    if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
+        return Needs.ALL_PODS
     # A pod outside the minimum, such as a driver in no task group, may be needed all the same.
-    if any(not group.min_member and len(groups) > 1 and not _fits_a_node(cluster, group) for _, group in groups):
-        may_need = Needs.ALL_PODS
-    if pods and any(gang.hold for gang in gangs) and any(not pod.is_placeholder for pod in pods):
-        if all(gang.hold is None or gang.hold.code is not ReasonCode.QUOTA for gang in gangs):
-            needs = Needs.ANY_POD  # it may have run before, and may end without the pods that it lacks
+    if len(groups) > 1 and any(not group.min_member and not _fits_a_node(cluster, group) for _, group in groups):
+        return Needs.ALL_PODS
+    pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
+    if is_service or len(pod_sets) > len(members.gangs) or any(gang.definition.is_gang for gang in members.gangs):
+        return max(controller.may_need, Needs.MINIMUM, key=_ORDER.index)
+    return controller.may_need
+
+
+def _has_unknown_pods(gangs: Sequence[GangStatus]) -> bool:
+    if len(gangs) != 1 or gangs[0].holds_quota or gangs[0].is_left_over:
+        return False
+    hold = gangs[0].hold
+    return hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
+
+
+def _with_kind(workload: Workload, members: _Members, pods: Sequence[RunningPod], clients: Iterable[str]) -> Workload:
+    groups = [group for _, group in members.task_groups]
     drivers = frozenset(pod.name for pod in members.pods).intersection(clients)
-    roles = {*map(spark_role, pods), *(spark_role(group) for _, group in groups)}
-    if members.is_spark and (drivers or "driver" in roles):
+    if members.is_spark and (drivers or "driver" in {*map(spark_role, pods), *map(spark_role, groups)}):
         workload = replace(workload, kind=SPARK, drivers=drivers)
-    for _, group in groups:
+    for group in groups:
         if (kind := _LAUNCHERS.get(group.name)) and not group.min_member:
-            if any(_OPERATOR_LABELS[kind] in each.neighbours.label_map for _, each in groups):
+            if any(_OPERATOR_LABELS[kind] in each.neighbours.label_map for each in groups):
                 workload = replace(workload, kind=kind)
+    return workload
+
+
+def _with_late_pods(
+    cluster: Cluster, workload: Workload, members: _Members, controller: Controller, *, has_pods: bool
+) -> Workload:
+    groups = members.task_groups
     late = frozenset(
         (gang.name, group.name)
         for gang, group in groups
-        if _is_late(workload, gang, group, has_pods=bool(pods))
+        if _is_late(workload, gang, group, has_pods=has_pods)
         and (not _is_reserved(gang, group) or _is_created_later(gang) or runs_in_stages(cluster, gang))
     )
-    if late and controller.depends_on and (len(late) < len(groups) or pods):
-        workload = replace(workload, is_ordered=True, has_stages=controller.has_stages)
-    is_unknown = len(gangs) == 1 and not (pods or gangs[0].holds_quota or gangs[0].is_left_over)
-    hold = gangs[0].hold if is_unknown else None
-    awaits = hold is not None and hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details
-    late = late if len(late) < len(groups) or pods else frozenset()
-    return replace(workload, needs=needs, may_need=may_need, late=late, awaits_admission=awaits)
+    if not late or (len(late) >= len(groups) and not has_pods):  # some pods must come first
+        return workload
+    is_ordered = bool(controller.depends_on)
+    return replace(workload, late=late, is_ordered=is_ordered, has_stages=is_ordered and controller.has_stages)
 
 
 def _is_late(workload: Workload, gang: GangStatus, group: TaskGroup, *, has_pods: bool) -> bool:

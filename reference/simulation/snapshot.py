@@ -9,7 +9,7 @@ from reference.cluster import Application, Cluster, Resources, RunningPod, TaskG
 from reference.cluster.controller import REPLICATED_JOB, Needs
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime
-from reference.dynamics import Model, Workload
+from reference.dynamics import Gang, Model, State, Workload
 from reference.dynamics.pods import is_held
 from reference.dynamics.stages import Stages
 from reference.dynamics.workloads import SPARK, group_name, is_spare, with_minimum
@@ -58,60 +58,91 @@ def from_snapshot(model: Model, duration_ms: int, seed: int, *, may_evict: bool)
             jobs.append(Job(app, 0, (duration,) * len(app.task_groups), has_controller=True))
         elif name in state.running:
             ends[name] = _TERMINATION_MS if pods and all(pod.is_terminating for pod in pods) else duration
-    # A timeout may release the pods of a service.
-    timed = {*model.active_deadlines(state), *(state.gangs[each.gang].workload for each in model.timers(state))}
-    settled = [state.pods_of(name) for name in staying if name not in timed]
-    settled = [pods for pods in settled if not any(pod.is_placeholder for pod in pods)]
-    cluster, fixed = model.cluster, {pod.name for pods in settled for pod in pods}
-    fixed |= {pod.name for pod in cluster.foreign if pod.name not in state.others}
-    moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}
-    cluster = replace(without_pods(cluster, moving), applications=(), statuses=())
+    cluster = _idle_cluster(model, staying, may_evict=may_evict)
     held = tuple(f"{name}: {gang.status.hold}" for name, gang in state.gangs.items() if is_held(gang))
     return SnapshotRun(cluster, tuple(jobs), DynamicsScheduler(model, members, ends, stages), tuple(staying), held)
 
 
-def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[str, str]]:
-    """Return the workload as one gang that starts when it has what it needs, and the task group of each bound pod."""
-    state, names, groups = model.initial, dict[str, str](), list[TaskGroup]()
-    gangs, others = state.members[workload.name]
-    runs, loose = workload.name in state.running, [pod for pod in others if not is_spare(pod)]
-    awaited, early = Stages(state, workload.name).awaited() if workload.has_stages else set(), set[str]()
-    for gang in gangs:
-        defined = {group.name: group for group in gang.definition.task_groups}
-        loose += [pod for pod in gang.pods if pod.task_group not in defined]
+def _idle_cluster(model: Model, staying: list[str], *, may_evict: bool) -> Cluster:
+    """Return the cluster with only the pods that keep their room for the whole simulation."""
+    state, cluster = model.initial, model.cluster
+    # A timeout may release the pods of a service.
+    timed = {*model.active_deadlines(state), *(state.gangs[each.gang].workload for each in model.timers(state))}
+    settled = [state.pods_of(name) for name in staying if name not in timed]
+    fixed = {pod.name for pods in settled if not any(pod.is_placeholder for pod in pods) for pod in pods}
+    fixed |= {pod.name for pod in cluster.foreign if pod.name not in state.others}
+    moving = {pod.name for pod in (*cluster.running, *cluster.foreign) if may_evict or pod.name not in fixed}
+    return replace(without_pods(cluster, moving), applications=(), statuses=())
+
+
+class _Groups:
+    """The task groups of all pods of a workload, whether they are in a gang or not."""
+
+    def __init__(self, state: State, workload: Workload) -> None:
+        gangs, others = state.members[workload.name]
+        self._workload, self._runs = workload, workload.name in state.running
+        self._awaited = Stages(state, workload.name).awaited() if workload.has_stages else set()
+        self.groups: list[TaskGroup] = []
+        self.early: set[str] = set()
+        """The groups that end before the last stage."""
+        self.loose = [pod for pod in others if not is_spare(pod)]
+        self.of_pod: dict[str, str] = {}
+        """The group of each loose pod."""
+        for gang in gangs:
+            self._add_gang(gang)
+        self._add_loose()
+
+    def _add_gang(self, gang: Gang) -> None:
+        defined, controller = {group.name: group for group in gang.definition.task_groups}, gang.status.controller
+        self.loose += [pod for pod in gang.pods if pod.task_group not in defined]
         bound = Counter(pod.task_group for pod in gang.pods)
         for name, group in defined.items():
             if size := bound[name] + gang.waiting.get(name, 0) + gang.uncreated.get(name, 0):
-                least = size if workload.may_need is Needs.ALL_PODS else group.min_member
-                own = with_minimum(group, min(least, bound[name]) if runs else least, size)
-                groups.append(replace(own, name=group_name(len(workload.gangs), gang.name, name)))
-                if gang.status.controller and any((name, job) in gang.status.controller.jobs for job in awaited):
-                    early.add(groups[-1].name)
-    alike: dict[tuple[Resources, bool], list[RunningPod]] = {}
-    for pod in loose:
-        is_early = pod.neighbours.label_map.get(REPLICATED_JOB) in awaited
-        alike.setdefault((pod.resources.without_pods(), is_early), []).append(pod)
-    for i, ((request, is_early), pods) in enumerate(alike.items()):
-        groups.append(TaskGroup(f"running-{i}", len(pods), request))
-        early.update([groups[-1].name] * is_early)
-        names.update(dict.fromkeys((pod.name for pod in pods), groups[-1].name))
-    if not groups:
-        return None, names
+                least = size if self._workload.may_need is Needs.ALL_PODS else group.min_member
+                own = with_minimum(group, min(least, bound[name]) if self._runs else least, size)
+                self.groups.append(replace(own, name=group_name(len(self._workload.gangs), gang.name, name)))
+                if controller and any((name, job) in controller.jobs for job in self._awaited):
+                    self.early.add(self.groups[-1].name)
+
+    def _add_loose(self) -> None:
+        alike: dict[tuple[Resources, bool], list[RunningPod]] = {}
+        for pod in self.loose:
+            is_early = pod.neighbours.label_map.get(REPLICATED_JOB) in self._awaited
+            alike.setdefault((pod.resources.without_pods(), is_early), []).append(pod)
+        for i, ((request, is_early), pods) in enumerate(alike.items()):
+            self.groups.append(TaskGroup(name := f"running-{i}", len(pods), request))
+            self.early.update([name] * is_early)
+            self.of_pod.update(dict.fromkeys((pod.name for pod in pods), name))
+
+
+def _as_job(model: Model, workload: Workload) -> tuple[Application | None, dict[str, str]]:
+    """Return the workload as one gang that starts when it has what it needs, and the task group of each bound pod."""
+    state = model.initial
+    own, gangs = _Groups(state, workload), state.members[workload.name][0]
+    if not own.groups:
+        return None, own.of_pod
     if gangs:
         first = gangs[0].definition
     else:
-        first = Application("", loose[0].queue, (), priority=loose[0].priority, namespace=loose[0].namespace)
-    total = sum(group.min_member for group in groups)
-    minimum = min(max(total if runs else first.min_members or 0, total, 1), sum(group.max_pods for group in groups))
+        pod = own.loose[0]
+        first = Application("", pod.queue, (), priority=pod.priority, namespace=pod.namespace)
+    groups, minimum = _needed(workload, own.groups, first.min_members or 0, runs=workload.name in state.running)
+    if own.early:  # its work starts with the last stage
+        groups, minimum = [with_minimum(g, 0, g.max_pods) if g.name in own.early else g for g in groups], 1
+    extra = minimum if minimum > sum(group.min_member for group in groups) else None
+    return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), own.of_pod
+
+
+def _needed(workload: Workload, groups: list[TaskGroup], declared: int, *, runs: bool) -> tuple[list[TaskGroup], int]:
+    """Return the groups with the minima that the work needs, and the minimum of the whole job."""
+    total, size = sum(group.min_member for group in groups), sum(group.max_pods for group in groups)
+    minimum = min(max(0 if runs else declared, total, 1), size)
     # After evictions, a Spark job goes on with any one of its executors.
     has_executor = workload.kind == SPARK and any(workload.is_essential(g) and g.min_member for g in groups)
-    if has_executor or not runs:
-        groups = workload.needed(sorted(groups, key=workload.is_essential), workload.may_need)
-        if workload.kind == SPARK or workload.may_need is Needs.ANY_POD:
-            minimum = 1
-        elif workload.kind and first.min_members:  # the essential pod is outside the gang's minimum
-            minimum = min(first.min_members + 1, sum(group.max_pods for group in groups))
-    if early:  # its work starts with the last stage
-        groups, minimum = [with_minimum(g, 0, g.max_pods) if g.name in early else g for g in groups], 1
-    extra = minimum if minimum > sum(group.min_member for group in groups) else None
-    return replace(first, name=workload.name, task_groups=tuple(groups), min_members=extra, composites=()), names
+    if runs and not has_executor:
+        return groups, minimum
+    if workload.kind == SPARK or workload.may_need is Needs.ANY_POD:
+        minimum = 1
+    elif workload.kind and declared:  # the essential pod is outside the gang's minimum
+        minimum = min(declared + 1, size)
+    return workload.needed(sorted(groups, key=workload.is_essential), workload.may_need), minimum

@@ -110,7 +110,11 @@ def rules_of(
 ) -> list[Rule]:
     """Return the rules for ``groups`` at ``places``. ``optional`` names the nodes that exist only if launched."""
     tables = _Tables(cluster, groups, places)
-    rules: list[Rule] = []
+    rules: list[Rule] = [*_apart(tables), *_together(tables, groups), *_even(tables, groups, optional)]
+    return [rule for rule in rules if rule.carriers or rule.selected]
+
+
+def _apart(tables: _Tables) -> Iterator[Apart]:
     everyone = dict.fromkeys((*tables.classes, *tables.running))
     for term in dict.fromkeys(term for each in everyone for term in each.anti_affinity):
         carriers = frozenset(t for each, ts in tables.classes.items() if term in each.anti_affinity for t in ts)
@@ -118,12 +122,18 @@ def rules_of(
             continue
         domains = tables.domains(term.topology_key)
         guards = tables.count(domains, [nodes for each, nodes in tables.running.items() if term in each.anti_affinity])
-        rules.append(Apart(carriers, tables.selected(term.selector), tables.level(domains, term.selector), guards))
+        yield Apart(carriers, tables.selected(term.selector), tables.level(domains, term.selector), guards)
+
+
+def _together(tables: _Tables, groups: Sequence[TaskGroup]) -> Iterator[Together]:
     for terms, each in {each.affinity: each for each in tables.classes if each.affinity}.items():
         carriers = frozenset(t for t, group in enumerate(groups) if group.neighbours.affinity == terms)
         selector = next(company(each))
         levels = tuple(tables.level(tables.domains(term.topology_key), selector) for term in terms)
-        rules.append(Together(carriers, tables.selected(selector), levels))
+        yield Together(carriers, tables.selected(selector), levels)
+
+
+def _even(tables: _Tables, groups: Sequence[TaskGroup], optional: Collection[str]) -> Iterator[Even]:
     spreading = [(group.neighbours.spread, group.constraints) for group in groups]
     for spread, constraints in dict.fromkeys(pair for pair in spreading if pair[0]):
         carriers = frozenset(t for t, pair in enumerate(spreading) if pair == (spread, constraints))
@@ -133,8 +143,7 @@ def rules_of(
             domains = _numbered(eligible, one.topology_key)
             certain = frozenset(d for name, d in domains.items() if name not in optional)
             level = tables.level(domains, one.selector, is_spread=True)
-            rules.append(Even(carriers, tables.selected(one.selector), level, certain, one.max_skew, one.min_domains))
-    return [rule for rule in rules if rule.carriers or rule.selected]
+            yield Even(carriers, tables.selected(one.selector), level, certain, one.max_skew, one.min_domains)
 
 
 def _numbered(nodes: Sequence[Node], key: str) -> dict[str, int]:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.node_pools import NodePools
@@ -17,7 +17,7 @@ from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import Runs
 from reference.cluster import Caveat, Reason, ReasonCode, RunningPod
 from reference.cluster.status import Lifetime
-from reference.dynamics import Transitions, variants
+from reference.dynamics import Gang, Transitions, variants
 from reference.dynamics.pods import is_transient
 from reference.dynamics.workloads import SPARK
 
@@ -52,40 +52,53 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
 def _against_holding(
     question: Question, analysis: Analysis, rules: Rules, holds: dict[str, Reason], budget: Budget
 ) -> Iterator[str]:
-    support, gangs = analysis.support, analysis.model.snapshot.gangs
+    support = analysis.support
     if question is Question.QUOTA:
         yield from support.about_quotas()
         return
-    if question is Question.BELOW_MINIMUM:
-        yield from support.about_evictions()
-    else:
-        yield from support.about_unread_work()
-    waiting = [gang for gang in gangs.values() if support.is_waiting(gang.name) and gang.name not in holds]
-    if question is not Question.NEVER_STARTS:  # an atomic scheduler binds no part of a gang that something blocks
-        several = (gang for gang in waiting if gang.status.minimum > 1)
-        waiting = [
-            g for g in several if not rules.is_atomic or (question is Question.DEADLOCK and not g.definition.is_gang)
-        ]
-    for gang in (each for each in waiting if support.against_start(each.name)):
-        if doubt := support.against_start(gang.name, at_once=analysis.present().has_started(gang.name)):
+    yield from support.about_evictions() if question is Question.BELOW_MINIMUM else support.about_unread_work()
+    yield from _against_starts(_exposed(question, analysis, rules, holds), analysis, budget)
+    if question is not Question.BELOW_MINIMUM:
+        yield from _unserved_drivers(analysis, budget)
+        yield from (_held_parts if question is Question.DEADLOCK else _held_gangs)(analysis.model.snapshot.gangs, holds)
+
+
+def _exposed(question: Question, analysis: Analysis, rules: Rules, holds: dict[str, Reason]) -> list[str]:
+    """Return the gangs that violate the question if something unknown blocks them."""
+    gangs = analysis.model.snapshot.gangs
+    waiting = [name for name in gangs if analysis.support.is_waiting(name) and name not in holds]
+    if question is Question.NEVER_STARTS:
+        return waiting
+    several = [name for name in waiting if gangs[name].status.minimum > 1]
+    if rules.is_atomic:  # the scheduler binds no part of a gang that something blocks
+        return [name for name in several if question is Question.DEADLOCK and not gangs[name].definition.is_gang]
+    return several
+
+
+def _against_starts(names: list[str], analysis: Analysis, budget: Budget) -> Iterator[str]:
+    for name in filter(analysis.support.against_start, names):
+        if doubt := analysis.support.against_start(name, at_once=analysis.present().has_started(name)):
             yield doubt
-    if names := [gang.name for gang in waiting]:
+    if names:
         yield from (each.text for each in analysis.contradictions(budget) if each.gang in names)
-    if question is Question.BELOW_MINIMUM:
-        return
-    yield from _unserved_drivers(analysis, budget)
-    short = [
-        n for n, hold in holds.items() if hold.code is ReasonCode.SHORT_OF_PODS and gangs[n].definition.task_groups
-    ]
-    if question is Question.DEADLOCK:
-        spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
-        if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
-            yield f"{listed(names)} each have only some of their pods; a ResourceQuota may keep it that way"
-        return
+
+
+def _lacks_pods(gang: Gang, hold: Reason) -> bool:
+    return hold.code is ReasonCode.SHORT_OF_PODS and bool(gang.definition.task_groups)
+
+
+def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:
+    short = [name for name, hold in holds.items() if _lacks_pods(gangs[name], hold)]
+    spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
+    if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
+        yield f"{listed(names)} each have only some of their pods; a ResourceQuota may keep it that way"
+
+
+def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:
     for name, hold in holds.items():
         if gangs[name].pods:
             yield f"{name} is on hold with a part of its minimum bound, and may never get the rest"
-        if not is_deliberate(hold) and (name in short or hold.code is not ReasonCode.SHORT_OF_PODS):
+        if not is_deliberate(hold) and (_lacks_pods(gangs[name], hold) or hold.code is not ReasonCode.SHORT_OF_PODS):
             yield f"{name} has not reached the scheduler: {hold}"
 
 
@@ -150,8 +163,12 @@ def _assumptions(result: Result, rules: Rules, held: Sequence[str], uncertain: s
             yield Caveat("services", f"{listed(services, 'is a service', 'are services')}, assumed never to end")
         if sick := unhealthy_nodes(now.cluster):
             yield Caveat("nodes", f"{listed(sick, 'has', 'have')} a node condition taint, assumed to stay")
-    if result.verdict is not Verdict.HOLDS:
-        return
+    if result.verdict is Verdict.HOLDS:
+        yield from _assumptions_of_holding(result, rules)
+
+
+def _assumptions_of_holding(result: Result, rules: Rules) -> Iterator[Caveat]:
+    now, question = rules.inventory, result.question
     yield from rules.assumptions(question)
     loose = (n for n, gang in now.gangs.items() if not gang.definition.is_gang and needs_peers(gang))
     if question is Question.BELOW_MINIMUM and (

@@ -44,6 +44,16 @@ class _Entry:
     lacking: Claim
 
 
+@dataclass(frozen=True, slots=True)
+class _Round:
+    """The workloads that one round has not cleared, and the gangs that may lack room or a ResourceQuota."""
+
+    workloads: set[str]
+    holders: set[str]
+    stopped: set[str]
+    refused: set[str]
+
+
 class Proof(ABC):
     """A proof by counting. It is built from ``Rules``, the ``Model``, and a test whether a gang starts alone."""
 
@@ -77,33 +87,48 @@ class Counting(Proof):
         return not short and self._rules.is_regular(app)
 
     def suspects(self, blocked: Collection[str] = ()) -> Suspects:
-        rules, room, entries, forced = self._rules, self._room, self._all, set(blocked)
-        holders = {e.workload for e in entries if e.holding}
+        entries, forced = self._all, set(blocked)
+        holders = {each.workload for each in entries if each.holding}
         while True:
-            rivals = [each.holding for each in entries if each.holding and each.workload in holders]
-            claims, unsure = [each.claim for each in entries], set(forced)
-            unsure.update(each.name for each in claims if not rules.is_regular(self._now.left[each.name]))
-            unsure.update(each.claim.name for each in entries if self._may_stall(each.workload))
-            stopped = rules.short_of_quota(room, claims, rivals) | forced
-            for name in sorted((room.short_of_nodes(claims, rivals) | unsure) - stopped):
-                is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
-                if not (is_alone and name in self._repeatable and self._starts_alone(name)):
-                    stopped.add(name)
-            stopped |= (refused := self._refused(entries, stopped))
-            names = stopped | rules.not_admitted([each.name for each in claims if each.name not in stopped], stopped)
-            workloads = {each.workload for each in entries if each.claim.name in names}
-            lacking = [each.lacking for each in entries if each.workload in holders]
-            short = rules.short_to_finish(room, lacking, rivals, claims) | unsure | refused
-            short.update(name for name in names - stopped if self._may_hold_before_admission(name))
-            short |= room.short_of_nodes(lacking, rivals, stuck=True)
-            remaining = {each.workload for each in entries if each.claim.name in short} & holders & workloads
-            kept = [each for each in entries if each.workload in workloads]
-            if len(kept) == len(entries) and remaining == holders:
-                order = [name for name in self._now.left if self._state.gangs[name].workload in workloads]
-                cut = {self._state.gangs[name].workload for name in refused}
-                holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
-                return Suspects(tuple(order), tuple(n for n in order if n in stopped), tuple(sorted(holders)))
-            entries, holders = kept, remaining
+            step = self._clear(entries, holders, forced)
+            kept = [each for each in entries if each.workload in step.workloads]
+            if len(kept) == len(entries) and step.holders == holders:
+                break
+            entries, holders = kept, step.holders
+        gangs = self._state.gangs
+        order = tuple(name for name in self._now.left if gangs[name].workload in step.workloads)
+        cut = {gangs[name].workload for name in step.refused}
+        holders |= {name for name in cut if self._model.workloads[name].is_interdependent}
+        return Suspects(order, tuple(name for name in order if name in step.stopped), tuple(sorted(holders)))
+
+    def _clear(self, entries: list[_Entry], holders: set[str], forced: set[str]) -> _Round:
+        """Return what is left after clearing the gangs that find room beside the ``holders``."""
+        rules, claims = self._rules, [each.claim for each in entries]
+        held = [each for each in entries if each.workload in holders]
+        rivals, lacking = [each.holding for each in held if each.holding], [each.lacking for each in held]
+        unsure = forced | {each.claim.name for each in entries if self._is_irregular(each)}
+        refused = self._refused(entries, stopped := self._stopped(claims, rivals, unsure, forced))
+        stopped |= refused
+        names = stopped | rules.not_admitted([each.name for each in claims if each.name not in stopped], stopped)
+        short = rules.short_to_finish(self._room, lacking, rivals, claims) | unsure | refused
+        short.update(filter(self._may_hold_before_admission, names - stopped))
+        short |= self._room.short_of_nodes(lacking, rivals, stuck=True)
+        workloads = {each.workload for each in entries if each.claim.name in names}
+        return _Round(
+            workloads, {each.workload for each in held if each.claim.name in short} & workloads, stopped, refused
+        )
+
+    def _is_irregular(self, entry: _Entry) -> bool:
+        return not self._rules.is_regular(self._now.left[entry.claim.name]) or self._may_stall(entry.workload)
+
+    def _stopped(self, claims: list[Claim], rivals: list[Claim], unsure: set[str], forced: set[str]) -> set[str]:
+        """Return the gangs that may lack quota or nodes beside the ``rivals``."""
+        stopped = self._rules.short_of_quota(self._room, claims, rivals) | forced
+        for name in sorted((self._room.short_of_nodes(claims, rivals) | unsure) - stopped):
+            is_alone = {*(each.name for each in rivals), *self._now.coming} <= {name}
+            if not (is_alone and name in self._repeatable and self._starts_alone(name)):
+                stopped.add(name)
+        return stopped
 
     @cached_property
     def _repeatable(self) -> set[str]:

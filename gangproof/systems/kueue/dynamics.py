@@ -201,19 +201,9 @@ class KueueScheduler(Scheduler):
             return
         workloads = _workloads(state)
         waiting = [(g, workloads[n]) for n, g in state.gangs.items() if n in workloads and g.lacks_pods]
-        unready = [(g, w) for g, w in waiting if config and w.admission and _timeout(config, w) and _is_admitted(g)]
-        unready = [(g, w) for g, w in unready if delays_readiness(g.definition, (*g.waiting, *g.uncreated))]
-        holding = [(gang, workload) for gang, workload in unready if gang.pods]
+        unready = [(gang, workload) for gang, workload in waiting if config and _is_unready(config, gang, workload)]
         if config and unready and not _keeps_returning(config, state, waiting):
-            # Work that may stay may also end, so a second failure beside it proves nothing.
-            is_open = any(pod.lifetime is Lifetime.UNCERTAIN for pod in (*state.pods.values(), *state.base.foreign))
-            for gang, workload in holding or unready[:1]:
-                if is_open and gang.has_timed_out_alone:
-                    continue
-                seconds, now = _timeout(config, workload), state.base.taken_at or 0
-                passed = 0 if workload.is_ready or not workload.reserved_at else max(now - workload.reserved_at, 0)
-                remaining = max(seconds - passed // 1_000_000, 0)
-                yield Timer(gang.name, seconds, remaining, not holding[1:], "waitForPodsReady timeout")
+            yield from _readiness_timers(config, state, unready)
         elif not unready:
             for _, workload in [each for each in waiting if each[1].backoff][:1]:
                 seconds = _backoff(config, workload.requeues) if config else 0
@@ -314,6 +304,25 @@ def _timeout(config: WaitForPodsReady, workload: Workload) -> int:
 
 def _backoff(config: WaitForPodsReady, requeues: int) -> int:
     return min(config.backoff_base_seconds << min(max(requeues - 1, 0), 40), config.backoff_max_seconds)
+
+
+def _is_unready(config: WaitForPodsReady, gang: Gang, workload: Workload) -> bool:
+    """Return whether the Workload's waitForPodsReady timer runs."""
+    has_timer = workload.admission and _timeout(config, workload) and _is_admitted(gang)
+    return bool(has_timer) and delays_readiness(gang.definition, (*gang.waiting, *gang.uncreated))
+
+
+def _readiness_timers(config: WaitForPodsReady, state: State, unready: list[tuple[Gang, Workload]]) -> Iterator[Timer]:
+    holding = [(gang, workload) for gang, workload in unready if gang.pods]
+    # Work that may stay may also end, so a second failure beside it proves nothing.
+    is_open = any(pod.lifetime is Lifetime.UNCERTAIN for pod in (*state.pods.values(), *state.base.foreign))
+    for gang, workload in holding or unready[:1]:
+        if is_open and gang.has_timed_out_alone:
+            continue
+        seconds, now = _timeout(config, workload), state.base.taken_at or 0
+        passed = 0 if workload.is_ready or not workload.reserved_at else max(now - workload.reserved_at, 0)
+        remaining = max(seconds - passed // 1_000_000, 0)
+        yield Timer(gang.name, seconds, remaining, not holding[1:], "waitForPodsReady timeout")
 
 
 def _keeps_returning(config: WaitForPodsReady, state: State, waiting: Sequence[tuple[Gang, Workload]]) -> bool:

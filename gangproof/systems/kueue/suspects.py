@@ -19,7 +19,7 @@ from gangproof.systems.kueue.room import QuotaRoom, Rival
 from gangproof.systems.kueue.rules import KueueRules
 from reference.cluster.controller import Needs
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode
-from reference.cluster.settings.kueue import PreemptionPolicy
+from reference.cluster.settings.kueue import PreemptionPolicy, Workload
 from reference.dynamics import Model
 from reference.framework.scores import HOSTNAME
 
@@ -183,21 +183,28 @@ class KueueCounting(Proof):
         for name, usage in keeping.items():
             tree[contest.workloads[name].queue].charge(usage, -1)
         others = {*stuck, *self._services.intersection(self._entries), *contest.held}
-        for name, (entry, _) in managed.items():
-            if entry.has_topology and entry.needs_admission and name not in refused and self._is_waiting(name):
-                # Kueue admits it only if a domain has room.
-                if others - {name} or not (self._fits_anywhere(entry) or self._starts_alone(name)):
-                    refused.add(name)
-        # The head of a StrictFIFO queue keeps its queue waiting, and the free quota of its cohort reserved.
-        heads = [(managed[n][1], self._is_too_large(managed[n][0])) for n in refused]
-        heads += [(contest.workloads[n], False) for n in contest.held if not contest.workloads[n].admission]
-        strict = [(each, is_large) for each, is_large in heads if tree[each.queue].spec.strict_fifo]
-        closed = {tree[w.queue] if is_large else contest.root(w) for w, is_large in strict} | looping
+        refused |= {n for n, (each, _) in managed.items() if n not in refused and self._may_lack_a_domain(n, others)}
+        closed = self._closed([managed[name] for name in refused]) | looping
         is_blocked = self._blocks and bool(contest.held or managed.keys() & set(stuck))
         for name, (entry, workload) in managed.items():
             if entry.needs_admission and (is_blocked or not closed.isdisjoint(tree[workload.queue].path())):
                 refused.add(name)
         return refused
+
+    def _may_lack_a_domain(self, name: str, staying: set[str]) -> bool:
+        """With a topology, Kueue admits a Workload only if a domain has room."""
+        entry = self._entries[name]
+        if not (entry.has_topology and entry.needs_admission and self._is_waiting(name)):
+            return False
+        return bool(staying - {name}) or not (self._fits_anywhere(entry) or self._starts_alone(name))
+
+    def _closed(self, refused: list[tuple[Entry, Workload]]) -> set[QuotaNode]:
+        """The head of a StrictFIFO queue keeps its queue waiting, and the free quota of its cohort reserved."""
+        contest, tree = self._contest, self._contest.tree
+        heads = [(workload, self._is_too_large(entry)) for entry, workload in refused]
+        heads += [(contest.workloads[n], False) for n in contest.held if not contest.workloads[n].admission]
+        strict = [(each, is_large) for each, is_large in heads if tree[each.queue].spec.strict_fifo]
+        return {tree[each.queue] if is_large else contest.root(each) for each, is_large in strict}
 
     def _fits_anywhere(self, entry: Entry) -> bool:
         """Return whether it asks for no domain, and each of its pods finds a node wherever its others are."""

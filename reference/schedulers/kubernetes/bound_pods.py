@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from functools import partial
 from typing import Final
 
 from reference.cluster import ANYWHERE, Application, Cluster, GangStatus, RunningPod
 from reference.cluster.edits import difference
-from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.cluster.settings.kubernetes import DisruptionUnit, KubernetesSettings
 from reference.framework.kept import Kept
 from reference.schedulers.domains import labelled
 from reference.schedulers.kubernetes.api import Pod
@@ -66,37 +66,50 @@ class Tables:
         cluster, cache, registry = self._cluster, self._scheduler.cache, self._scheduler.registry
         waiting, registry.budgets = cluster.applications, cluster.disruption_budgets
         highest = max((app.priority for app in waiting if app.can_preempt), default=-_INFINITY)
-        rules = (group.neighbours for app in waiting for group in app.task_groups)
-        are_selected = any(each.has_required_rules or each.preferred or each.preferred_spread for each in rules)
+        are_selected = _have_rules(waiting)
         settings = cluster.settings.kubernetes or KubernetesSettings()
         together = {name: unit for unit in settings.disruption_units for name in unit.pods}
         by_name = {app.name: app for app in waiting}
         found: dict[str, RunningPod] = {}
         summed: list[RunningPod] = []
         for pod in (*cluster.running, *(pod for pod in cluster.foreign if pod.node in cache.infos)):
-            status, own = self._gangs.get(pod.application), pod.neighbours
-            is_gang = status and status.definition.is_gang and cluster.system == "kubernetes"
-            gang = status.definition if status and is_gang else None
-            priority = _INFINITY if not pod.preemptable else gang.priority if gang else pod.priority
+            unit, own = self._unit(pod, together.get(pod.name)), pod.neighbours
             is_neighbour = are_selected or own.affinity or own.anti_affinity or own.preferred
-            if not (is_neighbour or priority < highest or pod.name in pod_groups):
+            if not (is_neighbour or unit.priority < highest or pod.name in pod_groups):
                 summed.append(pod)
                 continue
             source = pod, by_name.get(pod.application) if pod.name in pod_groups else None, pod_groups.get(pod.name, "")
             bound = self._kept.get(("bound", pod.name), source, partial(_bound, *source))
             found[bound.name] = pod
-            unit = Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)
-            if shared := together.get(pod.name):
-                unit = Unit(shared.pods[0], UnitKind.COMPOSITE if shared.is_composite else UnitKind.POD_GROUP, priority)
             registry.set_unit(bound.name, unit)
             self._scheduler.restore_pod(bound, pod.node, pod.started or _INFINITY)
-        for name in [name for name in cache.pods if name not in found]:
+        self._drop_others(found, summed)
+        return found
+
+    def _unit(self, pod: RunningPod, shared: DisruptionUnit | None) -> Unit:
+        """Return what is evicted together with a pod, and at which priority."""
+        status = self._gangs.get(pod.application)
+        is_gang = status and status.definition.is_gang and self._cluster.system == "kubernetes"
+        gang = status.definition if status and is_gang else None
+        priority = _INFINITY if not pod.preemptable else gang.priority if gang else pod.priority
+        if shared:
+            return Unit(shared.pods[0], UnitKind.COMPOSITE if shared.is_composite else UnitKind.POD_GROUP, priority)
+        return Unit(pod.name, UnitKind.POD_GROUP if gang else UnitKind.POD, priority)
+
+    def _drop_others(self, loaded: Mapping[str, RunningPod], summed: list[RunningPod]) -> None:
+        """Remove from the cache what is left of the previous cluster."""
+        cache = self._scheduler.cache
+        for name in [name for name in cache.pods if name not in loaded]:
             cache.remove(name)
         for pod, count in difference(self._summed, summed):
             cache.infos[pod.node].change(pod.resources, count, pod.name)
             cache.changed_nodes.add(pod.node)
         self._summed = summed
-        return found
+
+
+def _have_rules(apps: Iterable[Application]) -> bool:
+    rules = (group.neighbours for app in apps for group in app.task_groups)
+    return any(each.has_required_rules or each.preferred or each.preferred_spread for each in rules)
 
 
 def _bound(pod: RunningPod, app: Application | None, pod_group: str) -> Pod:

@@ -73,6 +73,15 @@ class Session:
             [(PLUGINS[o.name](self, Point.HIERARCHY in o.points, dict(o.arguments)), o.points) for o in tier]
             for tier in configuration.tiers
         ]
+        self._index_plugins()
+        self._index_voters()
+        self._queue_keys: dict[str, Key] = {}
+        self.are_queues_coupled = any(isinstance(p, Drf) and p.hierarchy for p in self._at[Point.QUEUE_ORDER])
+        """Whether a task changes the sort keys of other queues than its own."""
+        self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}
+        self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
+
+    def _index_plugins(self) -> None:
         everyone = [pair for tier in self.tiers for pair in tier]
         self._everyone = [plugin for plugin, _ in everyone]
         self._at = {point: [p for p, points in everyone if point in points and _has(p, point)] for point in Point}
@@ -84,6 +93,8 @@ class Session:
         self._counting = [p for p in self._everyone if _overrides(p, "allocated")]
         self._validating = [p for p in self._everyone if _overrides(p, "job_valid")]
         self._victim_order = [p for p in self._everyone if _overrides(p, "victim_queue_order")]
+
+    def _index_voters(self) -> None:
         self._voters = {
             point: [own for tier in self.tiers if (own := [plugin for plugin, _ in tier if plugin in self._at[point]])]
             for point in (Point.JOB_STARVING, Point.JOB_ENQUEUED, Point.PREEMPTABLE, Point.RECLAIMABLE)
@@ -93,11 +104,6 @@ class Session:
             [tier[-1:] if tier[2:] else tier for tier in self._voters[point]]
             for point in (Point.PREEMPTABLE, Point.RECLAIMABLE)
         )
-        self._queue_keys: dict[str, Key] = {}
-        self.are_queues_coupled = any(isinstance(p, Drf) and p.hierarchy for p in self._at[Point.QUEUE_ORDER])
-        """Whether a task changes the sort keys of other queues than its own."""
-        self.plugins = {type(plugin).__name__: plugin for plugin in self._everyone}
-        self.topology = next((p for p in self._everyone if isinstance(p, NetworkTopologyAware)), None)
 
     def at(self, point: Point) -> Sequence[Plugin]:
         """Return the plugins that are enabled at a point, in tier order."""

@@ -188,28 +188,9 @@ class Snapshot:
         roles = {group.name: group.role or group.name for group in (*whole.task_groups, *(rest or whole).task_groups)}
         roles.update(stored.roles if stored else ())
         placed = Counter(pod.task_group for pod in pods if not pod.is_terminating)
-        # The members that are neither bound nor left to place have succeeded, or are on hold.
-        waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
-        succeeded: list[str] = []
-        held, uncreated = [], dict(stored.uncreated if stored else ())  # the scheduler counts only pods that exist
-        for group in whole.task_groups:
-            if (others := group.max_pods - placed[group.name] - waiting.get(group.name, 0)) > 0:
-                done = min(others, gang.succeeded - len(succeeded))
-                succeeded += [group.name] * done
-                held.append(group.pod_resource * max(others - done - uncreated.get(group.name, 0), 0))
+        succeeded, held = _absent_members(gang, rest, stored, placed)
         placed.update(succeeded)
-        minimum, minima = gang.minimum, Counter[str]()
-        if rest is not None and stored is not None and not whole.composites:
-            minima.update(dict(stored.min_task_member))
-        elif rest is not None:
-            minimum = placed.total() + required_pods(rest)
-            slices = {child for each in rest.composites for child in each.children}
-            for group in rest.task_groups:
-                minima[roles[group.name]] += 0 if group.name in slices else group.min_member
-            for name in placed.keys() & roles.keys():
-                minima[roles[name]] += placed[name]
-            if slices and is_whole(whole, placed):
-                minimum, minima = gang.minimum, Counter()
+        minimum, minima = _minima(gang, rest, stored, roles, placed)
         spec = JobSpec(
             gang.name,
             self._queues[whole.queue],
@@ -232,12 +213,16 @@ class Snapshot:
         for i, name in enumerate(succeeded):
             task = TaskSpec(pod_name(gang.name, name, -1 - i), role=roles[name])
             self.scheduler.restore_task(job, task, TaskStatus.SUCCEEDED)
-        tasks = list(self._pending(rest, stored, roles, placed)) if rest else []
+        self._add_pending(gang, job, list(self._pending(rest, stored, roles, placed)) if rest else [])
+
+    def _add_pending(self, gang: GangStatus, job: Job, tasks: list[TaskSpec]) -> None:
+        """Add the pods that exist, and keep back those that a controller creates later."""
+        stored = self._pod_groups.get(gang.name)
         if stored and stored.awaits_enqueue:
             self._uncreated[gang.name] = tasks, job.spec.unready
             job.spec = replace(job.spec, unready=NOTHING)
             return
-        late = submitters(whole).intersection(gang.controller.late) if gang.controller else ()
+        late = submitters(gang.definition).intersection(gang.controller.late) if gang.controller else ()
         if held_back := [task for task in tasks if self.groups[task.name] in late]:
             self._uncreated[gang.name] = held_back, job.spec.unready
         for task in (task for task in tasks if self.groups[task.name] not in late):
@@ -336,6 +321,44 @@ def _is_intact(entry: _Entry, source: _Source | None) -> bool:
 def _last(table: dict[str, T], count: int) -> dict[str, T]:
     """Return the items that were added last."""
     return dict(itertools.islice(reversed(table.items()), count))
+
+
+def _absent_members(
+    gang: GangStatus, rest: Application | None, stored: PodGroupStatus | None, placed: Counter[str]
+) -> tuple[list[str], list[Resources]]:
+    """Members that are neither bound nor waiting have succeeded or are on hold. Return their groups and requests."""
+    waiting = {group.name: group.max_pods for group in rest.task_groups} if rest else {}
+    uncreated = dict(stored.uncreated if stored else ())  # the scheduler counts only pods that exist
+    succeeded, held = list[str](), list[Resources]()
+    for group in gang.definition.task_groups:
+        if (others := group.max_pods - placed[group.name] - waiting.get(group.name, 0)) > 0:
+            done = min(others, gang.succeeded - len(succeeded))
+            succeeded += [group.name] * done
+            held.append(group.pod_resource * max(others - done - uncreated.get(group.name, 0), 0))
+    return succeeded, held
+
+
+def _minima(
+    gang: GangStatus,
+    rest: Application | None,
+    stored: PodGroupStatus | None,
+    roles: Mapping[str, str],
+    placed: Counter[str],
+) -> tuple[int, Counter[str]]:
+    """Return the job's ``minMember`` and ``minTaskMember``."""
+    if rest is None:
+        return gang.minimum, Counter()
+    if stored is not None and not gang.definition.composites:
+        return gang.minimum, Counter(dict(stored.min_task_member))
+    slices = {child for each in rest.composites for child in each.children}
+    if slices and is_whole(gang.definition, placed):
+        return gang.minimum, Counter()
+    minima = Counter[str]()
+    for group in rest.task_groups:
+        minima[roles[group.name]] += 0 if group.name in slices else group.min_member
+    for name in placed.keys() & roles.keys():
+        minima[roles[name]] += placed[name]
+    return placed.total() + required_pods(rest), minima
 
 
 def _is_held_by_pods(gang: GangStatus) -> bool:

@@ -98,6 +98,10 @@ def _application(app: TrackedApplication) -> Iterator[str]:
         yield "runs with nothing allocated and nothing pending"
     if app.state is ApplicationState.ACCEPTED and app.reals:
         yield "holds a real pod but does not run"
+    yield from _asks(app)
+
+
+def _asks(app: TrackedApplication) -> Iterator[str]:
     if any(p.parked is not None and not p.marked for p in app.placeholders.values()):
         yield "a real ask is parked on a placeholder that is not to be released"
     everywhere = Counter([*(ask.key for ask in app.parked_asks()), *app.real_asks, *app.reals])

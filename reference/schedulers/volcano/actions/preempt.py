@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import replace
 from functools import cached_property, partial
 
@@ -102,32 +102,44 @@ class Preemption:
         pod = task.spec.neighbours
         if rules and pod.host_ports:
             rules = session.around.filter(replace(pod, host_ports=()), task.spec.constraints)
-        free = session.with_room(task)
-        free = free if free and session.allocatable(task) else ()
         usable = {
             node.name: victims
-            for node in (nodes if exposed or free else ())
-            if node.name in exposed or node.name in free
-            if (victims := self._victims(task, node, own) if node.name in exposed else []) or node.name in free
-            if (not victims or would_fit(task, node, victims)) and not (rules and rules.why_not(node.node))
+            for node, victims in self._with_victims(task, nodes, exposed, own=own)
+            if not (rules and rules.why_not(node.node))
         }
-        if usable:
-            batch = session.batch_scores(task, nodes, "")
-            own_scores = session.scores(task, [session.nodes[name] for name in usable])
-            scores = {name: score + batch.get(name, 0) for name, score in zip(usable, own_scores, strict=True)}
-            ranked = sorted(usable, key=lambda name: -scores[name])
-            best = [name for name in ranked if scores[name] == scores[ranked[0]]]
-            for name in (*drawn_nodes(session, best), *ranked[len(best) :]):
-                node, victims = session.nodes[name], usable[name]
-                if victims and session.ties.choices:
-                    victims = drawn_victims(
-                        session, self._candidates(task, node, own), partial(session.preemptable, task)
-                    )
-                if self._on_node(statement, task, node, victims):
-                    self._failed.clear()
-                    return True
+        if usable and self._on_best_node(statement, task, nodes, usable, own=own):
+            self._failed.clear()
+            return True
         if len(nodes) == len(resolvable):
             self._failed.add(key)
+        return False
+
+    def _with_victims(
+        self, task: Task, nodes: Sequence[NodeInfo], exposed: Collection[str], *, own: bool
+    ) -> Iterator[tuple[NodeInfo, list[Task]]]:
+        """Yield the nodes that have room for the task, now or without their victims."""
+        free = self._session.with_room(task)
+        free = free if free and self._session.allocatable(task) else ()
+        for node in nodes if exposed or free else ():
+            victims = self._victims(task, node, own) if node.name in exposed else []
+            if would_fit(task, node, victims) if victims else node.name in free:
+                yield node, victims
+
+    def _on_best_node(
+        self, statement: Statement, task: Task, nodes: Sequence[NodeInfo], usable: dict[str, list[Task]], *, own: bool
+    ) -> bool:
+        session = self._session
+        batch = session.batch_scores(task, nodes, "")
+        own_scores = session.scores(task, [session.nodes[name] for name in usable])
+        scores = {name: score + batch.get(name, 0) for name, score in zip(usable, own_scores, strict=True)}
+        ranked = sorted(usable, key=lambda name: -scores[name])
+        best = [name for name in ranked if scores[name] == scores[ranked[0]]]
+        for name in (*drawn_nodes(session, best), *ranked[len(best) :]):
+            node, victims = session.nodes[name], usable[name]
+            if victims and session.ties.choices:
+                victims = drawn_victims(session, self._candidates(task, node, own), partial(session.preemptable, task))
+            if self._on_node(statement, task, node, victims):
+                return True
         return False
 
     def _is_eligible(self, task: Task, resolvable: list[NodeInfo]) -> bool:

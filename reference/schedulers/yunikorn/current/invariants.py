@@ -36,6 +36,11 @@ def _of_application(app: Application) -> Iterator[str]:
         yield "is New and has asks"
     if app.state in (ApplicationState.FAILED, ApplicationState.COMPLETED) and app.allocations:
         yield "has ended and holds allocations"
+    yield from _of_requests(app)
+    yield from _of_placeholders(app)
+
+
+def _of_requests(app: Application) -> Iterator[str]:
     if any(r.allocated for r in app.waiting) or not all(r.allocated for r in app.allocations.values()):
         yield "an ask is both pending and allocated"
     known = Counter(r.key for r in (*app.waiting, *app.allocations.values(), *app.parked()))
@@ -43,7 +48,10 @@ def _of_application(app: Application) -> Iterator[str]:
     for request in app.requests.values():
         if request.allocated and request.node == "":
             yield f"{request.key} is allocated nowhere"
-    for ph in placeholders:
+
+
+def _of_placeholders(app: Application) -> Iterator[str]:
+    for ph in (placeholders := app.placeholders()):
         if ph.link is not None and (ph.link.link is not ph or not ph.released):
             yield f"{ph.key} is linked one way, or not released"
         if ph.released and ph.preempted:
