@@ -16,10 +16,8 @@ def main() -> None:
     if sys.platform == "linux":
         sys.setdlopenflags(os.RTLD_LAZY)  # OR-Tools has far more symbols than a run calls
     gc.disable()
-    from gangproof import _deferred_dataclasses, _deferred_pandas, cli
+    from gangproof import cli
 
-    _deferred_dataclasses.install()
-    _deferred_pandas.install()
     gc.enable()
     try:
         cli.main()

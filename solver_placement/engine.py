@@ -12,9 +12,11 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from typing import TYPE_CHECKING
 
 from ortools.sat.python import cp_model
 
+from gangproof._aliases import moved_names
 from solver_placement.effort import Effort
 
 STEP = 0.1
@@ -140,3 +142,7 @@ def set_hint(model: cp_model.CpModel, values: Mapping[cp_model.IntVar, int]) -> 
     model.clear_hints()  # type: ignore[no-untyped-call]
     for variable, value in values.items():
         model.add_hint(variable, value)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -384,3 +384,6 @@ def _in_phases(
         placement, (admission,) = _plain(plain, method, (), part)
         phases.start_from(placement, admission.bound)
     return phases.solve(effort)
+
+
+KNOWS = SUPPORTED_FEATURES  # released name

@@ -1,38 +1,34 @@
 """Keeps programs that were written for an earlier release working.
 
-``names.txt`` says where each old module and name is today, and is read only when an import or attribute lookup misses.
-Each use gives a DeprecationWarning. Type checkers find the documented old names in stubs and TYPE_CHECKING blocks.
+``names.txt`` says where each moved module and name is today. A finder supplies the modules that are gone, and
+`moved_names` is the ``__getattr__`` of those that still exist. Both give a DeprecationWarning. Modules set
+``__getattr__`` under ``if not TYPE_CHECKING``, so that a type checker still reports a misspelt name.
 The modules of this package are adapters that give current code its released signature. The product does not use them.
 """
 
 from __future__ import annotations
 
 import functools
-import opcode
 import sys
 import warnings
 from collections.abc import Callable, Mapping, Sequence
 from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
-from types import FrameType, FunctionType, MappingProxyType, ModuleType
+from types import ModuleType
 from typing import Any, Final, TypeVar, cast
 
 F = TypeVar("F", bound=Callable[..., Any])
 
 REMOVED: Final = "removed, use "
-_HERE: Final = Path(__file__).parent
-_PACKAGES: Final = {
-    name: str(_HERE.parents[1] / name) for name in ("gangproof", "model", "reference", "solver_placement", "specs")
-}
-_SPELLINGS: Final = {"KNOWS": "SUPPORTED_FEATURES", "Neighbours": "InterPodConstraints", "Books": "PartitionState"}
+_PACKAGES: Final = ("gangproof.", "model.", "reference.", "solver_placement.", "specs.")
 
 
 @functools.cache
 def table() -> dict[str, dict[str, str]]:
     """Return the target of each name of each old module. The name "" stands for the whole module."""
     found: dict[str, dict[str, str]] = {}
-    for line in (_HERE / "names.txt").read_text(encoding="utf-8").splitlines():
+    for line in Path(__file__).with_name("names.txt").read_text(encoding="utf-8").splitlines():
         if line and not line.startswith("#"):
             old, target = line.split(" -> ")
             module, _, names = old.partition(":")
@@ -40,8 +36,14 @@ def table() -> dict[str, dict[str, str]]:
     return found
 
 
+@functools.cache
+def _parent_packages() -> frozenset[str]:
+    """Return every package above an old module. Some of them are gone too."""
+    return frozenset(old[:end] for old in table() for end, character in enumerate(old) if character == ".")
+
+
 def _advice(old: str, target: str) -> str:
-    return f"{old} was removed with the implementation it belonged to; see {target[len(REMOVED) :]}"
+    return f"{old} was removed with the implementation it belonged to; see {target.removeprefix(REMOVED)}"
 
 
 def _warn(old: str, new: str) -> None:
@@ -50,113 +52,78 @@ def _warn(old: str, new: str) -> None:
     warnings.warn(f"{old} is deprecated{advice}", DeprecationWarning, stacklevel=3)
 
 
-def _instruction(frame: FrameType) -> str:
-    return opcode.opname[frame.f_code.co_code[frame.f_lasti]]
+def _no_attribute(module: str, name: str) -> AttributeError:
+    return AttributeError(f"module {module!r} has no attribute {name!r}")
 
 
 def on_first_use(package: str, submodules: Mapping[str, Sequence[str]]) -> Callable[[str], object]:
     """Return a ``__getattr__`` for a package that imports its submodules, and their names, only when they are used."""
-    homes = {name: f"{package}.{module}" for module, names in submodules.items() for name in (module, *names)}
-    return functools.partial(_missing, sys.modules[package], homes=homes)
+
+    def get(name: str) -> object:
+        if name in submodules:
+            return import_module(f"{package}.{name}")
+        for submodule, names in submodules.items():
+            if name in names:
+                return getattr(import_module(f"{package}.{submodule}"), name)
+        raise _no_attribute(package, name)
+
+    return get
 
 
-def _missing(module: ModuleType, name: str, homes: Mapping[str, str] = MappingProxyType({})) -> object:
-    """Resolve a name that one of our modules does not define."""
-    if home := homes.get(name):
-        return import_module(home) if home.endswith(f".{name}") else getattr(import_module(home), name)
-    if name == "__path__":  # every `from ... import` asks for it
-        raise AttributeError(name)
-    old, caller = f"{module.__name__}.{name}", sys._getframe(1)
-    moved = {} if name.startswith("__") else table().get(module.__name__, {})
-    current = f"MAX_{name[5:]}" if name.startswith("MOST_") else _SPELLINGS.get(name, name)
-    if target := moved.get(name, moved.get("")):
-        if target.startswith(REMOVED):
-            # `from ... import` discards the text of an AttributeError, and hasattr accepts nothing else.
-            raise (ImportError if _instruction(caller) == "IMPORT_FROM" else AttributeError)(_advice(old, target))
-        path, is_renamed, new = target.partition(":")
-        new = new if is_renamed else name
-        found = getattr(import_module(path), new) if new else import_module(path)
-    elif current in vars(module) or current in homes:
-        path, new, found = module.__name__, current, getattr(module, current)
-    else:
-        raise AttributeError(f"module {module.__name__!r} has no attribute {name!r}")
-    # `import *` does not choose the old names, and the import system looks a name up before the statement does.
-    is_star = _instruction(caller) in ("IMPORT_STAR", "CALL_INTRINSIC_1")
-    if not is_star and not caller.f_code.co_filename.startswith("<frozen importlib"):
-        _warn(old, f"{path}.{new}".rstrip("."))
-    return found
+def moved_names(module: str) -> Callable[[str], object]:
+    """Return a ``__getattr__`` for the names that have left ``module``."""
+
+    def get(name: str) -> object:
+        old, moved = f"{module}.{name}", table().get(module, {})
+        if name not in moved:
+            if "" in moved and not name.startswith("__"):  # importing the module has warned
+                return getattr(import_module(moved[""]), name)
+            raise _no_attribute(module, name)
+        if moved[name].startswith(REMOVED):
+            advice = _advice(old, moved[name])
+            # `from ... import` discards the text of an AttributeError, and hasattr accepts no other error.
+            warnings.warn(advice, DeprecationWarning, stacklevel=2)
+            raise AttributeError(advice)
+        path, is_renamed, attribute = moved[name].partition(":")
+        attribute = attribute if is_renamed else name
+        if (new := f"{path}.{attribute}".rstrip(".")) != old:  # equal for a submodule that used to be imported eagerly
+            _warn(old, new)
+        return getattr(import_module(path), attribute) if attribute else import_module(path)
+
+    return get
 
 
-class _YuniKornModule(ModuleType):
-    """Its functions called their ``partition`` ``books``. They are hot, so only other programs get a wrapper."""
+class _OldModules:
+    """The finder and loader of the modules whose files are gone."""
 
-    def __getattribute__(self, name: str) -> object:
-        found = super().__getattribute__(name)
-        if isinstance(found, FunctionType) and found.__code__.co_varnames[:1] == ("partition",):
-            if sys._getframe(1).f_globals.get("__name__", "").partition(".")[0] not in _PACKAGES:
-                return _accepting_books(found)
-        return found
-
-
-@functools.cache
-def _accepting_books(function: FunctionType) -> FunctionType:
-    return renamed_argument("books", "partition")(function)
-
-
-class _Loader(SourceFileLoader):
-    def create_module(self, spec: ModuleSpec) -> ModuleType:
-        is_yunikorn = spec.name.startswith("reference.schedulers.yunikorn.current")
-        module = (_YuniKornModule if is_yunikorn else ModuleType)(spec.name)
-        vars(module)["__getattr__"] = functools.partial(_missing, module)
-        return module
-
-    def exec_module(self, module: ModuleType) -> None:
-        super().exec_module(module)
-        if isinstance(listed := vars(module).get("__all__"), list):  # for `from reference.cluster import *`
-            listed += [old for old, new in _SPELLINGS.items() if new in listed]
-            listed += [f"MOST_{name[4:]}" for name in listed if name.startswith("MAX_")]
-
-
-class _OldLoader(_Loader):
-    """Stands in for a module whose file is gone."""
-
-    def exec_module(self, module: ModuleType) -> None:
-        moved = table().get(self.name, {})
-        names = [name for name, target in moved.items() if name and not target.startswith(REMOVED)]
-        if "" in moved:
-            if moved[""].startswith(REMOVED):
-                raise ImportError(_advice(self.name, moved[""]))
-            home = import_module(moved[""])
-            _warn(self.name, moved[""])
-            if len(moved) == 1:  # the same object, so that patching an attribute of either patches both
-                sys.modules[self.name] = home
-            names += getattr(home, "__all__", [name for name in vars(home) if not name.startswith("_")])
-        vars(module)["__all__"] = names
-
-
-class _Finder:
-    @staticmethod
-    def find_spec(name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        # A user's project may have its own package `model` or `specs`, or add modules to ours. Those are left alone.
-        ours = _PACKAGES.get(name.partition(".")[0])
-        if ours is None or path is None:
+    def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        if not name.startswith(_PACKAGES) or (name not in table() and name not in _parent_packages()):
             return None
-        spec = PathFinder.find_spec(name, path)
-        if spec is not None and spec.origin is not None:
-            if not (spec.origin.startswith(ours) and isinstance(spec.loader, SourceFileLoader)):
-                return None
-            spec.loader = _Loader(name, spec.origin)
-            return spec
-        is_package = any(old.startswith(f"{name}.") for old in table())
-        if is_package or name in table():
-            return ModuleSpec(name, _OldLoader(name, ""), is_package=is_package)
+        # A file wins: it is ours, or in a user's own package `model` or `specs`. A leftover folder has no origin.
+        found = PathFinder.find_spec(name, path)
+        if found is not None and found.origin is not None:
+            return None
+        return ModuleSpec(name, cast(Any, self), is_package=name in _parent_packages())
+
+    def create_module(self, spec: ModuleSpec) -> None:
         return None
+
+    def exec_module(self, module: ModuleType) -> None:
+        moved = table().get(module.__name__, {})
+        names = [name for name, target in moved.items() if name and not target.startswith(REMOVED)]
+        if successor := moved.get(""):
+            if successor.startswith(REMOVED):
+                raise ImportError(_advice(module.__name__, successor))
+            _warn(module.__name__, successor)
+            exported = vars(import_module(successor))
+            names += exported.get("__all__", [name for name in exported if not name.startswith("_")])
+        vars(module).update(__all__=names, __getattr__=moved_names(module.__name__))
 
 
 def install() -> None:
-    """Make the old modules and names importable."""
-    if _Finder not in sys.meta_path:
-        sys.meta_path.insert(0, _Finder)
+    """Make the modules that are gone importable."""
+    if not any(isinstance(finder, _OldModules) for finder in sys.meta_path):
+        sys.meta_path.insert(0, _OldModules())
 
 
 def ignores_released_argument(name: str, position: int) -> Callable[[F], F]:

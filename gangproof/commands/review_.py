@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 import gangproof
+from gangproof._aliases import moved_names
 from gangproof.ci.options import Reports, with_reports
 from gangproof.commands.options import (
     Seconds,
@@ -122,3 +123,7 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
     if refusals or (fail_on_regression and changed and changed.regressions):
         return 1
     return 0 if all(each.decided for each in result.reviews) else UNDECIDED
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
 import gangproof
+from gangproof._aliases import moved_names
 from gangproof.commands.options import (
     cluster_input,
     gang_seed_option,
@@ -59,3 +60,7 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
         warn([refusals_text(result.refusals)])
         return 1
     return warn_of_violations(result.violations) if isinstance(result, Scheduled) else 0
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

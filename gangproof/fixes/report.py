@@ -6,8 +6,9 @@ import re
 import shlex
 from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
@@ -179,3 +180,7 @@ def named(number: int, problem: Problem) -> Iterator[tuple[str, Fix]]:
     """Yield each fix of a problem with the stem of its files."""
     slug = re.sub(r"[^A-Za-z0-9]+", "-", problem.name)[:60]
     return ((f"{number:02}{chr(ord('a') + i)}-{slug}", fix) for i, fix in enumerate(problem.offered))
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

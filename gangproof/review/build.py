@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument
+from gangproof._aliases import ignores_released_argument, moved_names
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.one_order import POD_LOSS
@@ -267,3 +267,10 @@ def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
     if found.status is explain.Status.FITS:
         return ("there is room within all limits: only the scheduler's rules block it",)
     return tuple(", and ".join(each.steps) for each in found.corrections[:3])
+
+
+MOST_EXPLAINED = MAX_EXPLAINED  # released name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

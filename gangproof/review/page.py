@@ -10,8 +10,10 @@ import hashlib
 import html
 from functools import partial
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 from gangproof import __version__
+from gangproof._aliases import moved_names
 from gangproof.fixes.report import describe, without_fix
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
@@ -103,3 +105,7 @@ def _filled(name: str, review: Review, changed: Changes | None, **more: object) 
     page = template.render(r=review, changed=changed, answers=list(answers(review)), ROWS=ROWS, **more)
     with showing_owners({gang: html.escape(owner) for gang, owner in review.subject.display_names.items()}):
         return with_owners(page)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -15,13 +15,12 @@ from gangproof.review.inventory import queue_usage
 from model.display.charts import COLOURS
 from reference.cluster import MEMORY, NOTHING, PODS, VCORE, Cluster, Node, Placement, Resources, total
 from reference.cluster.amounts import APART, show
-from reference.records import record
 from reference.validate.evictions import after_evictions
 
 _GI = 1 << 30
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Segment:
     """Part of a bar. ``style`` is a CSS class; ``share`` a percentage of the node's capacity."""
 
@@ -31,7 +30,7 @@ class Segment:
     amount: str
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Bar:
     """One resource of a node."""
 

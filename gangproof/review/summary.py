@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
 from gangproof.render.messages import evidence
@@ -201,3 +203,7 @@ def _first_lines(lines: list[str]) -> list[str]:
 def _is_reported(gang: Diagnosis) -> bool:
     """Without an answer of ours, the real scheduler's message is the best evidence."""
     return gang.outlook is Outlook.UNKNOWN and bool(gang.message)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

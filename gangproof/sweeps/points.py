@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from importlib.metadata import version
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from gangproof.render.verdict import reason_of
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.source import Source
@@ -105,3 +106,7 @@ def check_point(source: Source, parameters: Mapping[str, str], options: Options)
         covered.complete and "unknown" not in properties.values() and verdict.never_entered is not None,
         next(digests_of(machine, options)),
     )
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -135,4 +135,7 @@ def stretches(records: Sequence[Record]) -> list[list[Record]]:
     return found
 
 
-__all__ = ["MAX_MERGED", "Changes", "stretches"]
+__all__ = ["MAX_MERGED", "MOST_MERGED", "Changes", "stretches"]
+
+
+MOST_MERGED = MAX_MERGED  # released name

@@ -8,7 +8,7 @@ from __future__ import annotations
 import keyword
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 import networkx as nx
 import numpy as np
@@ -289,7 +289,9 @@ class _Merging:
 
 __all__ = [
     "MAX_NODES",
+    "MOST_NODES",
     "MAX_STATES",
+    "MOST_STATES",
     "Edge",
     "GraphTooLarge",
     "Merged",
@@ -301,5 +303,8 @@ __all__ = [
     "without_repeats",
 ]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    MOST_NODES, MOST_STATES = MAX_NODES, MAX_STATES
+
+# Released names.
+MOST_STATES = MAX_STATES
+MOST_MERGED_STATES = MAX_MERGED_STATES
+MOST_NODES = MAX_NODES

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from types import CodeType
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from model.language import bytecode
 from model.language.errors import Location, SpecError
 from model.language.origins import Site
@@ -60,3 +62,7 @@ def _find_drop(code: CodeType, offset: int) -> tuple[int, Location] | None:
         else:
             return (each.offset, at) if each.opname == "POP_TOP" else None
     return None
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -19,6 +19,7 @@ from dataclasses import dataclass, replace
 from types import FunctionType
 from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from model.language.errors import SpecError, definition, where
 from model.language.expressions import Const, Expr, Operand, Read, boolean, lift
 from model.language.guards import split_at
@@ -217,3 +218,7 @@ def _update(action: Action, variable: str) -> Update:
             f"{action.name} writes {variable} {len(found)} times, expected once. It writes: {names}", action.at
         )
     return found[0]
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -9,7 +9,9 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from model.language import Action, Machine, Property, PropertyKind, SpecError
 from model.language.properties import BUILT_IN
 from model.lowering.effects import Effect
@@ -319,8 +321,11 @@ def _flat(parts: list[Node]) -> list[Node]:
 __all__ = [
     "BUILT_IN_EVENTS",
     "MAX_INSTANCES",
+    "MOST_INSTANCES",
     "MAX_IN_ALL",
+    "MOST_IN_ALL",
     "MAX_LIVE",
+    "MOST_LIVE",
     "Event",
     "EventKind",
     "Instance",
@@ -329,3 +334,13 @@ __all__ = [
     "Write",
     "lower",
 ]
+
+
+# Released names.
+MOST_INSTANCES = MAX_INSTANCES
+MOST_IN_ALL = MAX_IN_ALL
+MOST_LIVE = MAX_LIVE
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

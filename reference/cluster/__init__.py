@@ -4,8 +4,6 @@ Amounts are integers. A topology domain is a set of nodes that agree on some lab
 label per tier, so every system's topology is the same rule. `features` lets an engine state which rules it supports.
 """
 
-from typing import TYPE_CHECKING
-
 from reference.cluster.cluster import Cluster, DisruptionBudget, RunningPod
 from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User
 from reference.cluster.neighbours import ALONE, HostPort, InterPodConstraints, PodAffinityTerm, SpreadConstraint
@@ -46,6 +44,7 @@ __all__ = [
     "User",
     "NOBODY",
     "InterPodConstraints",
+    "Neighbours",
     "Node",
     "NodeType",
     "Operator",
@@ -78,5 +77,5 @@ __all__ = [
     "total",
 ]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    Neighbours = InterPodConstraints
+
+Neighbours = InterPodConstraints  # released name

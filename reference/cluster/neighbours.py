@@ -91,3 +91,6 @@ class InterPodConstraints:
 
 
 ALONE = InterPodConstraints()
+
+
+Neighbours = InterPodConstraints  # released name

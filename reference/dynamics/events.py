@@ -7,7 +7,6 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
 from reference.errors import sample
-from reference.records import record
 
 
 class Event(enum.Enum):
@@ -32,7 +31,7 @@ class Event(enum.Enum):
     """The back-off of a controller or of the scheduler ends for a gang."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Action:
     """An event that can happen.
 

@@ -14,7 +14,6 @@ from reference.cluster import Cluster, GangState, GangStatus, InterPodConstraint
 from reference.cluster.controller import COPY_LABEL, DRIVER_LABEL, JOB_LABELS, SUBMITTERS, Controller, Needs
 from reference.cluster.edits import leaves
 from reference.cluster.status import Lifetime, submitters
-from reference.records import record
 
 SPARK: Final = "Spark driver"
 _LAUNCHERS: Final = {**dict.fromkeys(SUBMITTERS, "RayJob"), "launcher": "MPIJob"}
@@ -26,7 +25,7 @@ _Key = tuple[str, str]
 """How the members of a workload were recognised, and its name."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Workload:
     """Gangs and other bound pods that end together. It cannot finish without ``needs``, and can with ``may_need``."""
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
 from reference.cluster.cluster import Cluster
 from reference.cluster.node import Node
@@ -454,3 +455,7 @@ def _objects(
 
 def _version(obj: Field, inherited: str) -> str:
     return obj.optional("apiVersion", Field.string, inherited)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

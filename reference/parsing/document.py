@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from decimal import Decimal
 from enum import Enum
 from typing import Final, TypeVar
@@ -17,7 +18,6 @@ from reference.errors import InputError, InputWarning, shorten
 from reference.parsing.json_text import JsonPositions, parse_json
 from reference.parsing.position import START, Path, Position, Spot, Step, SyntaxProblem, path_text
 from reference.parsing.yaml_text import YAML_1_1_BOOLEANS, parse_yaml, plain_value
-from reference.records import record
 
 T = TypeVar("T")
 E = TypeVar("E", bound=Enum)
@@ -123,7 +123,7 @@ class _Embedded(Document):
         return self._inner.spot(path)
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Field:
     """A value at ``path`` of ``document``: None, bool, int, Decimal, str, list or dict."""
 

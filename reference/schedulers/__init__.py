@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Cluster
 from reference.cluster.features import Feature, refuse
 from reference.framework.policy import Scheduler
@@ -32,7 +33,11 @@ def schedule(cluster: Cluster, policy: str = "yunikorn", **options: object) -> S
     return chosen.schedule(cluster, **options)
 
 
-__all__ = ["SUPPORTED_FEATURES", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]
+__all__ = ["SUPPORTED_FEATURES", "KNOWS", "POLICIES", "LogEntry", "ScheduleResult", "Scheduler", "schedule"]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    KNOWS = SUPPORTED_FEATURES
+
+KNOWS = SUPPORTED_FEATURES  # released name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

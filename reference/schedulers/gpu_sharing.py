@@ -365,3 +365,6 @@ def policy(name: str) -> Policy:
         simulator_flags=frozenset({"strict"}),
         simulator_arguments={"rule": GpuRule(name)},
     )
+
+
+Look = NodeClass  # released name

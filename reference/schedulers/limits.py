@@ -15,3 +15,6 @@ def refuse_too_many_pods(cluster: Cluster) -> None:
     if pods > MAX_PODS:
         expected = f"at most {MAX_PODS:,} for a reference scheduler"
         raise InputError(f"{pods:,} pods in all gangs", expected, where="gangs")
+
+
+MOST_PODS = MAX_PODS  # released name

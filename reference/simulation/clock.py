@@ -67,3 +67,6 @@ class EventQueue:
         event = heapq.heappop(self._heap)[3]
         self.foreground -= not event.background
         return event
+
+
+Happening = Event  # released name

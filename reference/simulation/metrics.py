@@ -9,6 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from fractions import Fraction
+from typing import TYPE_CHECKING
+
+from gangproof._aliases import moved_names
 
 PERCENTILES = (50, 90, 95, 99)
 
@@ -107,3 +110,7 @@ class Metrics:
     fragmentation: Fragmented | None
     queues: tuple[QueueMetrics, ...]
     jain: Fraction | None
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -1,5 +1,8 @@
 """The protocol between a simulation and a scheduler, which ``reference.framework.online`` defines."""
 
+from typing import TYPE_CHECKING
+
+from gangproof._aliases import moved_names
 from reference.framework.online import (
     Bound,
     Change,
@@ -18,3 +21,7 @@ __all__ = [
     "Bound", "Change", "Closed", "Ending", "KnowsFeatures", "OnlineScheduler", "Released", "SchedulerError",
     "SchedulerEvent", "SupportsElasticGroups", "UsesDurations",
 ]  # fmt: skip
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -68,3 +68,6 @@ def offer(cluster: Cluster, moves: bool = False) -> Offer:
             else:
                 prices[name] = kind.price
     return Offer(replace(cluster, nodes=tuple(nodes), node_types=cluster.node_types), prices, types, frozenset(forced))
+
+
+MOST_LAUNCHES = MAX_LAUNCHES  # released name

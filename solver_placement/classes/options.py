@@ -9,10 +9,10 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import TypeVar
 
 from reference.cluster import Application, TaskGroup, Topology, TopologyConstraint
-from reference.records import record
 from solver_placement.classes.problem import ProblemTooLarge
 
 T = TypeVar("T")
@@ -24,7 +24,7 @@ MAX_WAYS = 20_000
 """The most ways that one gang may have."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Part:
     """``count`` pods of ``group`` on nodes that are in all of ``within``."""
 
@@ -33,7 +33,7 @@ class Part:
     within: frozenset[Domain]
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Way:
     """``missed`` is the total number of levels by which the domains are wider than preferred."""
 
@@ -192,3 +192,6 @@ def groups_below(app: Application, name: str) -> tuple[str, ...]:
     if name not in inner:
         return (name,)
     return tuple(group for child in inner[name].children for group in groups_below(app, child))
+
+
+MOST_WAYS = MAX_WAYS  # released name

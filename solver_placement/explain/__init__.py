@@ -6,6 +6,7 @@ and ``minimal.py`` searches the subsets.
 
 from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from solver_placement.explain.constraints import Constraint, Kind
 from solver_placement.explain.explain import (
     SUPPORTED_FEATURES,
@@ -19,6 +20,7 @@ from solver_placement.explain.explain import (
 
 __all__ = [
     "SUPPORTED_FEATURES",
+    "KNOWS",
     "Constraint",
     "Correction",
     "Explanation",
@@ -32,7 +34,10 @@ __all__ = [
 if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
     from gangproof._aliases import analysis as _analysis
 
-    KNOWS = SUPPORTED_FEATURES
     Diagnosis = _analysis.Diagnosis
     Outlook = _analysis.Outlook
     diagnose = _analysis.diagnose
+else:
+    __getattr__ = moved_names(__name__)
+
+KNOWS = SUPPORTED_FEATURES  # released name

@@ -7,9 +7,11 @@ removed, and lifting a node selector also lifts the spread whose domains it defi
 from __future__ import annotations
 
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
 import numpy as np
 
+from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, Operator, PodAffinityTerm, SpreadConstraint
 from solver_placement.classes.neighbours import Apart, Level, Mask, Numbers, Rule, Together, rules_of
 
@@ -52,3 +54,7 @@ def allowed(rules: Sequence[Rule], g: int, counts: Numbers) -> Mask:
     for rule in rules:
         found &= rule.allows(g, *(counts[sorted(each)].sum(axis=0) for each in (rule.carriers, rule.selected)))
     return found
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

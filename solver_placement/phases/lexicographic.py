@@ -238,3 +238,9 @@ class Lexicographic:
             solved = self._run(layout, replace(effort, workers=1, patience=0.1)).outcome is Outcome.OPTIMAL
             stalled = stalled + 1 if self._scores[self._phase] == before else 0
             size = min(size + 1, 200) if solved else max(size - 2, 4)
+
+
+# Released names.
+MOST_CELLS = MAX_CELLS
+MOST_PATTERNS = MAX_PATTERNS
+MOST_IN_VAIN = MAX_IN_VAIN

@@ -181,3 +181,8 @@ def scope(
         cached,
         may_fail=jobs > room or (cached and not apart) or (stray and jobs >= room),
     )
+
+
+# Released names.
+MOST_JOBS = MAX_JOBS
+MOST_PODS = MAX_PODS

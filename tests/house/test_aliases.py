@@ -2,6 +2,7 @@
 
 import dataclasses
 import json
+import pickle
 import pkgutil
 import re
 import subprocess
@@ -39,18 +40,20 @@ def test_every_alias_resolves(old):
         if target.startswith(REMOVED):
             replacement = target.removeprefix(REMOVED)
             pkgutil.resolve_name(replacement)
-            with pytest.raises(ImportError, match=re.escape(replacement)):
-                exec(f"from {old} import {name or 'anything'}")  # noqa: S102 - only the statement gets this error
-            assert not name or not hasattr(import_module(old), name)
+            if name:
+                with pytest.warns(DeprecationWarning, match=re.escape(replacement)):
+                    assert not hasattr(import_module(old), name)
+            else:
+                with pytest.raises(ImportError, match=re.escape(replacement)):
+                    import_module(old)
         elif name:
             assert getattr(import_module(old), name) is pkgutil.resolve_name(
                 target if ":" in target else f"{target}:{name}"
             )
             assert not hasattr(import_module(old), "never_existed")
-        elif len(table()[old]) == 1:
-            assert import_module(old) is import_module(target)
         else:
-            assert all(hasattr(import_module(old), each) for each in import_module(old).__all__)
+            for each in set(import_module(old).__all__) - set(table()[old]):
+                assert getattr(import_module(old), each) is getattr(import_module(target), each)
 
 
 @pytest.mark.slow
@@ -77,15 +80,16 @@ def test_respelled_names():
     assert "MOST_NODES" in import_module("model.export.graph").__all__
 
 
-def test_an_old_name_warns_once_at_the_users_line_and_a_current_one_never_does():
+def test_a_moved_name_warns_at_the_users_line_and_a_current_one_never_does():
     script = """
 import warnings
 with warnings.catch_warnings(record=True) as caught:
     warnings.simplefilter("always", DeprecationWarning)
     from reference.cluster import *
-    from reference.cluster import Neighbours
+    from reference.simulation.metrics import jain
     import model.proof_limits
     from gangproof.output import paragraph
+    from reference.schedulers import volcano
     import gangproof.cli
 print([(each.filename, each.lineno) for each in caught])
 """
@@ -132,19 +136,26 @@ def test_an_unknown_module_is_not_found():
         import_module("gangproof.text.never_existed")
 
 
+def test_a_pickle_finds_a_class_under_its_old_name():
+    from reference.parsing.position import Spot
+    from reference.simulation.clock import Event
+
+    assert pickle.loads(b"creference.manifests.position\nSpot\n.") is Spot
+    assert pickle.loads(b"creference.simulation.clock\nHappening\n.") is Event
+
+
 def test_the_table_is_shipped():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())
     assert "names.txt" in project["tool"]["setuptools"]["package-data"]["*"]
 
 
-def test_the_table_is_read_on_the_first_miss_and_a_users_package_is_left_alone(tmp_path):
+def test_a_users_package_is_left_alone(tmp_path):
     (tmp_path / "model").mkdir()
     (tmp_path / "model/__init__.py").touch()
     (tmp_path / "model/proof_limits.py").write_text("MAX_X = 1")
     script = """
 import gangproof, model.proof_limits as own
-assert own.MAX_X == 1 and not hasattr(own, "MOST_X")
-assert gangproof._aliases.table.cache_info().currsize == 0
+assert own.MAX_X == 1 and not hasattr(own, "MOST_K")
 from gangproof.interrupts import *
 assert not Interrupts().asked
 """

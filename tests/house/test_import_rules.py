@@ -246,7 +246,6 @@ def test_packages_import_only_declared_dependencies() -> None:
         if (top := name.split(".")[0]) not in sys.stdlib_module_names
         and top not in PACKAGES
         and (path.name, top) != ("pytest_plugin.py", "pytest")  # only pytest itself loads it
-        and (path.name, top) != ("_deferred_pandas.py", "pandas")  # it only delays an import that OR-Tools makes
         and not (drawing if path.parent.name == "figures" or path.name == "widget.py" else declared)
         & {canonicalize_name(owner) for owner in owners.get(top, [])}
     ]

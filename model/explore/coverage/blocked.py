@@ -134,3 +134,8 @@ def never_together(patterns: set[int], width: int) -> tuple[tuple[int, ...], ...
 
 
 __all__ = ["Blockers", "conjuncts_of", "never_together"]
+
+
+# Released names.
+MOST_CONDITIONS = MAX_CONDITIONS
+MOST_CONJUNCTS = MAX_CONJUNCTS

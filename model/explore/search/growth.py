@@ -267,4 +267,7 @@ class Growth:
         self.update()
 
 
-__all__ = ["MAX_BITS", "Growth"]
+__all__ = ["MAX_BITS", "MOST_BITS", "Growth"]
+
+
+MOST_BITS = MAX_BITS  # released name

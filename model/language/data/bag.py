@@ -192,3 +192,6 @@ class Bag(Store):
 
 
 __all__ = ["Bag"]
+
+
+MOST_CONTENTS = MAX_CONTENTS  # released name

@@ -103,4 +103,7 @@ def _called(
     return made, record.bounds
 
 
-__all__ = ["MAX_COMPARED", "points"]
+__all__ = ["MAX_COMPARED", "MOST_COMPARED", "points"]
+
+
+MOST_COMPARED = MAX_COMPARED  # released name

@@ -194,4 +194,7 @@ def _greedy(rows: Bits) -> list[int] | None:
     return chosen
 
 
-__all__ = ["MAX_LITERALS", "Literal", "Samples"]
+__all__ = ["MAX_LITERALS", "MOST_LITERALS", "Literal", "Samples"]
+
+
+MOST_LITERALS = MAX_LITERALS  # released name

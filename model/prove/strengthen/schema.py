@@ -182,4 +182,7 @@ def _names(elements: Sequence[Element], taken: Set[str]) -> dict[Element, str]:
     return found
 
 
-__all__ = ["MAX_INSTANCES", "Clause", "Schema", "Schemas"]
+__all__ = ["MAX_INSTANCES", "MOST_INSTANCES", "Clause", "Schema", "Schemas"]
+
+
+MOST_INSTANCES = MAX_INSTANCES  # released name

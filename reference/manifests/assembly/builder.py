@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import functools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
@@ -48,7 +48,6 @@ from reference.manifests.core.templates import text_at
 from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
-from reference.records import record
 
 if TYPE_CHECKING:
     from reference.manifests.collect import Collection
@@ -59,7 +58,7 @@ _OVERDUE_MICROSECONDS: Final = 10 * 60 * 10**6
 _DANGLING: Final = (ReasonCode.MISSING_QUEUE, ReasonCode.MISSING_OBJECT)
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class _Entry:
     created: int | None
     number: int

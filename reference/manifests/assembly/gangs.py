@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from operator import attrgetter
 from typing import Final
 
@@ -26,7 +26,6 @@ from reference.manifests.core.shapes import Shape, Shapes
 from reference.manifests.notices import Notices
 from reference.manifests.workloads.base import PodSet, Workload
 from reference.parsing.document import Field
-from reference.records import record
 
 WEIGHT: Final = "gangproof.dev/weight"
 """Annotation: the value of admitting the gang, a whole number of at least 1."""
@@ -34,7 +33,7 @@ MAX_WEIGHT: Final = 10**9
 _count_of: Final = attrgetter("count")
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Part:
     """``size`` identical pods of a gang, of which ``least`` must run."""
 

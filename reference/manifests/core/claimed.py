@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import NOTHING, Caveat, Effect, Node, PodAffinityTerm, Reason, Requirement, Resources
-from reference.records import record
 
 if TYPE_CHECKING:
     from reference.manifests.core.pods import Pod
@@ -21,7 +20,7 @@ Candidates = Callable[["Pod"], Mapping[str, int]]
 """Returns the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Claimed:
     """The effects of one pod's claims."""
 

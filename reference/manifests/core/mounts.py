@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from reference.manifests.core.index import Index
@@ -12,14 +13,13 @@ from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import at, extended, section, text_at
 from reference.parsing.document import Field
 from reference.parsing.pruning import REMOVED
-from reference.records import record
 
 CLAIM: Final = (CORE, "PersistentVolumeClaim")
 _GENERATED: Final = "gangproof.dev/generated-claim"
 """The source of a volume in a pod template whose claim the workload's controller creates."""
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Mount:
     """A claim that a pod mounts."""
 

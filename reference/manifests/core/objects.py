@@ -5,7 +5,7 @@ from __future__ import annotations
 import functools
 import re
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Final
@@ -13,7 +13,6 @@ from typing import Final
 from reference.manifests.core.templates import text_at
 from reference.manifests.notices import Notices
 from reference.parsing.document import Field
-from reference.records import record
 
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
@@ -109,7 +108,7 @@ def is_stored(obj: Field) -> bool:
     return isinstance(metadata, dict) and bool(metadata.get("uid") or metadata.get("resourceVersion"))
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Object:
     """One object. ``group`` is its API group, and ``number`` its position in reading order."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Hashable, Sequence
-from dataclasses import fields, replace
+from dataclasses import dataclass, fields, replace
 from functools import cached_property
 from operator import attrgetter
 from typing import Final
@@ -30,14 +30,13 @@ from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.requests import container_statuses, effective_request, is_resize_infeasible
 from reference.manifests.core.templates import mapping_at
 from reference.parsing.document import Field, ManifestError
-from reference.records import record
 
 _encode: Final = msgspec.json.Encoder(decimal_format="number").encode  # cache keys, much faster than repr
 _rules_of: Final = attrgetter(*(each.name for each in fields(InterPodConstraints) if each.name != "labels"))
 _RULES: Final[tuple[str, str]] = ("affinity", "topologySpreadConstraints")
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Shape:
     """One pod's request, without the pod count, and where it may run. ``priority`` is None if it states none."""
 

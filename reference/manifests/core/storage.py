@@ -8,7 +8,7 @@ from __future__ import annotations
 import functools
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster import Node, Operator, Requirement
@@ -22,7 +22,6 @@ from reference.manifests.core.objects import CORE, Object, is_stored
 from reference.manifests.core.templates import at, mapping_at, section, text_at
 from reference.parsing.document import Field
 from reference.parsing.pruning import REMOVED
-from reference.records import record
 
 VOLUME: Final = (CORE, "PersistentVolume")
 STORAGE_CLASS: Final = ("storage.k8s.io", "StorageClass")
@@ -54,7 +53,7 @@ _NO_PROVISIONER: Final = ("", "kubernetes.io/no-provisioner")
 _ADD: Final = "add the output of `kubectl get pvc,pv,storageclass,csidriver,csinode -A -o yaml`"
 
 
-@record
+@dataclass(frozen=True, slots=True)
 class Volume:
     """The volume of a claim. ``problem`` and ``doubt`` continue a sentence that starts with the claim's name."""
 

@@ -8,8 +8,9 @@ the label ``kai.scheduler/subgroup-name``.
 from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import (
     Application,
     Caveat,
@@ -248,3 +249,7 @@ class KaiGangs:
     def _keys(self, level: Field, named: Field | None) -> tuple[str, ...]:
         topology = next((each for each in self.builder.topologies if named and each.name == named.value), None)
         return levels_down_to(level, topology, "its Topology is not in the input", self.builder.notices)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

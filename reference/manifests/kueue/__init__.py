@@ -1,8 +1,14 @@
 """Kueue's queues and Workloads."""
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
+
+from gangproof._aliases import moved_names
 
 # Every input is searched for these names, but only the chosen system's readers are loaded.
 GROUP: Final = "kueue.x-k8s.io"
 ABANDONED: Final = "abandoned Workload"
 """The subject of a caveat."""
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Final, NamedTuple
+from typing import TYPE_CHECKING, Final, NamedTuple
 
+from gangproof._aliases import moved_names
 from reference.cluster import (
     Application,
     Caveat,
@@ -590,3 +591,7 @@ def _topology_request(pod: Pod) -> Field | None:
     if "podSetSliceSize" in stated:
         values["podSetSliceSize"] = _count(stated["podSetSliceSize"], 2**31 - 1, "the pods of a slice")
     return next((Field(each.document, each.path, values) for each in stated.values()), None)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

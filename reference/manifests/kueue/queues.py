@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Reason, ReasonCode, Topology
 from reference.cluster.node import ANYWHERE, Constraints
 from reference.cluster.queue import Queue
@@ -226,3 +227,7 @@ def _weights(specs: Mapping[str, Field | None]) -> dict[str, int]:
     if all(weight % 1000 == 0 for weight in thousandths.values()):
         return {key: weight // 1000 for key, weight in thousandths.items()}
     return thousandths
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

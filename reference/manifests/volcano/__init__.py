@@ -1,6 +1,8 @@
 """Volcano's queues, PodGroups and scheduler configuration."""
 
-from typing import Final
+from typing import TYPE_CHECKING, Final
+
+from gangproof._aliases import moved_names
 
 # Every input is searched for these names, but only the chosen system's readers are loaded.
 GROUP: Final = "scheduling.volcano.sh"
@@ -8,3 +10,7 @@ GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/gro
 QUEUE_NAME: Final = "scheduling.volcano.sh/queue-name"
 QUEUE_LABEL: Final = "volcano.sh/queue-name"
 TOPOLOGY_GROUP: Final = "topology.volcano.sh"
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

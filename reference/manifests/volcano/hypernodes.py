@@ -9,8 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster.node import Node
 from reference.cluster.reasons import Caveat
 from reference.cluster.settings.volcano import TIER_LABEL
@@ -161,3 +162,7 @@ def _matches(text: Field, name: str) -> bool:
         return re.search(pattern, name) is not None
     except (re.error, OverflowError, RecursionError):
         raise text.error("a regular expression") from None
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

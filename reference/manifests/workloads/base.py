@@ -13,7 +13,6 @@ from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, Texts
 from reference.manifests.core.requests import effective_request
 from reference.parsing.document import Field
-from reference.records import record
 
 MAX_GROUPS: Final = 100_000
 """The most groups or child Jobs that one object may have."""
@@ -22,7 +21,7 @@ EVICTION_CODES: Final = (137, 143)
 """An evicted container ends with SIGKILL or SIGTERM."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class PodSet:
     """``count`` pods made from one template."""
 
@@ -53,7 +52,7 @@ class PodSet:
         return self.count if self.minimum is None else self.minimum
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class VolcanoGroup:
     """How an operator other than Volcano's own builds a PodGroup. None of them states a minimum for each role."""
 
@@ -65,7 +64,7 @@ class VolcanoGroup:
     """Whether it creates the pods only once the PodGroup is enqueued."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class GangRequest:
     """The PodGroup, or YuniKorn task groups, that the workload's controller creates."""
 

@@ -4,8 +4,6 @@
 every node. `index` gives the same answer incrementally, except where other pods matter.
 """
 
-from typing import TYPE_CHECKING
-
 from reference.cluster.neighbours import PodAffinityTerm
 from reference.cluster.settings.kubernetes import ScoringStrategy
 from reference.schedulers.kubernetes.algorithm import Code, Result, placement_feasible
@@ -34,6 +32,7 @@ from reference.schedulers.kubernetes.scheduler import Scheduler
 __all__ = [
     "DEFAULT_WEIGHTS",
     "SUPPORTED_FEATURES",
+    "KNOWS",
     "Code",
     "CompositePodGroup",
     "Condition",
@@ -65,5 +64,5 @@ __all__ = [
     "schedule",
 ]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    KNOWS = SUPPORTED_FEATURES
+
+KNOWS = SUPPORTED_FEATURES  # released name

@@ -10,14 +10,14 @@ from __future__ import annotations
 import enum
 from collections.abc import Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument
+from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import Reason, ReasonCode
 from reference.framework.reasons import reworded
 from reference.framework.scores import MAX_SCORE
 from reference.framework.ties import Candidate as TiedNode
 from reference.framework.ties import NodeChoices
-from reference.records import record
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import best_nodes, find_node, why_unschedulable
 from reference.schedulers.kubernetes.groups import Group
@@ -41,7 +41,7 @@ Assignment = tuple[Pod, str]
 """A pod and the node that was found for it."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Result:
     """The assignments of a group in placement order, and its feasible PodGroups.
 
@@ -275,3 +275,7 @@ class Algorithm:
 def _too_few(least: int, remaining: int, scheduled: int) -> Reason:
     text = f"minCount ({least}) cannot be satisfied: {scheduled} scheduled, {remaining} remaining"
     return Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=scheduled + remaining)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -10,13 +10,13 @@ import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from typing import TYPE_CHECKING
 
-from gangproof._aliases import renamed_attribute
+from gangproof._aliases import moved_names, renamed_attribute
 from reference.cluster import ANYWHERE, MEMORY, PODS, VCORE, Constraints, PodAffinityTerm, Requirement, Resources
 from reference.cluster.gang import with_one_pod
 from reference.cluster.neighbours import HostPort, InterPodConstraints, Selector, SpreadConstraint
 from reference.framework.node_state import non_zero
-from reference.records import record
 
 DEFAULT_SCHEDULER = "default-scheduler"
 MAX_LEVELS = 4
@@ -168,7 +168,7 @@ class PodSpec:
         return non_zero(self.request)
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Pod:
     """A pod. ``pod_group`` is ``spec.schedulingGroup.podGroupName``, or empty for a standalone pod."""
 
@@ -239,3 +239,10 @@ class Condition:
     def status(self) -> bool:
         """Whether the group has ever been scheduled."""
         return self.reason is Reason.SCHEDULED
+
+
+MOST_LEVELS = MAX_LEVELS  # released name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -10,8 +10,9 @@ import itertools
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import (
     NOTHING,
     Application,
@@ -347,3 +348,10 @@ class _Run:
             evictions=tuple(sorted(self.evictions)),
             partial=tuple(each for each in assignments if each.application in pending),
         )
+
+
+KNOWS = SUPPORTED_FEATURES  # released name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import enum
+from dataclasses import dataclass
 
-from reference.records import record
 from reference.schedulers.kubernetes.algorithm import Assignment, Tried
 from reference.schedulers.kubernetes.api import Pod
 
@@ -43,7 +43,7 @@ class Outcome(enum.Enum):
     """The cycle stopped, and the root is queued again."""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Record:
     """The record of one event.
 

@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument
+from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import PODS, Reason, ReasonCode
 from reference.cluster.amounts import resource_name
 from reference.framework.reasons import node_count
@@ -145,3 +146,7 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     if not left:  # then no rule between pods was asked
         known[key] = reason
     return reason
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
 
 from reference.cluster import (
     Application,
@@ -18,7 +19,6 @@ from reference.cluster import (
     TaskGroup,
     TopologyConstraint,
 )
-from reference.records import record
 from reference.schedulers.domains import Keys, label_of, together
 from reference.schedulers.kubernetes.api import (
     NO_AFFINITY,
@@ -38,7 +38,7 @@ Member = tuple[Pod, TaskGroup]
 Members = tuple[Member, ...]
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Plan:
     """The objects of a gang, roots first.
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 import functools
 from collections import Counter
 from collections.abc import Callable, Collection, Container, Iterable, Sequence
-from typing import Final
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.framework.neighbourhood import company, selects
-from reference.records import record
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import Filters
@@ -26,7 +27,7 @@ MIN_CANDIDATE_NODES: Final = 100
 NO_CANDIDATES: Final = "no pods of lower priority"
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Preemption:
     """The pods that have to leave, and the nodes that the preemptor is nominated for."""
 
@@ -207,3 +208,7 @@ def _fits(
         return True
     finally:
         snapshot.rollback(mark)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

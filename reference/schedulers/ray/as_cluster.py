@@ -202,3 +202,6 @@ class _Units:
             shown, parts = (f"{name}/{_FINEST}", _FINEST) if name in self._fine else self._usual(name)
             found[shown] = math.floor(self._exact(amount) * parts)
         return found
+
+
+MOST_REQUESTS = MAX_REQUESTS  # released name

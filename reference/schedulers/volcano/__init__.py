@@ -5,8 +5,6 @@ discarded statement leaves no trace. Plugins use exact fractions where upstream 
 rule for choosing a node, and `index` computes the same answer incrementally.
 """
 
-from typing import TYPE_CHECKING
-
 from reference.schedulers.volcano.api import (
     ROOT,
     HyperNode,
@@ -29,6 +27,7 @@ from reference.schedulers.volcano.ties import Ties
 
 __all__ = [
     "SUPPORTED_FEATURES",
+    "KNOWS",
     "ROOT",
     "Configuration",
     "Edition",
@@ -57,5 +56,5 @@ __all__ = [
     "tiers",
 ]
 
-if TYPE_CHECKING:  # deprecated names, which gangproof._aliases resolves
-    KNOWS = SUPPORTED_FEATURES
+
+KNOWS = SUPPORTED_FEATURES  # released name

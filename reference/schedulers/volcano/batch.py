@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Assignment, Caveat, Cluster, Effect, Eviction, EvictionRule, Placement, Reason, ReasonCode
 from reference.cluster.features import Feature
 from reference.cluster.status import is_whole
@@ -175,3 +176,10 @@ class _Run:
             evictions=tuple(sorted(self._evictions)),
             partial=tuple(sorted(partial)),
         )
+
+
+KNOWS = SUPPORTED_FEATURES  # released name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

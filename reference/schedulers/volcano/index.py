@@ -134,3 +134,6 @@ class NodeIndex:
                 if rank is not None:
                     heapq.heappush(heap, (rank, place))
         return order
+
+
+Look = Ranker  # released name

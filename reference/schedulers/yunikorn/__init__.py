@@ -10,6 +10,7 @@ from gangproof._aliases import on_first_use
 
 __all__ = [
     "CORE_DECIDES",
+    "KNOWS",
     "SUPPORTED_FEATURES",
     "Allocation",
     "ApplicationState",
@@ -31,21 +32,18 @@ __all__ = [
 ]
 
 if TYPE_CHECKING:
-    from reference.cluster.features import Feature
-    from reference.schedulers.yunikorn.batch import SUPPORTED_FEATURES, schedule
+    from reference.schedulers.yunikorn.batch import KNOWS, SUPPORTED_FEATURES, schedule
     from reference.schedulers.yunikorn.core import Core
     from reference.schedulers.yunikorn.enabled import Environment, Timers
     from reference.schedulers.yunikorn.events import CORE_DECIDES, Event, EventName, Outcome, Record
     from reference.schedulers.yunikorn.options import Gate, NodeOrder, Options
     from reference.schedulers.yunikorn.partition_state import NotEnabledError
     from reference.schedulers.yunikorn.state import Allocation, ApplicationState, Ask, GroupCount, TrackedApplication
-
-    KNOWS: frozenset[Feature]  # deprecated
 else:  # `current`, which most runs use, needs none of these
     __getattr__ = on_first_use(
         __name__,
         {
-            "batch": ("SUPPORTED_FEATURES", "schedule"),
+            "batch": ("KNOWS", "SUPPORTED_FEATURES", "schedule"),
             "core": ("Core",),
             "enabled": ("Environment", "Timers"),
             "events": ("CORE_DECIDES", "Event", "EventName", "Outcome", "Record"),

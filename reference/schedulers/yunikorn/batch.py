@@ -141,3 +141,6 @@ def _time_out(core: Core, app: TrackedApplication) -> Iterator[Record]:
         yield core.confirm_ask_release(app.name, key)
     for key in record.releases:
         yield core.confirm_release(app.name, key)
+
+
+KNOWS = SUPPORTED_FEATURES  # released name

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
+from gangproof._aliases import moved_names
 from reference.framework import Policy
 from reference.schedulers.yunikorn import batch
 
@@ -13,3 +16,7 @@ DESIGN = Policy(
     simulator_flags=frozenset({"strict", "release_ms"}),
     accepts=("never_retried",),
 )
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

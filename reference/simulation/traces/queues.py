@@ -21,3 +21,6 @@ def leaves_for(cluster: Cluster) -> tuple[str, ...]:
 def round_robin_queues(cluster: Cluster) -> Iterator[str]:
     """Yield the queues of ``leaves_for`` in turn, without end."""
     return cycle(leaves_for(cluster))
+
+
+dealt = round_robin_queues  # released name

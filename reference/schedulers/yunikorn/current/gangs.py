@@ -20,7 +20,6 @@ from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.reasons import reworded
-from reference.records import record
 from reference.schedulers.yunikorn.current import cycle, timers
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
@@ -68,7 +67,7 @@ _EVENTS: Final = {
 }
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Step:
     """One step of a gang. ``pod`` is the bound or released pod, and its key is a number that is unique in a run.
 

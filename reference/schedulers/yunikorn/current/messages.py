@@ -7,9 +7,9 @@ messages wait in ``Partition.outbox``.
 from __future__ import annotations
 
 import enum
+from dataclasses import dataclass
 
 from reference.cluster import ALONE, ANYWHERE, NOTHING, Constraints, GangStyle, InterPodConstraints, Resources
-from reference.records import record
 from reference.schedulers.yunikorn.current.states import ApplicationState
 
 
@@ -23,7 +23,7 @@ class TerminationType(enum.Enum):
     PLACEHOLDER_REPLACED = "PLACEHOLDER_REPLACED"
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class AddApplication:
     """AddApplicationRequest. ``placeholder_ask`` is the size of the whole gang, or zero without one.
 
@@ -41,7 +41,7 @@ class AddApplication:
     created: int | None = None
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class Allocation:
     """An ask if ``node`` is empty, and otherwise an allocation: a recovered one from the shim, or a new one.
 
@@ -65,7 +65,7 @@ class Allocation:
     can_preempt: bool = True
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class AllocationRelease:
     """To the core: the pod is gone. To the shim: delete the pod. An empty key means all pods of the application."""
 
@@ -75,7 +75,7 @@ class AllocationRelease:
     message: str = ""
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class AllocationResponse:
     """From the core: either new allocations or a batch of releases."""
 
@@ -83,14 +83,14 @@ class AllocationResponse:
     released: tuple[AllocationRelease, ...] = ()
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class AcceptedApplication:
     """From the core: the application was added to its queue."""
 
     application: str
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class RejectedApplication:
     """From the core: the application was rejected."""
 
@@ -98,7 +98,7 @@ class RejectedApplication:
     reason: str
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class RejectedAllocation:
     """From the core: the ask or allocation was rejected."""
 
@@ -107,7 +107,7 @@ class RejectedAllocation:
     reason: str
 
 
-@record
+@dataclass(slots=True, unsafe_hash=True)
 class UpdatedApplication:
     """From the core: the application has changed its state."""
 

@@ -386,3 +386,6 @@ class PartitionState:
             each.reconfigure()
         self.configure_limits()
         self.epoch += 1
+
+
+Books = PartitionState  # released name

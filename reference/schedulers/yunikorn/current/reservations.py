@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING, Resources
 from reference.schedulers.yunikorn.current.allocate import allocate
 from reference.schedulers.yunikorn.current.application import Application, Request
@@ -23,6 +24,7 @@ RESERVATION_TIMEOUT_MS: Final = 2 * 60 * 60 * 1000
 """Upstream's timeout is 60 minutes, and it is applied twice."""
 
 
+@renamed_argument("books", "partition")
 def candidate(partition: PartitionState, app: Application, request: Request) -> str | None:
     """Return the node to reserve for an ask that fits nowhere now, or None."""
     if request.key in app.reservations or partition.now - request.created <= RESERVATION_DELAY_MS:
@@ -35,6 +37,7 @@ def candidate(partition: PartitionState, app: Application, request: Request) -> 
     return best
 
 
+@renamed_argument("books", "partition")
 def reconsider(partition: PartitionState) -> None:
     """Retry the asks whose predicates refused the best node to reserve, if they accept the one that is best now."""
     nodes: dict[Resources, str | None] = {}
@@ -52,6 +55,7 @@ def reconsider(partition: PartitionState) -> None:
                 app.queue.untried.add(app)
 
 
+@renamed_argument("books", "partition")
 def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) -> None:
     """Cancel the reservation of an ask that has waited for hours and has a lower priority than ``preemptor``."""
     for other in list(partition.node_reservations[node].values()):
@@ -60,6 +64,7 @@ def cancel_if_stale(partition: PartitionState, node: str, preemptor: Request) ->
             partition.unreserve(partition.applications[other.application], other.key)
 
 
+@renamed_argument("books", "partition")
 def required_node(partition: PartitionState, app: Application, request: Request) -> Result | None:
     """Allocate an ask on its required node, or reserve that node. Reservations of other asks there are cancelled."""
     node = request.required_node
@@ -77,6 +82,7 @@ def required_node(partition: PartitionState, app: Application, request: Request)
     return Result(ResultType.RESERVED, request, node)
 
 
+@renamed_argument("books", "partition")
 def can_take(partition: PartitionState, request: Request, node: str) -> bool:
     """Return whether ``node`` can take ``request`` now."""
     return (
@@ -86,6 +92,7 @@ def can_take(partition: PartitionState, request: Request, node: str) -> bool:
     )
 
 
+@renamed_argument("books", "partition")
 def reserved_allocation(partition: PartitionState, leaf: QueueState) -> Result | None:
     """Allocate an ask of this leaf that has a reservation, on the reserved node or another one."""
     if leaf.reserved_epoch != partition.epoch:
@@ -133,6 +140,7 @@ def _take(partition: PartitionState, app: Application, request: Request, node: s
     return Result(ResultType.ALLOCATED_RESERVED, request, node)
 
 
+@renamed_argument("books", "partition")
 def preempt_for_required_node(partition: PartitionState, request: Request, node: str) -> list[Request]:
     """Evict and return victims on ``node``, or none if they would not make room.
 
