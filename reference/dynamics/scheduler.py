@@ -188,6 +188,10 @@ class Scheduler:
         """Return whether the nodes or the size of a gang depend on the quota that is free when it is admitted."""
         return False
 
+    def puts_priority_first(self, cluster: Cluster) -> bool:
+        """Return whether age can decide only between gangs of equal priority, in the queue and among victims."""
+        return False
+
     def restarted(self, state: State, gang: Gang) -> Gang:
         """Return a gang whose controller has deleted all its pods to start again."""
         return gang

@@ -162,6 +162,11 @@ class State:
         return _key(self, {**_STATE_PARTS, **_WITHOUT_EVICTIONS})
 
     @cached_property
+    def key_by_priority(self) -> Hashable:
+        """The same if age matters only between gangs and pods of equal priority."""
+        return _key(self, {**_STATE_PARTS, **_BY_PRIORITY})
+
+    @cached_property
     def visible_key(self) -> Hashable:
         """A value that is equal for states in which the scheduler sees the same cluster, given equal settings."""
         return _key(self, {**_STATE_PARTS, **_UNSEEN})
@@ -295,6 +300,12 @@ _WITHOUT_EVICTIONS: Final[_Parts] = {
     "gangs": lambda state: tuple([gang.key_without_evictions for gang in _by_age(state)]),
     "pods": None,
     "ending": lambda state: frozenset(Counter(map(_counted, state.ending)).items()),
+}
+_BY_PRIORITY: Final[_Parts] = {
+    "gangs": lambda state: tuple([gang.key for gang in sorted(_by_age(state), key=lambda g: g.definition.priority)]),
+    "pods": lambda state: tuple(
+        dict.fromkeys([pod.application for pod in sorted(state.pods.values(), key=lambda pod: pod.priority)])
+    ),
 }
 _UNSEEN: Final[_Parts] = dict.fromkeys(
     ("absent", "failed", "is_idle", "broken", "looping", "backing_off", "timed_out", "is_settling")

@@ -39,6 +39,7 @@ class Transitions:
     ) -> None:
         self.model, self.any_arrival, self._start, self._staying = model, any_arrival, start, staying
         self.may_evict, self._pods_end = model.may_evict, not model.workloads.keys() <= {*staying}
+        self._is_priority_first = model.scheduler.puts_priority_first(model.cluster)
 
     def initial_states(self, ignoring: Collection[str] = ()) -> Iterator[State]:
         """Yield every first state that fits the snapshot, the likeliest first. None differ only in ``ignoring``."""
@@ -63,7 +64,9 @@ class Transitions:
 
     def key(self, state: State) -> Hashable:
         """Return a value that is equal for states with the same future."""
-        return state.key if self.may_evict else state.key_without_evictions, self.model.scheduler.key(state)
+        if not self.may_evict:
+            return state.key_without_evictions, self.model.scheduler.key(state)
+        return state.key_by_priority if self._is_priority_first else state.key, self.model.scheduler.key(state)
 
     def actions(self, state: State) -> list[Action]:
         """Return all that can happen next, the likeliest first."""

@@ -40,6 +40,14 @@ class KubernetesScheduler(Scheduler):
     def may_evict(self, cluster: Cluster) -> bool:
         return has_unequal_priorities(cluster)
 
+    def puts_priority_first(self, cluster: Cluster) -> bool:
+        """Controllers race for a ResourceQuota whatever their priority."""
+        apps = {name: gang.definition for name, gang in cluster.gangs().items()}
+        is_uniform = all(group.priority in (None, app.priority) for app in apps.values() for group in app.task_groups)
+        own = (pod for pod in cluster.running if pod.application in apps)
+        is_uniform = is_uniform and all(pod.priority == apps[pod.application].priority for pod in own)
+        return is_uniform and not cluster.resource_quotas
+
     def resumed_policy(self, kept: Kept) -> Policy:
         return replace(self.policy, schedule=partial(resume, kept))
 
