@@ -7,6 +7,7 @@ import json
 import subprocess
 from abc import ABC, abstractmethod
 from collections.abc import Iterable, Iterator
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, ClassVar
@@ -158,6 +159,14 @@ class LiveCluster(ABC):
                     url = f"https://{LOOPBACK}:{port}{hook['clientConfig']['service']['path']}"
                     hook["clientConfig"] = {"url": url, "caBundle": authority}
                 self.client.create(obj)
+            if obj["kind"] == "CustomResourceDefinition":
+                until(partial(self._is_discovered, obj["spec"]), obj["metadata"]["name"])
+
+    def _is_discovered(self, definition: Object) -> bool:
+        """An operator exits if discovery does not list a kind yet."""
+        version = next(each["name"] for each in definition["versions"] if each["storage"])
+        listed = self.client.request("GET", f"/apis/{definition['group']}/{version}")["resources"]
+        return any(each["name"] == definition["names"]["plural"] for each in listed)
 
     def set_up(self, situation: Situation) -> None:
         for node in situation.nodes:
