@@ -44,9 +44,10 @@ def record_command(
 
 @main.command("score")
 @click.argument("files", nargs=-1, required=True, type=click.Path(exists=True, dir_okay=False, path_type=Path))
-def score_command(files: tuple[Path, ...]) -> None:
+@click.option("--time-limit", type=click.FloatRange(0, min_open=True), help="Seconds for each search.")
+def score_command(files: tuple[Path, ...], time_limit: float | None) -> None:
     """Compare today's answers with the recordings. Exit with 1 if a file misses the targets."""
-    totals = [score.report(file) for file in files]
+    totals = [score.report(file, time_limit) for file in files]
     sys.exit(not all(score.meets_targets(each) for each in totals))
 
 

@@ -24,17 +24,22 @@ def read(file: Path) -> list[Json]:
     return [json.loads(line) for line in data.splitlines()]
 
 
-def ask(command: str, snapshot: Json) -> Json:
-    """Return a command's JSON answer about a snapshot."""
+def ask(command: str, snapshot: Json, time_limit: float | None = None) -> Json:
+    """Return a command's JSON answer about a snapshot. Without `time_limit`, the command uses its default."""
     with tempfile.TemporaryDirectory() as folder:
         file = Path(folder, "snapshot.json")
         file.write_text(json.dumps(snapshot))
-        return ask_about(command, file)
+        return ask_about(command, file, *_limit_options(command, time_limit))
 
 
-def ask_what_if(snapshot: Json, question: Json) -> Json:
+def _limit_options(command: str, seconds: float | None) -> list[str]:
+    names = ("--time-limit", "--check-time-limit") if command == "review" else ("--time-limit",)
+    return [f"{name}={seconds}" for name in names if seconds]
+
+
+def ask_what_if(snapshot: Json, question: Json, time_limit: float | None = None) -> Json:
     """Return the answer to a recorded `what-if` question."""
-    arguments = [f"--gang={each}" for each in question.get("gangs", ())]
+    arguments = _limit_options("what-if", time_limit) + [f"--gang={each}" for each in question.get("gangs", ())]
     arguments += [f"--drain={question['drain']}"] if "drain" in question else []
     arguments += ["--moves"] * ("moves" in question)
     with tempfile.TemporaryDirectory() as folder:
@@ -137,10 +142,10 @@ def _work_named(recording: Json, name: str) -> str:
     return next(own, name)
 
 
-def what_if_claims(recording: Json) -> Iterator[tuple[str, str]]:
+def what_if_claims(recording: Json, time_limit: float | None = None) -> Iterator[tuple[str, str]]:
     """Yield the grade and a description of each claim in the answer to a question that was carried out."""
     question = recording["what_if"]
-    answer = ask_what_if(recording["snapshot"], question)
+    answer = ask_what_if(recording["snapshot"], question, time_limit)
     lost = answer["lost"]
     if plan := question.get("plan"):  # today's plan may differ from the one that was carried out
         lost, restarts = plan["lost"], sorted({_work_named(recording, each) for each in plan["restarts"]})
@@ -161,7 +166,7 @@ def what_if_claims(recording: Json) -> Iterator[tuple[str, str]]:
     yield "right" if lost == sorted(question["lost"]) else "wrong", f"{question['lost']} were lost, predicted {lost}"
 
 
-def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
+def grades(recording: Json, time_limit: float | None = None) -> Iterator[tuple[str, str, str]]:
     """Yield the kind of answer, its grade and a description, for each waiting gang and each question."""
     if "fix" in recording:
         broken, changes = "; ".join(broken_promises(recording)), ", and ".join(recording["fix"]["changes"])
@@ -172,11 +177,11 @@ def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
         )
         return
     if "what_if" in recording:
-        claims = list(what_if_claims(recording))
+        claims = list(what_if_claims(recording, time_limit))
         worst = min((grade for grade, _ in claims), key=("wrong", "undecided", "order", "right").index)
         yield "answer", worst, "; ".join(text for grade, text in claims if grade == worst)
         return
-    answer = ask("explain-pending", recording["snapshot"])
+    answer = ask("explain-pending", recording["snapshot"], time_limit)
     for gang, real in recording["gangs"].items():
         diagnosis = diagnosis_of(answer, gang)
         said = (
@@ -184,20 +189,20 @@ def grades(recording: Json) -> Iterator[tuple[str, str, str]]:
         )
         real += " after a timeout" * (gang in recording["after_timeout"])
         yield "outlook", grade_outlook(recording, gang, diagnosis), f"{gang} {real}, predicted {said}"
-    checks = {check["question"]: check for check in ask("review", recording["snapshot"])["checks"]}
+    checks = {check["question"]: check for check in ask("review", recording["snapshot"], time_limit)["checks"]}
     for question, seen in evidence(recording).items():
         check = checks.get(question, {"question": question, "verdict": "not checked"})
         text = f"{question} {check['verdict']}, violated in the run by {', '.join(seen) or 'nothing'}"
         yield "verdict", grade_verdict(recording, check), text
 
 
-def report(file: Path) -> Counter[str]:
+def report(file: Path, time_limit: float | None = None) -> Counter[str]:
     """Print every disagreement and the totals, and return the totals."""
     totals: Counter[str] = Counter()
     for recording in read(file):
         totals["situations"] += 1
         try:
-            found = list(grades(recording))
+            found = list(grades(recording, time_limit))
         except RuntimeError as error:
             found = [("outlook", "wrong", f"{gang}: {error}") for gang in recording["gangs"]]
             found = [("answer", "wrong", str(error))] if "what_if" in recording else found
