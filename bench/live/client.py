@@ -65,8 +65,12 @@ class Client:
         self._headers = {"Authorization": f"Bearer {config['users'][0]['user']['token']}"}
 
     def request(self, method: str, path: str, body: Any = None) -> Any:
-        """Return the decoded answer. PATCH is a JSON merge patch."""
-        content = "application/merge-patch+json" if method == "PATCH" else "application/json"
+        """Return the decoded answer. PATCH is a JSON merge patch, but a strategic one for the status of a pod.
+
+        That keeps the conditions which others have set, such as DisruptionTarget, as a kubelet does.
+        """
+        merge = "strategic-merge" if re.search("/pods/[^/]+/status$", path) else "merge"
+        content = f"application/{merge}-patch+json" if method == "PATCH" else "application/json"
         data = None if body is None else json.dumps(body)
         response = self._pool.urlopen(method, path, data, self._headers | {"Content-Type": content}, timeout=120)
         if response.status >= 400:
