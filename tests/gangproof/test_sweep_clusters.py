@@ -46,11 +46,12 @@ def cluster_of(library: Any) -> Iterator[str]:
 
 
 def start(toy: str, folder: Path, *options: str) -> psutil.Popen:
-    """A sweep that records which process builds each point, and whose last point waits for the file ``go``."""
+    """A sweep that records which process builds each point, with its ancestors. The last point waits for ``go``."""
     lines = [
-        "import os, pathlib, time",
+        "import os, pathlib, psutil, time",
         f"folder = pathlib.Path({str(folder)!r})",
-        "(folder / f'{os.getpid()}-{jobs}-{leak}.pid').touch()",
+        "lineage = [os.getpid(), *(each.pid for each in psutil.Process().parents())]",
+        "(folder / f'{os.getpid()}-{jobs}-{leak}.pid').write_text(str(lineage))",
         "while jobs == 3 and leak and not (folder / 'go').exists(): time.sleep(0.05)",
     ]
     (folder / "my_spec.py").write_text(TOY.replace('"Jobs take slots."', "\n    ".join(lines)))
@@ -69,10 +70,10 @@ def test_a_running_cluster_does_the_work(backend: str, library: Any, toy: str, t
     with patch.dict(os.environ, PRIVATE_RAY), cluster_of(library) as address:
         process = start(toy, tmp_path, f"--backend={backend}", f"--address={address}")
         output, _ = process.communicate()
-        members = {each.pid for each in psutil.Process().children(recursive=True)}  # the sweep's own have ended
-    # The parent builds the spec too, so count the points that the cluster has built.
-    built = (file.stem.split("-") for file in tmp_path.glob("*.pid"))
-    assert len({(jobs, leak) for pid, jobs, leak in built if int(pid) in members}) == 6
+    # The sweep builds the spec too. The cluster's workers descend from this test, but not from the sweep.
+    lineages = {file.stem: json.loads(file.read_text()) for file in tmp_path.glob("*.pid")}
+    by_cluster = (name for name, pids in lineages.items() if os.getpid() in pids and process.pid not in pids)
+    assert len({name.partition("-")[2] for name in by_cluster}) == 6
     assert_as_local(toy, process, output)
 
 
