@@ -71,6 +71,12 @@ def test_a_snapshot_has_no_secret_and_loads_as_the_same_cluster(server: Path) ->
     assert not any("secrets" in call for call in calls)
 
 
+def test_a_job_keeps_the_disruption_mode_of_its_pod_group() -> None:
+    scheduling = {"schedulingPolicy": {"gang": {}}, "disruptionMode": {"all": {}}}
+    kept = redact(make("batch/v1", "Job", "j", spec={"scheduling": scheduling}))
+    assert kept["spec"]["scheduling"] == scheduling
+
+
 def test_volumes_and_the_autoscaler_keep_only_what_is_read() -> None:
     affinity = {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": "zone", "operator": "Exists"}]}]}}
     spec = {"nodeAffinity": affinity, "csi": {"volumeAttributes": {"key": "CANARY"}}, "mountOptions": ["CANARY"]}

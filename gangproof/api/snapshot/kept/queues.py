@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from gangproof.api.snapshot.kept.pods import LABELS, SELECTOR, TAINT, TEMPLATE, TOLERATION, conditions
-from gangproof.api.snapshot.kept.workloads import GANG_CONSTRAINTS, GANG_POLICY, NETWORK_TOPOLOGY
+from gangproof.api.snapshot.kept.workloads import DISRUPTION_MODE, GANG_CONSTRAINTS, GANG_POLICY, NETWORK_TOPOLOGY
 from gangproof.api.snapshot.rules import (
     AMOUNTS,
     GROUP,
@@ -31,11 +31,7 @@ _POD_GROUP: Final = fields(
     **each_of("schedulingPolicy policy", GANG_POLICY),
     **each_of("workloadRef podGroupTemplateRef", _TEMPLATE_REFERENCE.plus(workload=_TEMPLATE_REFERENCE)),
     schedulingConstraints=GANG_CONSTRAINTS,
-    # a constant in v1alpha2, and a mapping since
-    disruptionMode=Custom(
-        lambda mode, names: (fields(all=fields()) if type(mode) is dict else VALUE).apply(mode, names),
-        lambda key: VALUE,
-    ),
+    disruptionMode=DISRUPTION_MODE,
 )
 _TOPOLOGY: Final = fields(levels=fields(nodeLabel=KEY))
 _KAI_TOPOLOGY: Final = fields(topology=NAME, **each_of("requiredTopologyLevel preferredTopologyLevel", KEY))

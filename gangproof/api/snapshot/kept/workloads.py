@@ -31,6 +31,7 @@ from gangproof.api.snapshot.rules import (
     SCHEDULER,
     TAG,
     VALUE,
+    Custom,
     Map,
     Names,
     Rule,
@@ -45,6 +46,10 @@ from reference.manifests.workloads.kubeflow import REPLICA_SPECS
 from reference.parsing.commands import stand_in
 
 NETWORK_TOPOLOGY: Final = fields("mode highestTierAllowed", highestTierName=NAME)
+# a constant in v1alpha2, and a mapping since
+DISRUPTION_MODE: Final = Custom(
+    lambda mode, names: (fields(all=fields()) if type(mode) is dict else VALUE).apply(mode, names), lambda key: VALUE
+)
 GANG_POLICY: Final = fields(basic=fields(), gang=fields("minCount minGroupCount"))
 GANG_CONSTRAINTS: Final = fields(topology=fields(key=KEY))
 DEADLINES: Final = fields("activeDeadlineSeconds preRunningDeadlineSeconds", runPolicy=fields("activeDeadlineSeconds"))
@@ -56,7 +61,9 @@ JOB: Final = _MANAGED.plus(
     "podReplacementPolicy manualSelector",
     template=TEMPLATE,
     selector=SELECTOR,
-    scheduling=fields(schedulingPolicy=GANG_POLICY, schedulingConstraints=GANG_CONSTRAINTS),
+    scheduling=fields(
+        schedulingPolicy=GANG_POLICY, schedulingConstraints=GANG_CONSTRAINTS, disruptionMode=DISRUPTION_MODE
+    ),
     successPolicy=fields(rules=fields("succeededIndexes succeededCount")),
     podFailurePolicy=fields(
         rules=fields(
