@@ -22,6 +22,7 @@ from reference.manifests.workloads.job import FAIL_JOB, MAX_FAILED_INDEXES, job_
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
+_GROUP_NAMES: Final = ("scheduling.k8s.io/group-name", "scheduling.volcano.sh/group-name")
 _EXCLUSIVE: Final = "alpha.jobset.sigs.k8s.io/exclusive-topology"
 _FAILURE_REASONS: Final = {FAIL_JOB: "PodFailurePolicy", MAX_FAILED_INDEXES: "MaxFailedIndexesExceeded"}
 
@@ -31,7 +32,11 @@ def job_set(obj: Object, index: Index) -> Iterator[Workload]:
     finished = bool(text_at(obj.status, "terminalState")) or any(map(obj.has_condition, ("Completed", "Failed")))
     suspended = obj.spec.optional("suspend", Field.boolean, False)
     workload = Workload(obj, obj.name, (), None, {NAME: obj.name}, suspended=suspended, finished=finished)
-    yield with_job_set(workload, obj.field)
+    workload = with_job_set(workload, obj.field)
+    # A restart deletes the Jobs, and with them the PodGroups that Volcano has created for them.
+    templates = (each.template for each in workload.pod_sets)
+    names_group = any(text_at(each, "metadata", "annotations", key) for each in templates for key in _GROUP_NAMES)
+    yield replace(workload, controller=replace(workload.controller, renews_group=not names_group))
 
 
 def with_job_set(workload: Workload, definition: Field) -> Workload:
