@@ -172,6 +172,11 @@ class Forecast:
         served = {name for step in end.steps if step.event in (Event.BIND, Event.ENQUEUE) for name in step.gangs}
         return served - {gang} or {gang}
 
+    def openings(self) -> tuple[list[State], bool]:
+        """Return the outcomes of what the scheduler does before any work ends, and whether these are all."""
+        is_complete = self._has_all_openings
+        return [self.present, *self.analysis.opening.ends], is_complete
+
     @cached_property
     def _has_all_openings(self) -> bool:
         try:

@@ -70,7 +70,7 @@ _GANG = View(
 WHAT_IF = View(
     "WhatIfAnswer",
     "What follows from the supposed changes. changes compares the reviews before and after, if the cluster changes.",
-    "supposed policy delays requeued lost unanswered caveats warnings release owners",
+    "supposed policy delays requeued lost may_be_lost unanswered caveats warnings release owners",
     gangs=each("gangs", _GANG),
     changes=_changes,
 )

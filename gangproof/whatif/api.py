@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.opening import starts_in
 from gangproof.analysis.verification import Verdict
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
@@ -27,7 +28,7 @@ from gangproof.render.change import Change
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
 from gangproof.whatif.durations import Durations
-from gangproof.whatif.losses import losses, with_fragile_pods_pinned
+from gangproof.whatif.losses import losses, lost_in, with_fragile_pods_pinned
 from gangproof.whatif.timing import Prerequisites, StartTime, Timing
 from reference.cluster import Caveat, Cluster, Move, Placement, Reason, ReasonCode
 from reference.dynamics import Model
@@ -107,6 +108,8 @@ class WhatIf(AboutCluster):
     """The input after the changes."""
     changes_cluster: bool = field(default=True, kw_only=True)
     """Whether anything is supposed besides submitting manifests."""
+    may_be_lost: tuple[str, ...] = field(default=(), kw_only=True)
+    """The work that an eviction ends for good in some orders of events."""
 
     def is_acceptable(self) -> bool | None:
         """Return whether all the gangs start and no change of the cluster makes anything worse. None is unknown."""
@@ -176,14 +179,16 @@ def what_if(
     forecast = Forecast(replace(found.after, cluster=cluster), time_limit, rollout=rollout)
     analysis, policy = forecast.analysis, default_policy(cluster)
     answers, caveats, delays = list[GangAnswer](), cluster.caveats, tuple[str, ...]()
-    lost = found.lost
+    lost, changes_cluster = found.lost, bool(files or add_nodes or drained)
     if names:
         now = prospects(cluster, policy, gangs=names, time_limit=time_limit, analysis=analysis)
         pending, caveats = {each.gang: each for each in now.pending}, now.caveats
+        pending = {name: _overtaking(forecast, each) for name, each in pending.items()} if changes_cluster else pending
         pending |= {name: race for name in now.placement.admitted if rollout and (race := _raced(forecast, name))}
         answers = [_answer(cluster, name, pending.get(name), now.placement) for name in names]
         delays = _delays(found, analysis, time_limit)
         lost += tuple(each for each in _lost_victims(analysis, answers) if each not in lost)
+    lost, may_be_lost = _lost_in_any_order(forecast, lost) if changes_cluster else (lost, ())
     for position, each in enumerate(answers):
         if each.diagnosis and (each.gang in named or durations):
             answers[position] = each = _timed(each, each.diagnosis, analysis, known, time_limit)
@@ -191,7 +196,7 @@ def what_if(
             plan = _moves(analysis.model, each.gang, time_limit)
             is_doubted = plan.fits and not plan.moves and analysis.support.against_start(each.gang)
             answers[position] = replace(each, moves=None if is_doubted else plan)
-    comparison = _compared(found, time_limit) if output or files or add_nodes or drained else None
+    comparison = _compared(found, time_limit) if output or changes_cluster else None
     if comparison is not None and output is not None:
         from gangproof.review import render
 
@@ -214,7 +219,8 @@ def what_if(
         may_wait,
         no_evictions,
         snapshot=cluster,
-        changes_cluster=bool(files or add_nodes or drained),
+        changes_cluster=changes_cluster,
+        may_be_lost=may_be_lost,
     )
 
 
@@ -231,6 +237,27 @@ def _raced(after: Forecast, gang: str) -> Diagnosis | None:
     text = f"{sample(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
     advice = "It starts at the latest when the other work has finished."
     return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice)
+
+
+def _overtaking(after: Forecast, found: Diagnosis) -> Diagnosis:
+    """A gang that waits in the likeliest order may start at once in another."""
+    if found.outlook not in (Outlook.WAIT, Outlook.UNKNOWN) or found.reason.code is ReasonCode.UNSUPPORTED:
+        return found
+    (likeliest, *others), model = after.openings()[0], after.analysis.model
+    if starts_in(model, likeliest, found.gang) or not any(starts_in(model, each, found.gang) for each in others):
+        return found
+    text = f"it can get the room before other gangs, and otherwise {found.reason}"
+    return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
+
+
+def _lost_in_any_order(after: Forecast, known: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
+    """Return ``known`` with the work that evictions end in every order, and the work that they end only in some."""
+    if not (after.may_evict and after.cluster.applications):
+        return known, ()
+    states, is_complete = after.openings()
+    found = [lost_in(after.analysis.model, each).difference(known) for each in states]
+    sure = set.intersection(*found) if is_complete else set()
+    return (*known, *sorted(sure)), tuple(sorted(set.union(*found) - sure))
 
 
 def _texts(given: Sequence[StrPath] | StrPath) -> list[str]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster, Reason, RunningPod
 from reference.cluster.controller import PodLoss
-from reference.dynamics import Model
+from reference.dynamics import Event, Gang, Model, State
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +35,23 @@ def losses(model: Model, victims: Collection[str], *, is_drain: bool) -> Losses:
     lost = {name for name in map(owner, gone) if returning.isdisjoint((name, f"{name} (recreated)"))}
     restarts = {owner(pod) for pod in gone if pod.name not in victims} - lost
     return Losses(len(gone), tuple(sorted(restarts)), tuple(sorted(lost)))
+
+
+def lost_in(model: Model, state: State) -> set[str]:
+    """Return the gangs and single pods that have failed or lost pods for good, in a run in which no work has ended."""
+
+    def size(gang: Gang) -> int:
+        return len(gang.pods) + sum(gang.waiting.values()) + sum(gang.uncreated.values())
+
+    def is_lost(name: str, before: Gang) -> bool:
+        if (gang := state.gangs.get(name)) is None:
+            return name in evicted
+        return gang.losses > 0 and size(gang) < size(before)
+
+    evicted = {name for step in state.steps if step.event is Event.EVICT and step.nodes for name in step.gangs}
+    single = {each.victim for each in state.evictions}.intersection(pod.name for pod in model.snapshot.base.foreign)
+    gangs = {name for name, gang in model.snapshot.gangs.items() if is_lost(name, gang)}
+    return gangs.union(losses(model, single, is_drain=False).lost)
 
 
 def with_fragile_pods_pinned(cluster: Cluster) -> Cluster:

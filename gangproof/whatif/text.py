@@ -41,6 +41,7 @@ def _text(result: WhatIf) -> str:
         (result.delays, "No longer starts now: {}."),
         (result.requeued, "Loses pods, which are created again: {}."),
         (result.lost, "Loses pods that nothing creates again: {}."),
+        (result.may_be_lost, "In some orders of events, loses pods that nothing creates again: {}."),
     )
     parts += [_line(text.format(sample(list(names), _SHOWN))) for names, text in effects if names]
     if result.comparison is not None:

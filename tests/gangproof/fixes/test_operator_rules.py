@@ -328,6 +328,26 @@ def test_a_job_passes_its_disruption_mode_on(tmp_path, mode, verdict):
     assert checks["gangs_keep_minimum"] == verdict
 
 
+@pytest.mark.parametrize(("priority", "may_be_lost"), [(0, ()), (9, ("default/young",))])
+def test_a_gang_may_overtake_another_after_a_change_and_be_evicted_by_it(tmp_path, priority, may_be_lost):
+    old = stored(job("old", 2, schedulerName="default-scheduler", priority=9))
+    first, young = gang_job("first", 2, priority=priority), gang_job("young", 2)
+    young["spec"]["backoffLimit"] = 0
+    objects = [node(2), old, *pods_of(old, ["n1"] * 2), first, young]
+    result = answer(tmp_path, objects, obj("batch/v1", "Job", "old", spec={"suspend": True}), gangs=["young"])
+    assert result.gangs[0].diagnosis.reason.code.value == "unsupported"
+    assert (result.lost, result.may_be_lost) == ((), may_be_lost)
+
+
+def test_a_victim_of_a_drained_pod_is_lost(tmp_path):
+    high, low = (
+        stored(job(name, 1, schedulerName="default-scheduler", priority=n)) for name, n in (("a", 9), ("b", 0))
+    )
+    low["spec"]["backoffLimit"] = 0
+    objects = [node(1), node(1, "n2"), high, *pods_of(high, ["n1"]), low, *pods_of(low, ["n2"])]
+    assert answer(tmp_path, objects, drain=["n1"], system="kubernetes").lost == ("default/b-0",)
+
+
 @pytest.mark.parametrize("has_gate", [False, True])
 def test_a_plain_job_gets_a_basic_group_where_others_have_one(tmp_path, has_gate):
     metadata = owned_by(job("old", 1)) if has_gate else {}
