@@ -12,6 +12,7 @@ from gangproof.analysis.verification.rules import Rules
 from reference.cluster import Application, Caveat, PodAffinityTerm
 from reference.cluster.edits import leaves, stays
 from reference.cluster.settings.kubernetes import KubernetesSettings
+from reference.cluster.status import Lifetime
 from reference.dynamics.workloads import launchers
 from reference.framework.neighbourhood import selects
 
@@ -62,6 +63,19 @@ class KubernetesRules(Rules):
         victims = [*(pod.priority for pod in now.cluster.running), *(app.priority for app in now.left.values())]
         is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
         return super().gap() if is_open else None
+
+    def unmodelled_breaks(self) -> Iterator[str]:
+        """The controller of a service replaces evicted pods at once. That of a Job backs off first.
+
+        For a Job, and for pods whose owner is not in the input, ``assumptions`` states the timing.
+        """
+        gangs = (gang for name, gang in self.inventory.gangs.items() if name in self._together and name in self.at_risk)
+        services = (gang for gang in gangs if gang.lifetime is Lifetime.SERVICE and gang.controller)
+        if names := [gang.name for gang in services if gang.minimum > 1]:
+            yield (
+                f"if {listed(names, 'is', 'are')} evicted, the terminating pods count for minCount, "
+                "so a part of the new pods can be bound"
+            )
 
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)
