@@ -4,37 +4,30 @@ from __future__ import annotations
 
 import itertools
 import unicodedata
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
-from reference.cluster.cluster import Cluster
-from reference.cluster.node import Node
 from reference.manifests.autoscalers import karpenter
-from reference.manifests.core.admission import admitted, note_node, rejection
-from reference.manifests.core.index import Index
+from reference.manifests.contents import Contents
+from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import CORE, Object, is_stored, timestamp
-from reference.manifests.core.pods import Pod, read_pod
 from reference.manifests.core.templates import at, merged, text_at
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
 from reference.manifests.native.read import MARK, read_native
-from reference.manifests.notices import Notices
 from reference.manifests.scheduler_names import rename_schedulers
 from reference.manifests.skipped_kinds import SkippedKinds
 from reference.manifests.systems import QUEUE_SYSTEMS
 from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 from reference.manifests.workloads.app_wrapper import wrapped_groups
-from reference.manifests.yunikorn.dump import Dump, read_dump_node
+from reference.manifests.yunikorn.dump import read_dump_node
 from reference.manifests.yunikorn.queue_source import KEY, carried_config
 from reference.parsing.document import Field, ManifestError, VariableError, embedded_yaml
 from reference.parsing.pruning import REMOVED
-
-if TYPE_CHECKING:
-    from reference.manifests.openb import Table
 
 _ANYTHING: Final = "a Kubernetes object, YuniKorn's queues.yaml or a native cluster"
 _NESTED_LISTS: Final = 4
@@ -68,43 +61,11 @@ def known_kinds() -> list[tuple[str, str]]:
     return list(dict.fromkeys((*_COMMON_KINDS, *ADAPTERS, *SUPPORTING_KINDS, *of_systems)))
 
 
-class Collection:
-    """The contents of all files, in reading order."""
+class Collection(Contents):
+    """Sorts documents into the contents of an input."""
 
     def __init__(self) -> None:
-        self.notices = Notices()
-        self.index = Index(self.notices)
-        self.documents: list[Field] = []
-        self.nodes: dict[str, Node] = {}
-        self.node_fields: dict[str, Field] = {}
-        self.configs: list[Field] = []
-        """Bare queues.yaml documents."""
-        self.config_maps: list[Field] = []
-        """ConfigMaps that carry a queues.yaml. All ConfigMaps are also in ``index``."""
-        self.scheduler_configs: list[Field] = []
-        """Bare configurations of kube-scheduler, Volcano and Kueue."""
-        self.tables: list[Table] = []
-        self.dump: Dump = Dump()
-        self.native: tuple[Field, Cluster] | None = None
-        self.unreadable: dict[str, str] = {}
-        """Why each skipped live object cannot be read, by name."""
-        self.members: dict[str, Sequence[Pod]] = {}
-        """The pods of each gang, once a cluster is read."""
-        self.pods: Sequence[Pod] = ()
-        """All pods with their workloads, once a cluster is read."""
-        self.refused_pod_sets: set[tuple[str, ...]] = set()
-        """The pod sets that a ResourceQuota cuts short, in this version of the input or in the one that it changes."""
-        self.daemon_sets: list[Object] = []
-        """The manifests of DaemonSets. Those of a live cluster are known by their pods."""
-        self.daemon_pods: list[Pod] = []
-        """The pods that they add, once a cluster is read."""
-        self.hides_node_pools = False
-        """Whether a snapshot could not list Karpenter's objects."""
-        self.unlisted: list[str] = []
-        """The resources that a snapshot could not list, and that matter only to pods with claims."""
-        self.named_files: set[str] = set()
-        self.taken_at: int | None = None
-        """The time of the latest snapshot in the input."""
+        super().__init__()
         self.count = 0
         self._generated: dict[tuple[str, str, str], Iterator[int]] = {}
         self._skipped_kinds = SkippedKinds(self.index)
@@ -114,33 +75,6 @@ class Collection:
         for group, kind in known_kinds():
             self._groups.setdefault(kind, []).append(group)
         self._spellings = {kind.lower(): kind for kind in (*self._groups, "List")}
-
-    def read_pods(self) -> list[Pod]:
-        """Return all Pod objects, with the API server's defaults applied to those that have not been through it."""
-        pods: list[Pod] = []
-        for each in self.index.of(CORE, "Pod"):
-            is_live = is_stored(each.field) or "status" in each.field.mapping()
-            pods.append(
-                read_pod(each.field if is_live else admitted(each.field, each.namespace, self.index), each.number)
-            )
-            if not is_live and pods[-1].is_waiting:
-                pods[-1].hold = rejection(pods[-1].spec, each.namespace, self.index) or pods[-1].hold
-        return pods
-
-    def add_node(self, node: Node, source: Field) -> None:
-        """Add a node. Its name must be new, unless it joins a Node object with a REST dump."""
-        if node.name in self.nodes:
-            first = self.node_fields[node.name]
-            if ("nodeID" in first.mapping()) != ("nodeID" in source.mapping()):
-                # A REST dump has the usage of a node, and its Node object has the labels and taints.
-                known = self.nodes[node.name]
-                dumped, listed = (node, known) if "nodeID" in source.mapping() else (known, node)
-                self.nodes[node.name] = replace(listed, capacity=dumped.capacity, occupied=dumped.occupied)
-                return
-            metadata = source.get("metadata")
-            place = (metadata.get("name") if metadata else None) or source
-            raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location})")
-        self.nodes[node.name], self.node_fields[node.name] = node, source
 
     def add_document(self, root: Field, is_named: bool) -> None:
         """Add one document. One that is not a manifest is an error only if the user named its file."""

@@ -33,7 +33,7 @@ from reference.manifests.yunikorn.system import YUNIKORN
 from reference.parsing.document import ManifestError, VariableError
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 QUEUE_SYSTEMS: Final = (KUEUE, YUNIKORN, VOLCANO, KAI, KUBERNETES)
 """In the order in which they claim pods. Kueue admits a workload before any scheduler sees it."""
@@ -49,7 +49,7 @@ _ONE_NAMESPACE: Final = Caveat(
 _Claims = Mapping[QueueSystem | None, Sequence[Pod]]
 
 
-def read_cluster(collection: Collection, system: System | None = None) -> Cluster:
+def read_cluster(collection: Contents, system: System | None = None) -> Cluster:
     """Read the snapshot for ``system``, or by default for the scheduler with waiting gangs. Raises ManifestError.
 
     If an object of a live cluster causes an error, it becomes a finding and the cluster is read again without it.
@@ -78,7 +78,7 @@ def read_cluster(collection: Collection, system: System | None = None) -> Cluste
     return _read_cluster(collection, system)
 
 
-def _read_cluster(collection: Collection, system: System | None) -> Cluster:
+def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     pods, workloads = link_workloads(collection.index, _on_known_nodes(collection), collection.taken_at)
     collection.pods = pods
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
@@ -127,7 +127,7 @@ def _read_cluster(collection: Collection, system: System | None) -> Cluster:
     )
 
 
-def _on_known_nodes(collection: Collection) -> list[Pod]:
+def _on_known_nodes(collection: Contents) -> list[Pod]:
     pods = collection.read_pods()
     for pod in pods if collection.nodes else ():
         if pod.is_bound and pod.node not in collection.nodes:
@@ -145,7 +145,7 @@ def _on_known_nodes(collection: Collection) -> list[Pod]:
     return pods + collection.daemon_pods
 
 
-def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:
+def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:
     """Hold the pods of a misspelled scheduler. A name is valid if a scheduler has acted on a pod that has it."""
     unknown = {pod.scheduler for pod in pods if pod.is_waiting} - {"", *SCHEDULER_NAMES}
     unknown -= {pod.scheduler for pod in pods if pod.scheduler in unknown and (pod.node or pod.message)}
@@ -164,7 +164,7 @@ def _check_scheduler_names(collection: Collection, pods: Sequence[Pod], claimed:
             collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", text))
 
 
-def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
+def _claims(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
     """Sort pods by the scheduler that they ask for."""
     order = sorted(QUEUE_SYSTEMS, key=lambda each: each is not first)
     claims: dict[QueueSystem | None, list[Pod]] = {each: [] for each in (*order, None)}
@@ -179,7 +179,7 @@ def _claims(collection: Collection, pods: Sequence[Pod], first: QueueSystem | No
     return claims
 
 
-def _choose(collection: Collection, claims: _Claims) -> QueueSystem | None:
+def _choose(collection: Contents, claims: _Claims) -> QueueSystem | None:
     """Prefer waiting gangs, then running gangs, then plain pods that wait, then an idle installation."""
     plain = [pod for pod in claims[None] if pod.is_waiting]
 

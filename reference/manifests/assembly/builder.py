@@ -28,29 +28,31 @@ from reference.cluster import (
     Topology,
     total,
 )
-from reference.cluster.controller import REPLICATED_JOB, Controller, Needs, PodLoss, ResourceQuota, either
+from reference.cluster.controller import Needs, ResourceQuota
 from reference.cluster.gang import with_one_pod
 from reference.cluster.node import interned
 from reference.cluster.owners import Ownership
 from reference.cluster.status import Lifetime, is_whole, remainder, required_pods, without_groups
+from reference.manifests.assembly.census import Census
+from reference.manifests.assembly.census import short_of_pods as short_of_pods
+from reference.manifests.assembly.controllers import gang_controller, role_controller
 from reference.manifests.assembly.expected import expected_pods
+from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.assembly.owners import ownership
-from reference.manifests.core.admission import admission_caveats, namespace_caveats
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both
 from reference.manifests.core.constraints import NODE_NAME, on_node
 from reference.manifests.core.objects import Object, is_stored, timestamp
-from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.shapes import Shapes
 from reference.manifests.core.templates import text_at
-from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
 from reference.manifests.notices import PlaceOf
 from reference.parsing.document import Field, ManifestError
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 DEFAULT_QUEUE: Final = "root.default"
 MAX_REPLICAS: Final = 200_000
@@ -72,7 +74,7 @@ class ClusterBuilder:
     Bound pods that no gang takes become foreign pods.
     """
 
-    def __init__(self, collection: Collection, pods: Sequence[Pod]) -> None:
+    def __init__(self, collection: Contents, pods: Sequence[Pod]) -> None:
         self.collection, self.index, self.notices = collection, collection.index, collection.notices
         self.pods = pods
         """All pods of the input, whichever scheduler they belong to."""
@@ -133,68 +135,29 @@ class ClusterBuilder:
         if (names := ownership(gang.name, source, pods)).owner or names.others:
             self.ownerships.append(names)
         least = max(required_pods(gang), minimum or 0)
-        placed = {part.name: pod_count([p for p in part.pods if not p.is_waiting]) for part in parts}
-        bound, unbound = [pod for pod in pods if pod.is_bound], [pod for pod in pods if pod.is_waiting]
-        has_inactive = len(bound) + len(unbound) < len(pods)
-        succeeded = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED) if has_inactive else 0
-        if bound and bound[0].workload and not unbound:
-            # A scheduler counts only existing pods, but it has none of this gang left to place.
-            succeeded = max(succeeded, bound[0].workload.succeeded)
-        elif unbound and not counts_succeeded and (not bound or len(bound) + pod_count(unbound) < least):
-            succeeded = 0
-        size = sum(part.size for part in parts)
-        waiting = sum(max(part.size - placed[part.name], 0) for part in parts)
+        census = Census(parts, pods, least, counts_succeeded)
+        is_unused = not (pods or census.size or outlives_owner)
         left = None
-        has_ended = bool(pods) and not (bound or unbound) and (not waiting or pods[0].is_template)
-        if finished or has_ended or (not (pods or size or outlives_owner) and self._is_left_over(source, minimum)):
+        if finished or census.has_ended or (is_unused and self._is_left_over(source, minimum)):
             state, hold = GangState.FINISHED, None
-        elif bound and not unbound and not waiting and len(bound) + succeeded >= least:
-            state = GangState.RUNNING
-        elif size < max(least, 1) or (hold is not None and hold.code is ReasonCode.SHORT_OF_PODS):
-            state = GangState.SHORT_OF_PODS
-            hold = hold or next((pod.hold for pod in pods if pod.hold), None) or _too_few(pods, size, max(least, 1))
-        elif not waiting:
-            state = GangState.RUNNING
         else:
-            state = GangState.PARTLY_PLACED if bound else GangState.WAITING
-            if hold is None:
-                left, hold = self._left(gang, parts, pods, placed)
-        if hold is not None and hold.code in _DANGLING:
-            missing = str(hold.details.get("queue") or hold.details.get("name"))
-            if (why := self.collection.unreadable.get(missing)) is not None:
-                hold = Reason(why, ReasonCode.UNSUPPORTED)
-            else:
-                self.notices.finding(field, f"gang {gang.name}: {hold}", hold)
+            state, hold = census.state(hold)
+            if state in (GangState.WAITING, GangState.PARTLY_PLACED) and hold is None:
+                left, hold = self._left(gang, parts, pods, census.placed)
+        hold = self._report_dangling(field, gang.name, hold)
         if state is GangState.RUNNING:
-            hold, workload = None, pods[0].workload if pods else None
-            for each in workload.caveats if workload else ():
-                if Effect.ADDS_PODS in each.effects:
-                    self.notices.caveat(field, replace(each, gang=gang.name))
+            hold = None
+            note_added_pods(self.notices, field, gang.name, pods)
         elif state is not GangState.FINISHED:
-            self._note_caveats(source, gang.name, parts, pods)
-            message = message or next((text for pod in unbound if (text := pod.message)), "")
-        if gang.is_gang and state is GangState.RUNNING and _is_losing_pods(bound, least - succeeded):
-            for pod in bound:
-                pod.has_failing_peer = True
-        if pods[1:] and (evicted := next((pod for pod in bound if pod.evicting_taint), None)):
-            text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {evicted.evicting_taint}"
-            self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
-            for pod in bound if gang.is_gang and least > 1 else ():
-                pod.has_failing_peer = True
-        first = next((pod for pod in pods if not (pod.is_terminating and pod.is_on_lost_node)), None)
-        lifetime = first.lifetime if first else Lifetime.UNKNOWN
-        broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
-        if broken and lifetime is not Lifetime.SERVICE:
-            text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
-            self.notices.caveat(broken.source, Caveat("container status", text, gang.name, effects=Effect.NONE))
-            lifetime = Lifetime.UNCERTAIN
-            for pod in bound:
-                pod.has_failing_peer = True
-        group_of = {pod: part.name for part in parts for pod in part.pods} if bound else {}
-        for pod in bound if gang.queue else ():
-            self.run(pod, gang.queue, gang, group_of.get(pod, ""))
+            note_caveats(self.index, source, gang.name, parts, pods)
+            message = message or next((text for pod in census.unbound if (text := pod.message)), "")
+        self._mark_losses(gang, state, census)
+        lifetime = self._gang_lifetime(gang.name, pods, census.bound)
+        if gang.queue and census.bound:
+            self._run_members(gang, parts, census.bound)
+        controller = gang_controller(parts, pods)
         status = GangStatus(
-            gang, state, least, succeeded, hold, holds_quota, kind, message, lifetime, _controller(parts, pods)
+            gang, state, least, census.succeeded, hold, holds_quota, kind, message, lifetime, controller
         )
         self.parts[gang.name] = parts
         self.record(field, source.created, source.number, status, left)
@@ -261,7 +224,7 @@ class ClusterBuilder:
             load.setdefault(pod.node, []).append(pod.resources)
         # A node from a REST dump already counts its foreign pods.
         nodes = [replace(n, occupied=largest(n.occupied, total(load.get(name, ())))) for name, n in self.nodes.items()]
-        expected = expected_pods(self)
+        expected = expected_pods(self.pods, self.shapes, self.running, self.priorities, self.notices)
         groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
         rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
         by_node = (term.topology_key for pod in (*self.pods, *self.stand_ins.values()) for term in pod.claimed.affinity)
@@ -350,39 +313,43 @@ class ClusterBuilder:
         left = remainder(gang, placed, labels)
         return left, hold if left is None else None
 
-    def _note_caveats(self, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
-        found: list[tuple[Field, Caveat]] = []
-        objects, last = {source.number: source} if isinstance(source, Object) else {}, None
-        for pod in pods:
-            if pod.is_waiting:
-                found += [(pod.source, each) for each in pod_caveats(pod.source)]
-                found += [(pod.source, each) for each in pod.claimed.caveats]
-                if not is_stored(pod.source):
-                    for text in pod_warnings(pod.source):
-                        self.notices.add(pod.source, text, text)
-                    found += [(pod.source, each) for each in admission_caveats(pod.spec, self.index)]
-                    marks = {**pod.annotations.raw, **pod.labels.raw}
-                    found += [(pod.source, each) for each in namespace_caveats(pod.namespace, marks, self.index)]
-                if pod.is_template:
-                    found += [(pod.source, each) for each in template_caveats(pod.source)]
-                if pod.workload is not None and pod.workload is not last:
-                    last = pod.workload
-                    found += [(obj.field, each) for obj in pod.workload.embedded for each in object_caveats(obj)]
-                    objects[pod.workload.source.number] = pod.workload.source
-                    found += [(pod.workload.source.field, each) for each in pod.workload.caveats]
-        found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
-        if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
-            text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
-            found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
-        for role in dict.fromkeys(part.role for part in parts if part.role):
-            own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
-            if len(own) > 1:
-                self.notices.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
-                if 0 < sum(part.least for part in own) < sum(part.size for part in own):
-                    text = f"the pods of {role!r} differ: those that must run are taken in file order"
-                    found.append((own[0].pods[0].source, Caveat("role minimum", text, effects=Effect.NONE)))
-        for field, caveat in found:
-            self.notices.caveat(field, replace(caveat, gang=gang))
+    def _report_dangling(self, field: Field, gang: str, hold: Reason | None) -> Reason | None:
+        """Report a hold for a missing object. If the object exists but cannot be read, return that reason instead."""
+        if hold is not None and hold.code in _DANGLING:
+            missing = str(hold.details.get("queue") or hold.details.get("name"))
+            if (why := self.collection.unreadable.get(missing)) is not None:
+                return Reason(why, ReasonCode.UNSUPPORTED)
+            self.notices.finding(field, f"gang {gang}: {hold}", hold)
+        return hold
+
+    def _mark_losses(self, gang: Application, state: GangState, census: Census) -> None:
+        """Mark the bound pods of a gang that is losing pods, by termination or by a taint."""
+        is_failing = state is GangState.RUNNING and census.is_losing_pods
+        if census.pods[1:] and (evicted := next((pod for pod in census.bound if pod.evicting_taint), None)):
+            text = f"pod {evicted.full_name} is evicted if node {evicted.node} keeps the taint {evicted.evicting_taint}"
+            self.notices.caveat(evicted.source, Caveat("tolerationSeconds", text, effects=Effect.EVICTS))
+            is_failing = is_failing or census.minimum > 1
+        if gang.is_gang and is_failing:
+            for pod in census.bound:
+                pod.has_failing_peer = True
+
+    def _gang_lifetime(self, gang: str, pods: Sequence[Pod], bound: Sequence[Pod]) -> Lifetime:
+        """Return whether the gang ends. A failing container makes that uncertain for all its pods."""
+        first = next((pod for pod in pods if not (pod.is_terminating and pod.is_on_lost_node)), None)
+        lifetime = first.lifetime if first else Lifetime.UNKNOWN
+        broken = next((pod for pod in bound if not pod.is_terminating and pod.failure), None)
+        if broken is None or lifetime is Lifetime.SERVICE:
+            return lifetime
+        text = f"pod {broken.full_name} is in {broken.failure}, so the gang may never finish"
+        self.notices.caveat(broken.source, Caveat("container status", text, gang, effects=Effect.NONE))
+        for pod in bound:
+            pod.has_failing_peer = True
+        return Lifetime.UNCERTAIN
+
+    def _run_members(self, gang: Application, parts: Sequence[Part], bound: Sequence[Pod]) -> None:
+        group_of = {pod: part.name for part in parts for pod in part.pods}
+        for pod in bound:
+            self.run(pod, gang.queue, gang, group_of.get(pod, ""))
 
     def _foreign(self) -> Iterator[RunningPod]:
         for pod in self.pods:
@@ -431,7 +398,7 @@ class ClusterBuilder:
             lifetime=self._lifetime(pod),
             is_pinned=pod.is_daemon or has_local_data or bool(claimed.shared_volume),
             is_bare=pod.is_bare,
-            controller=_in_role(pod.workload.controller, pod.role) if pod.workload and not group else None,
+            controller=role_controller(pod.workload.controller, pod.role) if pod.workload and not group else None,
         )
 
     def _lifetime(self, pod: Pod) -> Lifetime:
@@ -458,64 +425,6 @@ def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
     if gang.is_gang or job is None or job.source.group != "batch":
         return False
     return job.controller.may_need is Needs.ANY_POD
-
-
-def _controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
-    workload = next((pod.workload for pod in pods if pod.workload), None)
-    if workload is None:
-        return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(pod.is_bare for pod in pods) else None
-    roles = {each.name for each in workload.pod_sets if each.starts_late}
-    late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
-    controller = workload.controller
-    rules, by_group = {role: (loss, rule) for role, loss, rule in controller.by_task_group}, []
-    for part in parts if rules else ():
-        own = sorted({pod.role or pod.labels.raw.get("volcano.sh/task-spec", "") for pod in part.pods} - {""})
-        if not rules.keys().isdisjoint(own):
-            reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
-            by_group.append((part.name, *either(reactions, "the role of the pod")))
-    if controller.depends_on:
-        names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
-        order = {job: position for position, job in enumerate(names.values())}
-        jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
-        controller = replace(controller, jobs=tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0]))))
-    is_same = not (late or controller.late or rules)
-    return controller if is_same else replace(controller, late=late, by_task_group=tuple(by_group))
-
-
-@functools.lru_cache(maxsize=1024)
-def _in_role(controller: Controller, role: str) -> Controller | None:
-    """Return the controller of a pod that is in no task group, or None if it only replaces the pod."""
-    for _, loss, rule in (each for each in controller.by_task_group if each[0] == role):
-        return replace(controller, on_pod_loss=loss, loss_rule=rule, by_task_group=())
-    return None if controller == Controller() else replace(controller, by_task_group=())
-
-
-def _is_losing_pods(bound: Sequence[Pod], needed: int) -> bool:
-    """Return whether terminating pods take a gang below its minimum. Spark goes on with fewer executors."""
-    staying = [pod for pod in bound if not pod.is_terminating]
-    if not 0 < len(staying) < min(len(bound), needed):
-        return False
-    return "spark-role" not in staying[0].labels and not (staying[0].workload and staying[0].workload.finished)
-
-
-def short_of_pods(present: int, needed: int, what: str = "pods") -> Reason:
-    """Return the reason for a gang that has fewer pods than its minimum."""
-    text = f"only {present} of the {needed} required {what} exist"
-    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present)
-
-
-def _too_few(pods: Sequence[Pod], present: int, needed: int) -> Reason:
-    """Return why a gang is short of pods, and whether its controller will ever create enough."""
-    workload = pods[0].workload if pods else None
-    if workload is None or any(pod.workload is not workload for pod in pods):
-        return short_of_pods(present, needed)
-    # Spark and Ray add pods on demand. Succeeded pods of a Job count beside the next ones.
-    may_grow = workload.gang is None and workload.source.group in ("sparkoperator.k8s.io", "ray.io")
-    ended = pod_count(pod for pod in pods if pod.state is PodState.SUCCEEDED) if workload.gang is None else 0
-    if may_grow or (most := sum(each.count for each in workload.pod_sets)) + ended >= needed:
-        return short_of_pods(present, needed)
-    text = f"it needs {needed} pods, but its {workload.source.kind} creates only {most}"
-    return Reason(text, ReasonCode.SHORT_OF_PODS, needed=needed, available=present, limit=most)
 
 
 def replicas(pod: Pod) -> list[Pod]:

@@ -4,17 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
-from reference.cluster import NOBODY, Application, Caveat, Effect, Node, Taint, TaintEffect, TaskGroup
+from reference.cluster import NOBODY, Application, Caveat, Effect, Node, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.node import NODE_LOSS
 from reference.errors import sample
 from reference.manifests.core.constraints import read_toleration
 from reference.manifests.core.pods import LASTING, Pod
+from reference.manifests.core.priorities import Priorities
+from reference.manifests.core.shapes import Shapes
 from reference.manifests.notices import Notices
-
-if TYPE_CHECKING:
-    from reference.manifests.assembly.builder import ClusterBuilder
 
 _OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 """With this taint, the pod garbage collector removes terminating pods without their kubelet."""
@@ -49,20 +48,24 @@ def _evicts(taint: Taint, pod: Pod) -> bool:
     return match is None or match.get("tolerationSeconds") is not None
 
 
-def expected_pods(builder: ClusterBuilder) -> tuple[Application, ...]:
+def expected_pods(
+    pods: Sequence[Pod], shapes: Shapes, running: Mapping[str, RunningPod], priorities: Priorities, notices: Notices
+) -> tuple[Application, ...]:
     """Return ``Cluster.expected``. Pods that are sure to end are left out, because they only delay a gang."""
     found: list[Application] = []
-    for pod in builder.pods:
+    for pod in pods:
         if pod.missing_replicas and pod.workload:
             owner = f"{pod.workload.source.kind} {pod.workload.full_name}"
             role = f" ({pod.role})" if pod.workload.pod_sets[1:] else ""
-            found.append(_like(builder, pod, pod.missing_replicas, f"the missing pods of {owner}{role}"))
+            name = f"the missing pods of {owner}{role}"
+            found.append(_like(pod, pod.missing_replicas, name, shapes, running.get(pod.full_name), priorities))
         if pod.evicting_taint and not (pod.is_daemon or pod.is_bare) and _may_stay(pod):
             name = f"the replacement of pod {pod.full_name} (taint {pod.evicting_taint} on {pod.node})"
-            found.append(replace(_like(builder, pod, 1, name), application_id=pod.full_name))
+            gang = _like(pod, 1, name, shapes, running.get(pod.full_name), priorities)
+            found.append(replace(gang, application_id=pod.full_name))
     if found:
         text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
-        builder.notices.general_caveat(Caveat("expected pods", text, effects=Effect.NONE))
+        notices.general_caveat(Caveat("expected pods", text, effects=Effect.NONE))
     return tuple(found)
 
 
@@ -71,10 +74,12 @@ def _may_stay(pod: Pod) -> bool:
     return pod.needs_peers or pod.lifetime_when_healthy in LASTING
 
 
-def _like(builder: ClusterBuilder, pod: Pod, count: int, name: str) -> Application:
-    shape, bound = builder.shapes.of(pod), builder.running.get(pod.full_name)
+def _like(
+    pod: Pod, count: int, name: str, shapes: Shapes, bound: RunningPod | None, priorities: Priorities
+) -> Application:
+    shape = shapes.of(pod)
     pods = TaskGroup("pod", count, shape.request, shape.constraints, neighbours=shape.neighbours)
-    priority = builder.priorities.default if shape.priority is None else shape.priority
+    priority = priorities.default if shape.priority is None else shape.priority
     return Application(
         name,
         bound.queue if bound else "",
@@ -83,5 +88,5 @@ def _like(builder: ClusterBuilder, pod: Pod, count: int, name: str) -> Applicati
         namespace=pod.namespace,
         user=bound.user if bound else NOBODY,
         is_gang=False,
-        can_preempt=builder.priorities.can_preempt(pod.spec),
+        can_preempt=priorities.can_preempt(pod.spec),
     )

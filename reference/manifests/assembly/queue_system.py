@@ -12,7 +12,7 @@ from reference.manifests.core.objects import Object
 from reference.manifests.core.pods import Pod
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 
 class System(enum.Enum):
@@ -34,15 +34,15 @@ class QueueSystem:
     system: System
     kinds: tuple[tuple[str, str], ...]
     """The API group and kind of its objects."""
-    claims: Callable[[Collection], Callable[[Pod], bool]]
+    claims: Callable[[Contents], Callable[[Pod], bool]]
     """Returns a test of whether a pod asks for this scheduler."""
     read: Callable[[ClusterBuilder, Sequence[Pod]], None]
     """Reads queues, configuration and the gangs of the given pods."""
-    adopts: Callable[[Collection], Callable[[Pod], bool]] = lambda collection: lambda pod: False
+    adopts: Callable[[Contents], Callable[[Pod], bool]] = lambda collection: lambda pod: False
     """Returns a test of whether it also takes a pod that asks for no gang scheduler."""
-    is_configured: Callable[[Collection], bool] = lambda collection: False
+    is_configured: Callable[[Contents], bool] = lambda collection: False
     """Whether the input has its configuration, other than as objects of ``kinds``."""
-    waiting: Callable[[Collection], int] = lambda collection: 0
+    waiting: Callable[[Contents], int] = lambda collection: 0
     """Counts the gangs that wait according to its own objects. These may have no pods yet."""
 
 

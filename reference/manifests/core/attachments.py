@@ -11,14 +11,13 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Effect, Node, Resources
-from reference.manifests.core.claimed import Candidates
 from reference.manifests.core.index import Index
 from reference.manifests.core.mounts import Mount
 from reference.manifests.core.objects import whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.storage import VOLUME
 from reference.manifests.core.templates import at, text_at
-from reference.manifests.core.volumes import Volumes
+from reference.manifests.core.volumes import Candidates, Volumes
 
 ATTACHMENT: Final = ("storage.k8s.io", "VolumeAttachment")
 PREFIX: Final = "attachable-volumes-csi-"

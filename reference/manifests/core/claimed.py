@@ -2,22 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from reference.cluster import NOTHING, Caveat, Effect, Node, PodAffinityTerm, Reason, Requirement, Resources
-
-if TYPE_CHECKING:
-    from reference.manifests.core.pods import Pod
 
 Terms = tuple[tuple[Requirement, ...], ...]
 """Required node affinity. No terms allow every node, and an empty term allows none."""
 NOWHERE: Final[Terms] = ((),)
 SHARED_VOLUME: Final = "gangproof.dev/shared-volume"
 """The label of the pods that share a volume which attaches to one node."""
-Candidates = Callable[["Pod"], Mapping[str, int]]
-"""Returns the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""
 
 
 @dataclass(frozen=True, slots=True)

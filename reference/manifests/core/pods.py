@@ -17,7 +17,7 @@ from reference.parsing.commands import Command, recognised
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:
-    from reference.manifests.workloads import PodSet, Workload
+    from reference.manifests.workloads.base import PodSet, Workload
 
 DEFAULT_SCHEDULER: Final = "default-scheduler"
 # A queue system removes its own gates when it admits the pod.

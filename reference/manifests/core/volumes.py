@@ -6,14 +6,14 @@ together: a pod on a second node is bound, and then waits for the attachment.
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Effect, Node, Operator, PodAffinityTerm, Reason, ReasonCode, Requirement, total
 from reference.manifests.core.amounts import amount_of
-from reference.manifests.core.claimed import SHARED_VOLUME, Candidates, any_of, both, matching
+from reference.manifests.core.claimed import SHARED_VOLUME, any_of, both, matching
 from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.index import Index
 from reference.manifests.core.mounts import CLAIM, Mount, read_mounts
@@ -30,6 +30,8 @@ _EXCLUSIVE: Final = "ReadWriteOncePod"
 _OF_CLASS: Final = ".storageclass.storage.k8s.io/"
 Key = tuple[str, str]
 """The namespace and name of a claim."""
+Candidates = Callable[[Pod], Mapping[str, int]]
+"""Returns the nodes that a pod may use, each with the number of such pods that it holds when it is empty."""
 
 
 class Volumes:

@@ -19,12 +19,12 @@ from reference.manifests.kai import GROUP, POD_GROUP, QUEUE_LABELS
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 _TOPOLOGY: Final = ("kai.scheduler", "Topology")
 
 
-def _claims(collection: Collection) -> Callable[[Pod], bool]:
+def _claims(collection: Contents) -> Callable[[Pod], bool]:
     groups = Groups(collection.index.of(GROUP, "PodGroup"))
 
     def claims(pod: Pod) -> bool:

@@ -17,7 +17,7 @@ from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
 from reference.manifests.scheduler_names import CONFIG_MAP
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 _KINDS: Final = (
     *((GROUP, kind) for kind in ("Workload", "PodGroup", "CompositePodGroup")),
@@ -33,7 +33,7 @@ def _is_coscheduled(pod: Pod) -> bool:
     )
 
 
-def _claims(collection: Collection) -> Callable[[Pod], bool]:
+def _claims(collection: Contents) -> Callable[[Pod], bool]:
     groups = Groups([*collection.index.of(GROUP, "PodGroup"), *collection.index.of(COSCHEDULING, "PodGroup")])
 
     def claims(pod: Pod) -> bool:

@@ -29,7 +29,7 @@ from reference.manifests.quantity import QuantityError, base_name, kubernetes_am
 from reference.parsing.document import Field, embedded_yaml, value_field
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 CONFIGURATION_GROUP: Final = "config.kueue.x-k8s.io"
 _NEED_PODS: Final = frozenset({"deployment", "statefulset", "leaderworkerset"})
@@ -61,7 +61,7 @@ def is_configuration(document: Field) -> bool:
     return str(content.get("apiVersion")).startswith(CONFIGURATION_GROUP + "/")
 
 
-def documents(collection: Collection) -> Iterator[Field]:
+def documents(collection: Contents) -> Iterator[Field]:
     """Yield the Configurations. A file of its own goes first, since it is a change to the one in the cluster."""
     yield from filter(is_configuration, collection.scheduler_configs)
     for each in collection.index.of(CORE, "ConfigMap"):
@@ -70,7 +70,7 @@ def documents(collection: Collection) -> Iterator[Field]:
                 yield from filter(is_configuration, embedded_yaml(text))
 
 
-def installed_configuration(collection: Collection) -> Configuration:
+def installed_configuration(collection: Contents) -> Configuration:
     """Read the Configuration, with the defaults of the running release. Raises ManifestError."""
     given, release = next(documents(collection), None), running_release(collection.index)
     config = given or value_field({})

@@ -24,7 +24,7 @@ from reference.manifests.kueue.configuration import documents, installed_configu
 from reference.manifests.kueue.management import Management
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 UNMANAGED: Final = "root.unmanaged"
 _KINDS: Final = (
@@ -38,11 +38,11 @@ _KINDS: Final = (
 )
 
 
-def _claims(collection: Collection) -> Callable[[Pod], bool]:
+def _claims(collection: Contents) -> Callable[[Pod], bool]:
     return Management(collection.index, installed_configuration(collection)).is_addressed
 
 
-def _waiting(collection: Collection) -> int:
+def _waiting(collection: Contents) -> int:
     workloads = collection.index.of(GROUP, "Workload")
     return sum(each.status.get("admission") is None and not each.has_condition("Finished") for each in workloads)
 

@@ -19,13 +19,13 @@ from reference.manifests.volcano.configuration import read_configuration, schedu
 from reference.parsing.document import Field
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
     from reference.manifests.volcano.pod_groups import PodGroup
 
 _CONF: Final = "volcano-scheduler.conf"
 
 
-def _claims(collection: Collection) -> Callable[[Pod], bool]:
+def _claims(collection: Contents) -> Callable[[Pod], bool]:
     groups = Groups(collection.index.of(GROUP, "PodGroup"))
 
     def claims(pod: Pod) -> bool:
@@ -38,12 +38,12 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
     return claims
 
 
-def _waiting(collection: Collection) -> int:
+def _waiting(collection: Contents) -> int:
     phases = (each.status.mapping().get("phase") for each in collection.index.of(GROUP, "PodGroup"))
     return sum(phase in ("Pending", "Inqueue") for phase in phases)
 
 
-def _configurations(collection: Collection) -> list[Field]:
+def _configurations(collection: Contents) -> list[Field]:
     """Return the scheduler configurations in the input. A bare file goes before the ConfigMaps."""
     maps = sorted(collection.index.of(CORE, "ConfigMap"), key=lambda each: each.name != "volcano-scheduler-configmap")
     bare = [each for each in collection.scheduler_configs if "tiers" in each.mapping()]

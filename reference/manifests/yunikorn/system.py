@@ -20,10 +20,10 @@ from reference.manifests.yunikorn.queue_source import find_queues, shim_options
 from reference.manifests.yunikorn.queues import QueueConfig
 
 if TYPE_CHECKING:
-    from reference.manifests.collect import Collection
+    from reference.manifests.contents import Contents
 
 
-def _claims(collection: Collection) -> Callable[[Pod], bool]:
+def _claims(collection: Contents) -> Callable[[Pod], bool]:
     is_handed_over = AdmissionController(collection.index).takes
 
     def claims(pod: Pod) -> bool:
@@ -35,7 +35,7 @@ def _claims(collection: Collection) -> Callable[[Pod], bool]:
     return claims
 
 
-def _adopts(collection: Collection) -> Callable[[Pod], bool]:
+def _adopts(collection: Contents) -> Callable[[Pod], bool]:
     is_handed_over = AdmissionController(collection.index).takes
     return lambda pod: pod.is_waiting and is_handed_over(pod)
 

@@ -1,0 +1,46 @@
+"""Gives gangs and bound pods the controller of their workload."""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Sequence
+from dataclasses import replace
+
+from reference.cluster.controller import REPLICATED_JOB, Controller, PodLoss, either
+from reference.manifests.assembly.gangs import Part
+from reference.manifests.core.pods import Pod
+
+
+def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
+    """Return the controller of a gang, with its rules restated for the task groups."""
+    workload = next((pod.workload for pod in pods if pod.workload), None)
+    if workload is None:
+        return Controller(on_pod_loss=PodLoss.IGNORE) if pods and all(pod.is_bare for pod in pods) else None
+    roles = {each.name for each in workload.pod_sets if each.starts_late}
+    late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
+    controller = workload.controller
+    if controller.depends_on:
+        names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
+        order = {job: position for position, job in enumerate(names.values())}
+        jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
+        controller = replace(controller, jobs=tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0]))))
+    is_same = not (late or controller.late or controller.by_task_group)
+    return controller if is_same else replace(controller, late=late, by_task_group=_loss_rules(controller, parts))
+
+
+def _loss_rules(controller: Controller, parts: Sequence[Part]) -> tuple[tuple[str, PodLoss, str], ...]:
+    rules, by_group = {role: (loss, rule) for role, loss, rule in controller.by_task_group}, []
+    for part in parts if rules else ():
+        own = sorted({pod.role or pod.labels.raw.get("volcano.sh/task-spec", "") for pod in part.pods} - {""})
+        if not rules.keys().isdisjoint(own):
+            reactions = [rules.get(role, (controller.on_pod_loss, controller.loss_rule)) for role in own]
+            by_group.append((part.name, *either(reactions, "the role of the pod")))
+    return tuple(by_group)
+
+
+@functools.lru_cache(maxsize=1024)
+def role_controller(controller: Controller, role: str) -> Controller | None:
+    """Return the controller of a pod that is in no task group, or None if it only replaces the pod."""
+    for _, loss, rule in (each for each in controller.by_task_group if each[0] == role):
+        return replace(controller, on_pod_loss=loss, loss_rule=rule, by_task_group=())
+    return None if controller == Controller() else replace(controller, by_task_group=())

@@ -1,0 +1,69 @@
+"""Reports what the model leaves out of a gang's objects and pods."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from reference.cluster import (
+    Caveat,
+    Effect,
+)
+from reference.manifests.assembly.gangs import Part
+from reference.manifests.core.admission import admission_caveats, namespace_caveats
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import Object, is_stored
+from reference.manifests.core.pods import Pod
+from reference.manifests.fields import object_caveats, pod_caveats, pod_warnings, template_caveats
+from reference.manifests.notices import Notices, PlaceOf
+from reference.parsing.document import Field
+
+
+def note_added_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod]) -> None:
+    """Add the caveats that still matter for a running gang: those about pods that its workload may add."""
+    workload = pods[0].workload if pods else None
+    for each in workload.caveats if workload else ():
+        if Effect.ADDS_PODS in each.effects:
+            notices.caveat(field, replace(each, gang=gang))
+
+
+def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
+    """Add the caveats of a gang that is not running."""
+    found: list[tuple[Field, Caveat]] = []
+    objects, last = {source.number: source} if isinstance(source, Object) else {}, None
+    for pod in (pod for pod in pods if pod.is_waiting):
+        found += [(pod.source, each) for each in _of_pod(pod, index)]
+        if pod.workload is not None and pod.workload is not last:
+            last = pod.workload
+            found += [(obj.field, each) for obj in last.embedded for each in object_caveats(obj)]
+            objects[last.source.number] = last.source
+            found += [(last.source.field, each) for each in last.caveats]
+    found += [(obj.field, each) for obj in objects.values() for each in object_caveats(obj)]
+    if not pods and isinstance(source, Object) and source.status.mapping().get("running"):
+        text = f"{source.kind} {source.full_name} reports running pods that are not in the input"
+        found.append((source.field, Caveat("status", text, effects=Effect.ASSUMES)))
+    found += _of_mixed_roles(parts, index.notices)
+    for field, caveat in found:
+        index.notices.caveat(field, replace(caveat, gang=gang))
+
+
+def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
+    yield from pod_caveats(pod.source)
+    yield from pod.claimed.caveats
+    if not is_stored(pod.source):
+        for text in pod_warnings(pod.source):
+            index.notices.add(pod.source, text, text)
+        yield from admission_caveats(pod.spec, index)
+        yield from namespace_caveats(pod.namespace, {**pod.annotations.raw, **pod.labels.raw}, index)
+    if pod.is_template:
+        yield from template_caveats(pod.source)
+
+
+def _of_mixed_roles(parts: Sequence[Part], notices: Notices) -> Iterator[tuple[Field, Caveat]]:
+    for role in dict.fromkeys(part.role for part in parts if part.role):
+        own = [p for p in parts if p.role == role and any(pod.is_waiting and not pod.hold for pod in p.pods)]
+        if len(own) > 1:
+            notices.place(PlaceOf.PODS_THAT_DIFFER, role, own[0].pods[0].source)
+            if 0 < sum(part.least for part in own) < sum(part.size for part in own):
+                text = f"the pods of {role!r} differ: those that must run are taken in file order"
+                yield own[0].pods[0].source, Caveat("role minimum", text, effects=Effect.NONE)

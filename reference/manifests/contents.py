@@ -1,0 +1,86 @@
+"""What the input holds. `collect` fills it, and the queue systems read it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from reference.cluster.cluster import Cluster
+from reference.cluster.node import Node
+from reference.manifests.core.admission import admitted, rejection
+from reference.manifests.core.index import Index
+from reference.manifests.core.objects import CORE, Object, is_stored
+from reference.manifests.core.pods import Pod, read_pod
+from reference.manifests.notices import Notices
+from reference.manifests.yunikorn.dump import Dump
+from reference.parsing.document import Field
+
+if TYPE_CHECKING:
+    from reference.manifests.openb import Table
+
+
+class Contents:
+    """The contents of all files, in reading order."""
+
+    def __init__(self) -> None:
+        self.notices = Notices()
+        self.index = Index(self.notices)
+        self.documents: list[Field] = []
+        self.nodes: dict[str, Node] = {}
+        self.node_fields: dict[str, Field] = {}
+        self.configs: list[Field] = []
+        """Bare queues.yaml documents."""
+        self.config_maps: list[Field] = []
+        """ConfigMaps that carry a queues.yaml. All ConfigMaps are also in ``index``."""
+        self.scheduler_configs: list[Field] = []
+        """Bare configurations of kube-scheduler, Volcano and Kueue."""
+        self.tables: list[Table] = []
+        self.dump: Dump = Dump()
+        self.native: tuple[Field, Cluster] | None = None
+        self.unreadable: dict[str, str] = {}
+        """Why each skipped live object cannot be read, by name."""
+        self.members: dict[str, Sequence[Pod]] = {}
+        """The pods of each gang, once a cluster is read."""
+        self.pods: Sequence[Pod] = ()
+        """All pods with their workloads, once a cluster is read."""
+        self.refused_pod_sets: set[tuple[str, ...]] = set()
+        """The pod sets that a ResourceQuota cuts short, in this version of the input or in the one that it changes."""
+        self.daemon_sets: list[Object] = []
+        """The manifests of DaemonSets. Those of a live cluster are known by their pods."""
+        self.daemon_pods: list[Pod] = []
+        """The pods that they add, once a cluster is read."""
+        self.hides_node_pools = False
+        """Whether a snapshot could not list Karpenter's objects."""
+        self.unlisted: list[str] = []
+        """The resources that a snapshot could not list, and that matter only to pods with claims."""
+        self.named_files: set[str] = set()
+        self.taken_at: int | None = None
+        """The time of the latest snapshot in the input."""
+
+    def read_pods(self) -> list[Pod]:
+        """Return all Pod objects, with the API server's defaults applied to those that have not been through it."""
+        pods: list[Pod] = []
+        for each in self.index.of(CORE, "Pod"):
+            is_live = is_stored(each.field) or "status" in each.field.mapping()
+            pods.append(
+                read_pod(each.field if is_live else admitted(each.field, each.namespace, self.index), each.number)
+            )
+            if not is_live and pods[-1].is_waiting:
+                pods[-1].hold = rejection(pods[-1].spec, each.namespace, self.index) or pods[-1].hold
+        return pods
+
+    def add_node(self, node: Node, source: Field) -> None:
+        """Add a node. Its name must be new, unless it joins a Node object with a REST dump."""
+        if node.name in self.nodes:
+            first = self.node_fields[node.name]
+            if ("nodeID" in first.mapping()) != ("nodeID" in source.mapping()):
+                # A REST dump has the usage of a node, and its Node object has the labels and taints.
+                known = self.nodes[node.name]
+                dumped, listed = (node, known) if "nodeID" in source.mapping() else (known, node)
+                self.nodes[node.name] = replace(listed, capacity=dumped.capacity, occupied=dumped.occupied)
+                return
+            metadata = source.get("metadata")
+            place = (metadata.get("name") if metadata else None) or source
+            raise place.invalid(f"node {node.name!r} is defined twice (first at {first.location})")
+        self.nodes[node.name], self.node_fields[node.name] = node, source
