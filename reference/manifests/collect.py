@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 import unicodedata
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
@@ -96,14 +96,7 @@ class Collection(Contents):
         if is_named:
             self.named_files.add(root.document.file)
         if isinstance(content, dict) and MARK in content and "kind" not in content:
-            if self.native is not None:
-                raise root.invalid(
-                    f"only one native cluster can be read, and {self.native[0].document.file} already has one"
-                )
-            cluster, fields = read_native(root)
-            self.native = (root, cluster)
-            for node in cluster.nodes:
-                self.add_node(node, fields[node.name])
+            self._add_native(root)
         elif self._add_dump(root):
             pass
         elif (export := export_of(root)) is not None:
@@ -114,26 +107,10 @@ class Collection(Contents):
                 self._add_kindless(each, is_named)
         elif not is_named and _is_foreign(content):
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
-        elif isinstance(content, dict) and "partitions" in content and "kind" not in content:
-            self.configs.append(root)
-        elif isinstance(content, dict) and (text := root.get(KEY) or at(root, "yunikornDefaults", KEY)):
-            # the data of YuniKorn's ConfigMap, or the values of its Helm chart
-            if is_named:
-                self.configs += embedded_yaml(text)
-            else:
-                self._fragments.append(text)
-        elif (
-            isinstance(content, dict) and (content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content)
-        ) or is_kueue_configuration(root):
-            self.scheduler_configs.append(root)
+        elif self._add_configuration(root, is_named):
+            pass
         elif isinstance(content, dict) and "kind" in content:
-            kind = root.need("kind", _ANYTHING).name("the kind of object")
-            for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
-                self._add_object(obj, own, version.rpartition("/")[0], is_named)
-            if kind.endswith("List"):
-                self._read_list_metadata(root)
-            if kind == "EventList":
-                self._events = root
+            self._add_objects(root, is_named)
         elif _are_objects(content):
             for each in root.elements():  # the output of `jq .items`
                 self.add_document(each, is_named)
@@ -145,6 +122,43 @@ class Collection(Contents):
             raise root.error(_ANYTHING)
         else:
             self.notices.add(root, "skipping a document that is not a manifest", "not a manifest")
+
+    def _add_native(self, root: Field) -> None:
+        if self.native is not None:
+            raise root.invalid(
+                f"only one native cluster can be read, and {self.native[0].document.file} already has one"
+            )
+        cluster, fields = read_native(root)
+        self.native = (root, cluster)
+        for node in cluster.nodes:
+            self.add_node(node, fields[node.name])
+
+    def _add_configuration(self, root: Field, is_named: bool) -> bool:
+        """Add a scheduler's configuration. Return False if it is not one."""
+        content = root.value if isinstance(root.value, dict) else {}
+        if "partitions" in content and "kind" not in content:
+            self.configs.append(root)
+        elif isinstance(root.value, dict) and (text := root.get(KEY) or at(root, "yunikornDefaults", KEY)):
+            # the data of YuniKorn's ConfigMap, or the values of its Helm chart
+            if is_named:
+                self.configs += embedded_yaml(text)
+            else:
+                self._fragments.append(text)
+        elif content.get("kind") == SCHEDULER_CONFIGURATION or "tiers" in content or is_kueue_configuration(root):
+            self.scheduler_configs.append(root)
+        else:
+            return False
+        return True
+
+    def _add_objects(self, root: Field, is_named: bool) -> None:
+        """Add a Kubernetes object, or the items of a list."""
+        kind = root.need("kind", _ANYTHING).name("the kind of object")
+        for obj, own, version in _objects(root, kind, _version(root, ""), self._spellings):
+            self._add_object(obj, own, version.rpartition("/")[0], is_named)
+        if kind.endswith("List"):
+            self._read_list_metadata(root)
+        if kind == "EventList":
+            self._events = root
 
     def finish(self) -> None:
         """Report the skipped kinds, unwrap PodGroups, and use a lone queues.yaml fragment if there is no other."""
@@ -202,14 +216,7 @@ class Collection(Contents):
             self.scheduler_configs.append(field)
             return
         groups = self._groups.get(kind, [])
-        if group == "scheduling.sigs.k8s.io":  # scheduler-plugins before 0.25, and Koordinator
-            group = "scheduling.x-k8s.io"
-        if not group and groups:
-            if len(groups) > 1 and "batch" not in groups:
-                raise field.invalid(
-                    f"apiVersion is missing, and {kind} exists in several API groups: {', '.join(groups)}"
-                )
-            group = "batch" if "batch" in groups else groups[0]
+        group = _api_group(field, kind, group, groups)
         if (group, kind) == ("apps", "DaemonSet") and not is_stored(field):
             self.daemon_sets.append(Object(field, kind, group, number))
             return
@@ -233,7 +240,11 @@ class Collection(Contents):
             )
             name = next(each for each in names if self.index.find(group, kind, each, obj.namespace) is None)
             obj = replace(obj, field=merged(field, {"metadata": {"name": name}}))
-        first = self.index.add(obj)
+        self._store(obj, field, is_named)
+
+    def _store(self, obj: Object, field: Field, is_named: bool) -> None:
+        """Index an object, or reconcile it with an earlier one of its name. ``field`` is the object as written."""
+        first, kind = self.index.add(obj), obj.kind
         if first is not obj and kind not in ("Node", "Pod") and is_stored(first.field) != is_stored(field):
             self._apply(*sorted((obj, first), key=lambda each: is_stored(each.field)))
             return
@@ -301,6 +312,17 @@ class Collection(Contents):
             text = f"{obj.kind} {obj.display_name} is defined more than once: the one at {first.field.location} is used"
             self.notices.finding(obj.field, text)
             self.notices.caveats[Caveat("duplicate object", text, effects=Effect.ASSUMES)] = None
+
+
+def _api_group(field: Field, kind: str, group: str, groups: Sequence[str]) -> str:
+    """Return the current name of a group, or the usual one of ``groups`` if none is stated."""
+    if group == "scheduling.sigs.k8s.io":  # scheduler-plugins before 0.25, and Koordinator
+        group = "scheduling.x-k8s.io"
+    if not group and groups:
+        if len(groups) > 1 and "batch" not in groups:
+            raise field.invalid(f"apiVersion is missing, and {kind} exists in several API groups: {', '.join(groups)}")
+        group = "batch" if "batch" in groups else groups[0]
+    return group
 
 
 def _has_pods(obj: Object) -> bool:

@@ -11,7 +11,7 @@ from reference.cluster import Application, Caveat, Effect, Operator, Reason, Rea
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
 from reference.manifests.assembly.builder import ClusterBuilder
-from reference.manifests.assembly.gangs import pod_count
+from reference.manifests.assembly.gangs import Part, pod_count
 from reference.manifests.assembly.object_counts import short_of_objects
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object, is_stored
@@ -37,6 +37,19 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
     quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
     absent = _left_out(builder, templates, quotas)
     templates = [pod for pod in templates if pod not in absent]
+    split = _split_at_quota(builder, templates, quotas)
+    coming = {pod for pod in templates if pod in split or (pod.is_overdue and not pod.hold)}
+    builder.collection.refused_pod_sets.update(map(_pod_set, coming))
+    cut = {id(pod.workload) for pod in coming}
+    for pod in (pod for pod in pods if id(pod.workload) in cut) if cut else ():
+        pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
+    return [each for pod in pods if pod in coming or not pod.is_overdue for each in split.get(pod, (pod,))]
+
+
+def _split_at_quota(
+    builder: ClusterBuilder, templates: Sequence[Pod], quotas: Sequence[_Quota]
+) -> dict[Pod, list[Pod]]:
+    """Charge the templates to the quotas. Return the created and the held replicas of each that does not fit."""
     split: dict[Pod, list[Pod]] = {}
     for pod in sorted(templates, key=lambda pod: (pod.created is None, pod.created or 0, pod.number)):
         matching = [quota for quota in quotas if quota.covers(pod)]
@@ -51,12 +64,7 @@ def within_quotas(builder: ClusterBuilder, pods: Sequence[Pod]) -> list[Pod]:
             split[pod] = [replace(pod, count=count), replace(held, name=f"{pod.name}-over-quota")] if count else [held]
         for quota in matching:
             quota.charge(pod, count)
-    coming = {pod for pod in templates if pod in split or (pod.is_overdue and not pod.hold)}
-    builder.collection.refused_pod_sets.update(map(_pod_set, coming))
-    cut = {id(pod.workload) for pod in coming}
-    for pod in (pod for pod in pods if id(pod.workload) in cut) if cut else ():
-        pod.has_missing_peer, pod.missing_replicas = False, 0  # it comes when the quota has room
-    return [each for pod in pods if pod in coming or not pod.is_overdue for each in split.get(pod, (pod,))]
+    return split
 
 
 def _left_out(builder: ClusterBuilder, templates: Sequence[Pod], quotas: Sequence[_Quota]) -> set[Pod]:
@@ -87,6 +95,32 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
     """Yield the quotas of the namespaces in which one refuses a pod, with what each gang counts against them."""
     parts = [(gang, part) for gang, own in builder.parts.items() for part in own if part.pods]
     refused = {pod: gang for gang, part in parts for pod in part.pods if is_over_quota(pod)}
+    _note_terminations(builder, parts, refused)
+    namespaces = {pod.namespace for pod in refused} | builder.contested_namespaces
+    sources = list(builder.index.of(CORE, "ResourceQuota"))
+    if sources:
+        _note_count_limits(builder, parts, sources)
+    namespaces |= {each.namespace for each in sources if _is_exceeded(each)}  # it refuses the replacement of a pod
+    for source in (each for each in sources if each.namespace in namespaces):
+        yield _with_charges(builder, source, parts)
+
+
+def _with_charges(builder: ClusterBuilder, source: Object, parts: Sequence[tuple[str, Part]]) -> ResourceQuota:
+    members = {pod for _, part in parts for pod in part.pods}
+    quota, charges = _Quota(builder, source), []
+    for gang, part in parts:
+        if quota.covers(last := part.pods[-1]):
+            uncreated = pod_count(pod for pod in part.pods if pod.is_template and _is_created(builder, pod))
+            pending = sum(pod.is_waiting and not pod.is_template for pod in part.pods)
+            charges.append(Charge(gang, part.name, quota.amounts(last), uncreated, pending))
+    others = (pod for pod in builder.pods if pod.is_bound and pod not in members and quota.covers(pod))
+    used = Resources({key: quota.used[key] for key in quota.hard})
+    pods = tuple((pod.full_name, quota.amounts(pod)) for pod in others)
+    return ResourceQuota(quota.name, Resources(quota.hard), used, tuple(charges), pods)
+
+
+def _note_terminations(builder: ClusterBuilder, parts: Sequence[tuple[str, Part]], refused: Mapping[Pod, str]) -> None:
+    """Add a caveat for each gang whose controller gives up if a quota keeps refusing its pods."""
     for pod, gang in refused.items():
         if pod.workload and pod.workload.source.group == "batch.volcano.sh":
             text = "Volcano terminates a Job whose pods a ResourceQuota refuses for about three minutes"
@@ -96,27 +130,15 @@ def refusing_quotas(builder: ClusterBuilder) -> Iterator[ResourceQuota]:
             if _may_fail_to_submit(pod, refused):
                 text = "the Spark operator fails an application if a ResourceQuota refuses its driver at every attempt"
                 builder.notices.caveat(pod.source, Caveat("refused pods", text, gang, effects=Effect.TERMINATES))
-    namespaces, members = {pod.namespace for pod in refused}, {pod for _, part in parts for pod in part.pods}
-    namespaces |= builder.contested_namespaces
-    sources = list(builder.index.of(CORE, "ResourceQuota"))
-    templates = [(gang, pod) for gang, part in parts if (pod := part.pods[-1]).is_template] if sources else []
+
+
+def _note_count_limits(builder: ClusterBuilder, parts: Sequence[tuple[str, Part]], sources: Sequence[Object]) -> None:
+    templates = [(gang, pod) for gang, part in parts if (pod := part.pods[-1]).is_template]
     for source in sources:
         _note_object_counts(builder, source, [each for each in templates if each[1].namespace == source.namespace])
-    namespaces |= {each.namespace for each in sources if _is_exceeded(each)}  # it refuses the replacement of a pod
     jobs = {gang: job for gang, part in parts if (job := part.pods[-1].workload) and job.later}
     for source in (each for each in sources if jobs and "count/pods" in section(each.spec, "hard").mapping()):
         _note_later_pods(builder, source, jobs)
-    for source in (each for each in sources if each.namespace in namespaces):
-        quota, charges = _Quota(builder, source), []
-        for gang, part in parts:
-            if quota.covers(last := part.pods[-1]):
-                uncreated = pod_count(pod for pod in part.pods if pod.is_template and _is_created(builder, pod))
-                pending = sum(pod.is_waiting and not pod.is_template for pod in part.pods)
-                charges.append(Charge(gang, part.name, quota.amounts(last), uncreated, pending))
-        others = (pod for pod in builder.pods if pod.is_bound and pod not in members and quota.covers(pod))
-        used = Resources({key: quota.used[key] for key in quota.hard})
-        pods = tuple((pod.full_name, quota.amounts(pod)) for pod in others)
-        yield ResourceQuota(quota.name, Resources(quota.hard), used, tuple(charges), pods)
 
 
 def _may_fail_to_submit(pod: Pod, refused: Iterable[Pod]) -> bool:

@@ -11,32 +11,23 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from gangproof._aliases import moved_names
 from reference.cluster import (
-    Application,
     Caveat,
-    CompositeGroup,
-    Constraints,
     Effect,
     GangState,
     GangStatus,
     Reason,
     ReasonCode,
-    TopologyConstraint,
 )
 from reference.cluster.controller import PodLoss
-from reference.cluster.flavor_quota import QuotaNode, infer_assignment, quota_tree, usage_of
+from reference.cluster.flavor_quota import QuotaNode, quota_tree
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import (
-    PodSet,
-    PodSetAssignment,
     PreemptionPolicy,
-    ResourceFlavor,
-    TopologyRequest,
     Workload,
 )
 from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
-from reference.manifests.assembly.gangs import Part, levels_down_to, split_by_shape, workload_parts
+from reference.manifests.assembly.gangs import Part, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
-from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.admission import admitted
 from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
@@ -46,12 +37,12 @@ from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue import ABANDONED, GROUP
-from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.claims import of_pod_set
 from reference.manifests.kueue.configuration import Configuration
 from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
+from reference.manifests.kueue.pod_sets import PodSetReader, PodSets
 from reference.manifests.kueue.queue_specs import stop_policy
-from reference.manifests.kueue.queues import Flavor, KueueQueues
+from reference.manifests.kueue.queues import KueueQueues
 from reference.manifests.kueue.waiting import admission_gate, awaited, failed_node, with_readiness
 from reference.manifests.workloads import ADAPTERS
 from reference.manifests.workloads import Workload as Job
@@ -74,8 +65,6 @@ _TOPOLOGY_ANNOTATIONS: Final = {
     "kueue.x-k8s.io/podset-slice-required-topology": "podSetSliceRequiredTopology",
     "kueue.x-k8s.io/podset-slice-size": "podSetSliceSize",
 }
-_PodSets = list[tuple[Part, Field | None]]
-"""Each pod set with its topologyRequest."""
 
 
 class _Access(NamedTuple):
@@ -98,10 +87,12 @@ class WorkloadReader:
     uncovered: dict[str, set[str]] = field(default_factory=dict)
     _workloads: list[Workload] = field(default_factory=list)
     _tree: dict[str, QuotaNode] = field(init=False)
+    _pod_sets: PodSetReader = field(init=False)
     _access: dict[tuple[str, str, str], _Access] = field(default_factory=dict, init=False)
 
     def __post_init__(self) -> None:
         self._tree = quota_tree(self.queues.specs)
+        self._pod_sets = PodSetReader(self.builder, self.queues, self.flavors, self.config, self.uncovered, self._tree)
 
     def workloads(self) -> tuple[Workload, ...]:
         """Return the Workloads that wait for quota or hold it."""
@@ -173,33 +164,13 @@ class WorkloadReader:
         assignments = _by_name(section(each.status, "admission").list_of("podSetAssignments"))
         gates = self.config.gates
         reclaimable = _by_name(each.status.list_of("reclaimablePods")) if gates["ReclaimablePods"] else {}
-        pod_sets: _PodSets = []
-        requested: dict[str, tuple[int, int]] = {}
-        for pod_set in spec.need("podSets", "a list of pod sets").elements():
-            name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
-            if any(name == other.name for other, _ in pod_sets):
-                raise pod_set.error("each pod set once", f"the pod set {name!r} a second time")
-            fewest = pod_set.get("minCount") if gates["PartialAdmission"] else None
-            least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
-            if name in reclaimable:
-                size = max(size - whole_number(reclaimable[name].get("count"), 0), 0)
-            requested[name] = size, min(least, size)
-            if name in assignments:
-                size = min(size, whole_number(assignments[name].get("count"), size))
-            least = size if admission else min(least, size)
-            template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
-            template = _with_job_name(template, each)
-            if admission is None:
-                for caveat in pod_caveats(template):
-                    builder.notices.caveat(template, replace(caveat, gang=each.full_name))
-            shape = builder.shapes.of_template(template, each.namespace)
-            pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))
+        pod_sets, requested = self._stored_pod_sets(each, assignments, reclaimable)
         priority = self._priority(spec)
         members = [pod for pod in pods if pod.is_active or not reclaimable]
         is_finished = each.has_condition("Finished")
         held = assignments if admission and not is_finished else None
         pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
-        header, parts, workload = self._gang(each.full_name, queue, priority, pod_sets, held)
+        header, parts, workload = self._pod_sets.gang(each.full_name, queue, priority, pod_sets, held)
         condition = each.condition("QuotaReserved")
         workload = replace(
             workload,
@@ -235,18 +206,49 @@ class WorkloadReader:
             finished=is_finished,
             message=condition.optional("message", Field.string, "") if condition and admission is None else "",
         )
-        job = next((pod.workload for pod in pods if pod.workload and pod.workload.suspended), None)
-        if job and each.has_condition("Admitted") and not is_finished and not workload.is_evicted:
-            text = (
-                f"the Workload is admitted, but {job.source.kind} {job.source.full_name} is still suspended: "
-                "it is assumed that Kueue resumes it; if this lasts, check that nothing else sets spec.suspend"
-            )
-            builder.notices.caveat(each.field, Caveat("spec.suspend", text, status.name))
+        if each.has_condition("Admitted") and not is_finished and not workload.is_evicted:
+            self._note_suspended(each, status, pods)
         if not pods and status.state is not GangState.FINISHED:
             self._note_quota_only(each, status)
         self._record(replace(workload, is_evicted=False) if status.is_left_over else workload, status)
 
-    def _with_claims(self, workload: Object, pod_sets: _PodSets) -> tuple[_PodSets, Reason | None]:
+    def _stored_pod_sets(
+        self, each: Object, assignments: Mapping[str, Field], reclaimable: Mapping[str, Field]
+    ) -> tuple[PodSets, dict[str, tuple[int, int]]]:
+        """Return the pod sets at their admitted size, and the count and minimum that each asked for."""
+        spec, builder, admission, gates = each.spec, self.builder, each.status.get("admission"), self.config.gates
+        pod_sets: PodSets = []
+        requested: dict[str, tuple[int, int]] = {}
+        for pod_set in spec.need("podSets", "a list of pod sets").elements():
+            name, size = pod_set.optional("name", Field.name, "main"), whole_number(pod_set.get("count"), 1)
+            if any(name == other.name for other, _ in pod_sets):
+                raise pod_set.error("each pod set once", f"the pod set {name!r} a second time")
+            fewest = pod_set.get("minCount") if gates["PartialAdmission"] else None
+            least = size if fewest is None else fewest.integer(1, max(size, 1), f"1 to {size}, the count")
+            if name in reclaimable:
+                size = max(size - whole_number(reclaimable[name].get("count"), 0), 0)
+            requested[name] = size, min(least, size)
+            if name in assignments:
+                size = min(size, whole_number(assignments[name].get("count"), size))
+            least = size if admission else min(least, size)
+            template = admitted(pod_set.need("template", "a pod template"), each.namespace, builder.index)
+            template = _with_job_name(template, each)
+            if admission is None:
+                for caveat in pod_caveats(template):
+                    builder.notices.caveat(template, replace(caveat, gang=each.full_name))
+            shape = builder.shapes.of_template(template, each.namespace)
+            pod_sets.append((Part(name, least, size, shape), pod_set.get("topologyRequest")))
+        return pod_sets, requested
+
+    def _note_suspended(self, each: Object, status: GangStatus, pods: Sequence[Pod]) -> None:
+        if job := next((pod.workload for pod in pods if pod.workload and pod.workload.suspended), None):
+            text = (
+                f"the Workload is admitted, but {job.source.kind} {job.source.full_name} is still suspended: "
+                "it is assumed that Kueue resumes it; if this lasts, check that nothing else sets spec.suspend"
+            )
+            self.builder.notices.caveat(each.field, Caveat("spec.suspend", text, status.name))
+
+    def _with_claims(self, workload: Object, pod_sets: PodSets) -> tuple[PodSets, Reason | None]:
         """Return the pod sets with the claims of their pods, and the hold of pods that are not in the input."""
         found, hold = [], None
         for part, request in pod_sets:
@@ -357,7 +359,7 @@ class WorkloadReader:
             return True
         return all(each.matches(labels) for each in selector)
 
-    def _with_pods(self, pod_sets: _PodSets, pods: Sequence[Pod]) -> _PodSets:
+    def _with_pods(self, pod_sets: PodSets, pods: Sequence[Pod]) -> PodSets:
         """Assign each pod to the pod set that it names, or else to one with its request that has room."""
         members: dict[str, list[Pod]] = {part.name: [] for part, _ in pod_sets}
         for pod in pods if pod_sets else ():
@@ -377,30 +379,17 @@ class WorkloadReader:
 
     def _implied(self, name: str, pods: list[Pod], is_job: bool) -> None:
         builder, first, workload = self.builder, pods[0], pods[0].workload
-        minimum, gates = None, self.config.gates
-        if workload is not None and not workload.independent and is_job:
-            parts = [replace(part, least=part.size) for part in workload_parts(pods, builder.shapes)[0]]
-            if len(parts) == 1 and gates["PartialAdmission"] and (fewest := first.annotation(MIN_PARALLELISM)):
-                size = workload.pod_sets[0].count
-                parts = [replace(parts[0], least=min(_count(fewest, size, "the parallelism"), parts[0].size))]
-        else:
-            counted = [pod for pod in pods if pod.is_active or pod.state is PodState.SUCCEEDED]
-            parts = split_by_shape("main", counted, None, builder.shapes)
-            if (stated := first.annotations.first(POD_GROUP_SIZE)) is not None:
-                minimum = _count(stated, 2**31 - 1, "the size of the group")
+        gates = self.config.gates
+        parts, minimum = self._implied_parts(pods, is_job)
         label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
-        priorities = builder.priorities
-        priority = priorities.named(named, WORKLOAD_CLASS) if named else priorities.value(*(pod.spec for pod in pods))
-        if named is None and gates["WorkloadPriorityClassDefaulting"]:
-            default = builder.index.find(GROUP, WORKLOAD_CLASS, "default")
-            priority = priorities.named(default.name_field(), WORKLOAD_CLASS) if default else priority
+        priority = self._implied_priority(named, pods)
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self.queues.resolve(local, first.namespace)
         if label is None and isinstance(queue, Reason) and self.config.manages_unlabelled:
             text = f"it has no label {QUEUE_NAME}, and manageJobsWithoutQueueName keeps such jobs suspended"
             queue = Reason(text, ReasonCode.MISSING_QUEUE, queue="")
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
-        header, parts, implied = self._gang(name, queue, priority, pod_sets, {} if is_running else None)
+        header, parts, implied = self._pod_sets.gang(name, queue, priority, pod_sets, {} if is_running else None)
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
         implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)
@@ -417,6 +406,31 @@ class WorkloadReader:
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
 
+    def _implied_parts(self, pods: list[Pod], is_job: bool) -> tuple[list[Part], int | None]:
+        """Return the pod sets that Kueue would create, and the stated size of a pod group."""
+        builder, first, workload = self.builder, pods[0], pods[0].workload
+        minimum, gates = None, self.config.gates
+        if workload is not None and not workload.independent and is_job:
+            parts = [replace(part, least=part.size) for part in workload_parts(pods, builder.shapes)[0]]
+            if len(parts) == 1 and gates["PartialAdmission"] and (fewest := first.annotation(MIN_PARALLELISM)):
+                size = workload.pod_sets[0].count
+                parts = [replace(parts[0], least=min(_count(fewest, size, "the parallelism"), parts[0].size))]
+        else:
+            counted = [pod for pod in pods if pod.is_active or pod.state is PodState.SUCCEEDED]
+            parts = split_by_shape("main", counted, None, builder.shapes)
+            if (stated := first.annotations.first(POD_GROUP_SIZE)) is not None:
+                minimum = _count(stated, 2**31 - 1, "the size of the group")
+        return parts, minimum
+
+    def _implied_priority(self, named: Field | None, pods: Sequence[Pod]) -> int:
+        builder, gates = self.builder, self.config.gates
+        priorities = builder.priorities
+        priority = priorities.named(named, WORKLOAD_CLASS) if named else priorities.value(*(pod.spec for pod in pods))
+        if named is None and gates["WorkloadPriorityClassDefaulting"]:
+            default = builder.index.find(GROUP, WORKLOAD_CLASS, "default")
+            priority = priorities.named(default.name_field(), WORKLOAD_CLASS) if default else priority
+        return priority
+
     def _missing_class(self, name: str, job: Field) -> Reason | None:
         """A class counts as missing if the input has others, or is a snapshot in which the job has no Workload."""
         index = self.builder.index
@@ -426,111 +440,6 @@ class WorkloadReader:
             return None
         text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"
         return Reason(text, ReasonCode.MISSING_OBJECT, kind="WorkloadPriorityClass", name=name)
-
-    def _gang(
-        self, name: str, queue: str, priority: int, pod_sets: _PodSets, held: Mapping[str, Field] | None
-    ) -> tuple[Application, list[Part], Workload]:
-        """``held`` has the podSetAssignments that the input states, and is None for a Workload without quota."""
-        path = queue if isinstance(queue, Reason) else self.queues.queues.paths[queue]
-        node = self._tree.get(path)
-        specs: list[PodSet] = []
-        admission: list[PodSetAssignment] = []
-        parts: list[Part] = []
-        composites: dict[str, CompositeGroup] = {}
-        together: dict[str, list[str]] = {}
-        near: dict[str, tuple[TopologyConstraint, ...]] = {}
-        for part, stated in pod_sets:
-            request = stated if self.config.gates["TopologyAwareScheduling"] else None
-            spec, flavor = self._pod_set(part, request), Flavor()
-            if node and held is not None:
-                admission.append(self._assignment(node, spec, part, held.get(part.name)))
-                flavor = self._common([[self.flavors[each]] for _, each in admission[-1].flavors])
-                flavor = self._as_injected(flavor, part)
-            elif node:
-                charged = self.flavors.charged(node.spec, spec.request)
-                self.uncovered.setdefault(queue, set()).update(charged.keys() - self.queues.quotas[queue].nominal)
-                flavor = self._common(list(self.flavors.options(node.spec, spec).values()))
-            group = request.get("podSetGroupName") if request else None
-            topology = self._topology(request, flavor) if request else ()
-            part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
-            inner, composite = self._sliced(part, request, flavor)
-            parts += inner
-            specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
-            if composite:
-                composites[part.name] = composite
-            if group is not None and part.size:
-                together.setdefault(group.name(), []).append(part.name)
-                near.setdefault(group.name(), topology)
-        for own, members in together.items():
-            key = f"{own}-group" if own in {part.name for part in parts} | composites.keys() else own
-            composites[key] = CompositeGroup(key, tuple(members), len(members), near[own])
-        header = Application(name, path, (), composites=tuple(composites.values()), priority=priority)
-        return header, parts, Workload(name, path if node else "", tuple(specs), tuple(admission))
-
-    def _pod_set(self, part: Part, request: Field | None) -> PodSet:
-        shape, wanted = part.shape, None
-        flavors = self.builder.index.of(GROUP, "ResourceFlavor")
-        # If the input lacks the flavors or their Topologies, the labels alone define the domains.
-        is_known = self.builder.topologies or (flavors and not any(each.spec.get("topologyName") for each in flavors))
-        if request is not None and is_known:
-            keys = ("required", "preferred", "podSetSliceRequiredTopology", "podSetGroupName")
-            required, preferred, sliced, group = (request.optional(key, Field.string, "") for key in keys)
-            if required or preferred or sliced or request.get("unconstrained"):
-                size = whole_number(request.get("podSetSliceSize"), 1) if sliced else 1
-                wanted = TopologyRequest(required or preferred, bool(required), sliced, size, group)
-        priority = self.builder.priorities.default if shape.priority is None else shape.priority
-        return PodSet(part.name, (), part.size, part.least, shape.request, shape.constraints, wanted, priority)
-
-    def _assignment(self, queue: QuotaNode, spec: PodSet, part: Part, stated: Field | None) -> PodSetAssignment:
-        if stated is None or stated.get("flavors") is None:
-            nodes = [self.builder.nodes[pod.node].labels for pod in part.pods if pod.node in self.builder.nodes]
-            return infer_assignment(self.flavors, queue, spec, nodes)
-        assignment = read_assignment(stated, spec.count, self.flavors.charged(queue.spec, spec.request))
-        queue.charge(usage_of([assignment]))
-        return assignment
-
-    def _common(self, options: list[list[ResourceFlavor]]) -> Flavor:
-        """Return the labels that every choice of one flavor per list adds, and the tolerations that any choice adds."""
-        labels = {p for own in options if own for p in own[0].node_labels if all(p in f.node_labels for f in own)}
-        flavors = [flavor for own in options for flavor in own]
-        tolerations = dict.fromkeys(each for flavor in flavors for each in flavor.tolerations)
-        levels = {flavor.levels for flavor in flavors if flavor.levels}
-        topology = next((each.name for each in self.builder.topologies if {each.levels} == levels), None)
-        return Flavor(Constraints(tuple(sorted(labels)), tuple(tolerations)), topology)
-
-    def _as_injected(self, flavor: Flavor, part: Part) -> Flavor:
-        """Kueue writes a flavor into the pods once. Those that wait for a node do not get its later changes."""
-        own = (pod for pod in part.pods if pod.is_waiting and not pod.is_template and is_stored(pod.source))
-        if (pod := next((each for each in own if not each.spec.list_of("schedulingGates")), None)) is None:
-            return flavor
-        rules = self.builder.shapes.of(pod).constraints
-        stated = dict(rules.node_selector)
-        labels = tuple((key, stated.get(key, value)) for key, value in flavor.constraints.node_selector)
-        return replace(flavor, constraints=Constraints(labels, rules.tolerations))
-
-    def _topology(self, request: Field, flavor: Flavor) -> tuple[TopologyConstraint, ...]:
-        found: list[TopologyConstraint] = []
-        for key, required in (("required", True), ("preferred", False)):
-            label = request.get(key)
-            if label is not None:
-                found.append(TopologyConstraint(self._keys(label, flavor), required))
-        return tuple(found)
-
-    def _keys(self, label: Field, flavor: Flavor) -> tuple[str, ...]:
-        topology = next((each for each in self.builder.topologies if each.name == flavor.topology), None)
-        return levels_down_to(label, topology, "no Topology of the flavor is given", self.builder.notices)
-
-    def _sliced(self, part: Part, request: Field | None, flavor: Flavor) -> tuple[list[Part], CompositeGroup | None]:
-        level = request.get("podSetSliceRequiredTopology") if request else None
-        if request is None or level is None:
-            return [part], None
-        size = request.need("podSetSliceSize", "the pods of a slice").integer(1, 2**31 - 1)
-        if part.size % size:
-            raise request.need("podSetSliceSize", "a size").error(f"a divisor of the count ({part.size})")
-        near = (TopologyConstraint(self._keys(level, flavor)),)
-        if size == part.size or not part.size:
-            return [replace(part, topology=(*part.topology, *near))], None
-        return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
 
 
 def _with_job_name(template: Field, workload: Object) -> Field:

@@ -6,7 +6,7 @@ equal slices.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -16,6 +16,7 @@ from reference.cluster import (
     CompositeGroup,
     Effect,
     GangState,
+    Reason,
 )
 from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_index
 from reference.manifests.assembly.builder import ClusterBuilder, short_of_pods
@@ -48,39 +49,14 @@ class VolcanoGangs:
 
     def add(self, group: PodGroup) -> None:
         """Add one PodGroup. Succeeded pods count towards its minimum, and terminating pods do not."""
-        roles: dict[str, list[Pod]] = {}
-        for pod in group.pods:
-            if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
-                has_roles = pod.workload is not None and (group.has_role(pod.role) or len(pod.workload.pod_sets) > 1)
-                stated = pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK)
-                role = pod.role if group.has_role(pod.role) else stated or (pod.role if has_roles else "")
-                roles.setdefault(role or group.name.partition("/")[2], []).append(pod)
+        roles = _pods_by_role(group)
         minima, hold = group.role_minima, group.hold
         if group.minimum < sum(minima.values()):
             minima = {}  # Volcano then checks the total alone
         for role, needed in minima.items():
             if (present := pod_count(roles.get(role, ()))) < needed:
                 hold = hold or short_of_pods(present, needed, f"pods of {role}")
-        parts: list[Part] = []
-        composites: list[CompositeGroup] = []
-        for role, own in roles.items():
-            found = split_by_shape(role, own, minima.get(role, 0), self._builder.shapes)
-            if len(found) > 1 and 0 < minima.get(role, 0) < pod_count(own):
-                # Any pods of the role will do, so each shape needs only those that the others cannot supply.
-                spare = pod_count(own) - minima[role]
-                found = [replace(part, least=max(part.size - spare, 0)) for part in found]
-                if len(roles) > 1 and any(pod.is_waiting for pod in own):
-                    text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
-                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name, effects=Effect.NONE))
-            if (policy := group.partitions.get(role)) and hold is None:
-                _check_partitions(policy, own)
-                found = self._sliced(policy, _PARTITIONS, found, composites, group)
-            parts += found
-        for policy in group.sub_groups if hold is None else ():
-            selector = read_label_selector(policy.get("labelSelector")) if policy.get("labelSelector") else ()
-            chosen = [p for p in parts if any(all(r.matches(pod.labels.raw) for r in selector) for pod in p.pods)]
-            rest = [part for part in parts if part not in chosen]
-            parts = [*rest, *self._sliced(policy, _SUB_GROUPS, chosen, composites, group)]
+        parts, composites = self._parts(group, roles, minima, hold)
         header = Application(
             group.name,
             self._queues.resolve(group.queue),
@@ -110,6 +86,37 @@ class VolcanoGangs:
             self.statuses.append(_status(status.name, group, parts, composites))
             self._note_namespace_queue(status.name, group)
 
+    def _parts(
+        self, group: PodGroup, roles: Mapping[str, list[Pod]], minima: Mapping[str, int], hold: Reason | None
+    ) -> tuple[list[Part], list[CompositeGroup]]:
+        """Divide the roles by the shape of their pods and, unless the gang is on hold, into slices."""
+        parts: list[Part] = []
+        composites: list[CompositeGroup] = []
+        for role, own in roles.items():
+            found = split_by_shape(role, own, minima.get(role, 0), self._builder.shapes)
+            if len(found) > 1 and 0 < minima.get(role, 0) < pod_count(own):
+                # Any pods of the role will do, so each shape needs only those that the others cannot supply.
+                spare = pod_count(own) - minima[role]
+                found = [replace(part, least=max(part.size - spare, 0)) for part in found]
+                if len(roles) > 1 and any(pod.is_waiting for pod in own):
+                    text = f"the pods of {role} differ, so only the policy volcano enforces all of its minTaskMember"
+                    self._notices.caveat(group.place, Caveat("role minimum", text, group.name, effects=Effect.NONE))
+            if (policy := group.partitions.get(role)) and hold is None:
+                _check_partitions(policy, own)
+                found = self._sliced(policy, _PARTITIONS, found, composites, group)
+            parts += found
+        for policy in group.sub_groups if hold is None else ():
+            parts = self._with_sub_groups(policy, parts, composites, group)
+        return parts, composites
+
+    def _with_sub_groups(
+        self, policy: Field, parts: list[Part], composites: list[CompositeGroup], group: PodGroup
+    ) -> list[Part]:
+        selector = read_label_selector(policy.get("labelSelector")) if policy.get("labelSelector") else ()
+        chosen = [p for p in parts if any(all(r.matches(pod.labels.raw) for r in selector) for pod in p.pods)]
+        rest = [part for part in parts if part not in chosen]
+        return [*rest, *self._sliced(policy, _SUB_GROUPS, chosen, composites, group)]
+
     def _note_namespace_queue(self, gang: str, group: PodGroup) -> None:
         namespace = self._builder.index.find(CORE, "Namespace", group.source.namespace)
         queue = namespace.annotations().raw.get(QUEUE_NAME, DEFAULT) if namespace else DEFAULT
@@ -136,6 +143,18 @@ class VolcanoGangs:
         slices, composite = slice_part(parts[0], Slices(size, max(fewest, 1), near), self._notices, policy)
         composites.append(composite)
         return slices
+
+
+def _pods_by_role(group: PodGroup) -> dict[str, list[Pod]]:
+    """Return the pods that count towards the minimum."""
+    roles: dict[str, list[Pod]] = {}
+    for pod in group.pods:
+        if (pod.is_active and not pod.is_terminating) or pod.state is PodState.SUCCEEDED:
+            has_roles = pod.workload is not None and (group.has_role(pod.role) or len(pod.workload.pod_sets) > 1)
+            stated = pod.annotations.raw.get(TASK) or pod.labels.raw.get(TASK)
+            role = pod.role if group.has_role(pod.role) else stated or (pod.role if has_roles else "")
+            roles.setdefault(role or group.name.partition("/")[2], []).append(pod)
+    return roles
 
 
 def _check_partitions(policy: Field, pods: Sequence[Pod]) -> None:
