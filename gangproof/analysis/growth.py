@@ -6,9 +6,9 @@ from collections.abc import Callable
 from typing import Final
 
 from gangproof.analysis import advice
-from gangproof.analysis.diagnosis import Answer, Outlook
 from gangproof.analysis.fates import Fates
 from gangproof.analysis.inquiry import Attempt, investigate
+from gangproof.analysis.outlook_results import Answer, Outlook
 from gangproof.analysis.regions import TOO_LARGE, regions_of
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted

@@ -12,12 +12,12 @@ from typing import Final
 from gangproof.analysis import advice, growth
 from gangproof.analysis.blockers import Blockers
 from gangproof.analysis.deadlocks import holders
-from gangproof.analysis.diagnosis import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.holders import MAX_HOLDERS, Holders
 from gangproof.analysis.inquiry import Attempt, investigate
 from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.one_order import POD_LOSS, failing_starts
 from gangproof.analysis.opening import starts_in
+from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.support import exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted

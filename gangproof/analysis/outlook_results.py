@@ -1,0 +1,85 @@
+"""The results of diagnosing pending gangs."""
+
+from __future__ import annotations
+
+import enum
+from dataclasses import dataclass
+from typing import Final
+
+from gangproof.analysis.holders import Holder
+from reference.cluster import Caveat, Placement, Reason
+
+
+class Outlook(enum.Enum):
+    """Whether waiting helps. The values are part of the JSON output."""
+
+    WAIT = "wait"
+    """It starts in whatever order the other work finishes."""
+    STUCK = "stuck"
+    """It would start alone, but workloads that cannot finish block it. A timeout may end that."""
+    NEVER = "never"
+    """It does not start even as the only gang."""
+    EXTERNAL = "external"
+    """The scheduler does not consider it until a user or a controller acts, or it needs a node to recover."""
+    UNKNOWN = "unknown"
+
+
+BLOCKED: Final = (Outlook.NEVER, Outlook.STUCK, Outlook.EXTERNAL)
+
+
+@dataclass(frozen=True, slots=True)
+class Diagnosis:
+    """One pending gang. ``advice`` answers "will waiting help?", and ``message`` is the real scheduler's."""
+
+    gang: str
+    reason: Reason
+    outlook: Outlook
+    advice: str
+    message: str = ""
+    bound: int = 0
+    minimum: int = 0
+    depends_on_order: bool = False
+    """Whether it starts in some orders of events and not in others. ``advice`` gives one of each."""
+    after_timeouts: tuple[str, ...] = ()
+    """The gangs whose timeout must pass first."""
+    holders: tuple[Holder, ...] = ()
+    """The workloads that hold most of what it lacks."""
+    is_sampled: bool = False
+    """Whether only sample runs were tried. The outlook is then UNKNOWN, and ``likely`` has their result."""
+    owner: str | None = None
+    """The Job or other object that the user created, as ``namespace/name``."""
+    times_out: bool = False
+    """Whether it cannot start, and a timeout of its own ends the wait. ``advice`` says how."""
+    is_one_by_one: bool = False
+    """Whether it is a Job whose pods are sure to make room for each other."""
+    likely: Outlook | None = None
+    """The outlook in the orders that were tried, if those were not all."""
+    orders_tried: int = 0
+    """How many orders ``likely`` rests on."""
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The part of a ``Diagnosis`` that is about the future."""
+
+    outlook: Outlook
+    advice: str
+    depends_on_order: bool = False
+    after_timeouts: tuple[str, ...] = ()
+    times_out: bool = False
+    is_one_by_one: bool = False
+    likely: Outlook | None = None
+    orders: int = 0
+
+
+@dataclass(frozen=True, slots=True)
+class Prospects:
+    """The waiting gangs of a snapshot. ``placement`` has those that start with nothing else happening."""
+
+    placement: Placement
+    pending: tuple[Diagnosis, ...]
+    caveats: tuple[Caveat, ...]
+    first_cycle: Placement
+    """The scheduler's next decisions, for all gangs."""
+    timed_out: bool = False
+    """Whether the time limit stopped a search."""
