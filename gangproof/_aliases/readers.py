@@ -7,11 +7,12 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import InterPodConstraints, Requirement
+from reference.cluster import Application, InterPodConstraints, Requirement
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import KueueSettings
 from reference.manifests import collect
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.expected import expected_gangs
 from reference.manifests.core.index import Index
 from reference.manifests.core.pods import Pod
 from reference.manifests.kueue.configuration import Configuration, installed_configuration
@@ -83,3 +84,7 @@ def manages_unlabelled(index: Index) -> Callable[[Pod], bool]:
     config = _configuration(index)
     management = Management(index, config)
     return lambda pod: config.manages_unlabelled and management.unit(pod) is not None
+
+
+def expected_pods(builder: ClusterBuilder) -> tuple[Application, ...]:
+    return expected_gangs(builder.pods, builder.shapes, builder.running, builder.priorities, builder.notices)

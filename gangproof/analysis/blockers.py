@@ -14,7 +14,7 @@ from gangproof.analysis.timeouts import past_timeouts
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.status import Lifetime
@@ -27,7 +27,7 @@ class Blockers:
 
     def __init__(self, analysis: Analysis, budget: Budget) -> None:
         self._analysis, self._model, self._budget = analysis, analysis.model, budget
-        self._runs, self._first = Runs(analysis.model, budget), analysis.model.snapshot.gangs
+        self._runs, self._first = DefaultRuns(analysis.model, budget), analysis.model.snapshot.gangs
         self._timeouts: dict[int, dict[str, tuple[str, ...]]] = {}
         self._without: dict[frozenset[str], State] = {}
 
@@ -94,7 +94,9 @@ class Blockers:
             return []
         nodes = (replace(n, taints=tuple(t for t in n.taints if t.key not in NODE_CONDITIONS)) for n in cluster.nodes)
         model = Model(replace(cluster, nodes=tuple(nodes)), self._model.scheduler)
-        return sick if Runs(model, self._budget).alone(model.initial, gang.workload).has_started(gang.name) else []
+        return (
+            sick if DefaultRuns(model, self._budget).alone(model.initial, gang.workload).has_started(gang.name) else []
+        )
 
     def awaited_loop(self, name: str, bad: State) -> str:
         """Work in an eviction loop runs between its evictions. Short work finishes there, and may end the loop."""

@@ -10,7 +10,7 @@ from gangproof.analysis.timeouts import past_timeouts
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, prefixed, violation
 from gangproof.analysis.verification.results import Violation
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangState, Reason, ReasonCode
 from reference.dynamics import Event, Gang, Model, State, variants
 from reference.dynamics.model import DEADLINE
@@ -54,7 +54,7 @@ def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: 
 def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> str:
     """Say which of these gangs a timeout lets start, which it fails, and which wait all the same."""
     timers = sorted(analysis.model.timers(state), key=lambda each: (each.remaining, each.gang))
-    runs, freed = Runs(analysis.model, budget.share(analysis.effort)), set[str]()
+    runs, freed = DefaultRuns(analysis.model, budget.share(analysis.effort)), set[str]()
     failing, candidates = {each.gang for each in timers if each.name == DEADLINE}, set(names)
     try:
         candidates = {name for name in names if analysis.alone(name, runs.budget).has_started(name)}
@@ -167,7 +167,7 @@ def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str]
         return False
     if grown := {name for name in state.members if len(state.pods_of(name)) > len(first.pods_of(name))}:
         try:
-            without = Runs(analysis.model, budget).settle(variants.without(state, grown))
+            without = DefaultRuns(analysis.model, budget).settle(variants.without(state, grown))
         except Exhausted:
             return False  # the violation stands without this claim
         if any(len(without.pods_of(name)) > len(state.pods_of(name)) for name in workloads):

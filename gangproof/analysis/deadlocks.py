@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from gangproof.analysis.verification.inventory import needs_peers
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangStyle, ReasonCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, State, variants
@@ -24,7 +24,7 @@ def holders(model: Model, state: State) -> list[str]:
     return found
 
 
-def deadlocked(runs: Runs, state: State) -> list[str]:
+def deadlocked(runs: DefaultRuns, state: State) -> list[str]:
     """Return the holders of a state at rest, if there are several and one would get further without the others."""
 
     def pods(state: State, name: str) -> tuple[int, int]:

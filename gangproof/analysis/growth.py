@@ -14,7 +14,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, may_stay
 from gangproof.analysis.verification.parts import Part
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Reason
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
@@ -90,7 +90,7 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
 def _alone(analysis: Analysis, start: State, gang: Gang, budget: Budget) -> State:
     staying = analysis.impasse.lasting_services(analysis.model.initial, gang.name)
     state = variants.beside(analysis.model, start, gang.workload, staying)
-    return Runs(analysis.model, budget).past_stages(state, gang.workload)
+    return DefaultRuns(analysis.model, budget).past_stages(state, gang.workload)
 
 
 def _may_be_stranded(model: Model, gang: Gang) -> bool:

@@ -15,7 +15,7 @@ from gangproof.analysis.opening import Opening
 from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from reference.dynamics import State, variants
 
 if TYPE_CHECKING:
@@ -51,7 +51,7 @@ class Impasse:
         """
         if not self._analysis.has_known_races:
             return None
-        runs, opening = Runs(self._model, budget), self._opening
+        runs, opening = DefaultRuns(self._model, budget), self._opening
         if blocked := self._blocks_in(self._model.initial, gang, final, runs):
             return blocked
         if final and self._analysis.present().is_idle and self._blocks_in(self._analysis.present(), gang, final, runs):
@@ -59,7 +59,7 @@ class Impasse:
                 return final
         return None
 
-    def _blocks_in(self, first: State, gang: str, final: State | None, runs: Runs) -> State | None:
+    def _blocks_in(self, first: State, gang: str, final: State | None, runs: DefaultRuns) -> State | None:
         if gang not in first.gangs or first.has_started(gang):
             return first if gang in first.failed else None
         workload = self._model.workloads[first.gangs[gang].workload]
@@ -97,7 +97,7 @@ class Impasse:
     def _preemptors(self) -> set[str]:
         return {gang.name for gang in self._model.initial.gangs.values() if gang.waiting or gang.uncreated}
 
-    def _never_finishing(self, first: State, names: frozenset[str], gang: str, runs: Runs) -> frozenset[str]:
+    def _never_finishing(self, first: State, names: frozenset[str], gang: str, runs: DefaultRuns) -> frozenset[str]:
         """Drop the workloads that may finish beside the others, until none is left to drop."""
 
         def may_finish(name: str) -> bool:
@@ -117,7 +117,7 @@ class Impasse:
         return names
 
     def _served_first(
-        self, first: State, workload: str, stalled: frozenset[str], gang: str, runs: Runs
+        self, first: State, workload: str, stalled: frozenset[str], gang: str, runs: DefaultRuns
     ) -> tuple[State, State]:
         """Schedule one workload beside only what the services and the stalled ones hold. Return both ends of that."""
         staying = stalled.union(self.lasting_services(first, gang))

@@ -13,7 +13,7 @@ from gangproof.analysis.slots import room
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.results import Violation
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Application, Cluster, Operator, Reason, ReasonCode, Requirement, TaskGroup
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.node import taint_text
@@ -157,7 +157,9 @@ class NodePools:
             for gang in (each for each in state.gangs.values() if each.lacks_pods):
                 if text := self._doubt(gang.name, state, cause_of(state, gang.name)):
                     doubts[gang.workload] = text
-            run = Runs(self._analysis.model, self._budget).play(variants.without(state, doubts)) if doubts else ()
+            run = (
+                DefaultRuns(self._analysis.model, self._budget).play(variants.without(state, doubts)) if doubts else ()
+            )
             self._runs[id(state)] = doubts, list(run)
         return self._runs[id(state)]
 

@@ -11,7 +11,7 @@ from collections import Counter
 from dataclasses import replace
 from typing import Final
 
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Application, ReasonCode, Settings
 from reference.cluster.controller import Needs
 from reference.cluster.features import reduce_with_caveats
@@ -23,7 +23,7 @@ _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
 _SOLVER_SECONDS: Final = 2.0  # float: seconds
 
 
-def may_fit_otherwise(runs: Runs, before: State, after: State, workload: str, needs: Needs) -> bool:
+def may_fit_otherwise(runs: DefaultRuns, before: State, after: State, workload: str, needs: Needs) -> bool:
     """Return whether other nodes might give a workload the pods that it ``needs``. Raises Exhausted.
 
     The scheduler has run from ``before`` to ``after``, and has not placed them.

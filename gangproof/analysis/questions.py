@@ -20,7 +20,7 @@ from gangproof.analysis.verification.inventory import listed
 from gangproof.analysis.verification.quotas import exceeded, impossible_guarantees
 from gangproof.analysis.verification.results import Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from reference.cluster import GangStyle, ReasonCode
 from reference.dynamics import Action, Event, State
 
@@ -165,7 +165,7 @@ class _Deadlock(_Invariant):
             return None
         if any(gang.pods and name in self._covered and not gang.has_started for name, gang in state.gangs.items()):
             return None
-        stuck = deadlocked(Runs(analysis.model, budget), state)
+        stuck = deadlocked(DefaultRuns(analysis.model, budget), state)
         pair = () if stuck else behind_reservation(state)
         if rest.optional and (stuck or pair):
             text = f"{listed(stuck or pair)} can each hold a part, and then go on only if"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from gangproof.analysis import strategies
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from reference.dynamics import Action, Event, State
 
 
@@ -26,6 +26,6 @@ def timing_out(first: str = "", served_first: str = "") -> strategies.Phase:
     return choose
 
 
-def past_timeouts(runs: Runs, end: State, first: str = "", served_first: str = "") -> Iterator[State]:
+def past_timeouts(runs: DefaultRuns, end: State, first: str = "", served_first: str = "") -> Iterator[State]:
     """Yield the idle states of that strategy's run. Raises Exhausted."""
     return runs.play(end, timing_out(first, served_first))

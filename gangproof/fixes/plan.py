@@ -32,9 +32,9 @@ class Stage(NamedTuple):
     edits: list[Edit]
     additions: list[Addition]
     to_stop: set[str]
-    waits: bool
+    waits: bool = False
     """Whether the operator then gives the scheduler time."""
-    is_looser: bool
+    is_looser: bool = False
     """Whether a later step may tighten a rule."""
 
 

@@ -7,8 +7,9 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.support import exceeds_limit
@@ -91,7 +92,7 @@ class Trial:
     """The new name of each gang that is left."""
     part: Trial | None = None
     """The same changes of the affected part alone. Whether they last is a question about that part."""
-    plain: Trial | None = None
+    plain: Trial | None = field(default=None, kw_only=True)
     """If it has a safeguard against a deadlock that the snapshot does not have: the fix without that."""
     harm: str = ""
     """Why it is no fix, though it meets its goal."""
@@ -408,3 +409,7 @@ class Trials:
         holds = self.before.cluster.on_hold().items()
         is_idle = {name for name, hold in holds if hold.code is ReasonCode.SUSPENDED}
         return {each.name for each in gangs if each.definition.task_groups} - is_idle - self.before.leaks
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.whatif.durations import Duration, Durations
 from reference.dynamics import Action, Event, State
 from reference.dynamics.model import DEADLINE
@@ -42,7 +42,11 @@ class Timing:
     """Runs from the present state of an analysis."""
 
     def __init__(self, analysis: Analysis, budget: Budget) -> None:
-        self._model, self._runs, self._present = analysis.model, Runs(analysis.model, budget), analysis.present(budget)
+        self._model, self._runs, self._present = (
+            analysis.model,
+            DefaultRuns(analysis.model, budget),
+            analysis.present(budget),
+        )
 
     def _finishable(self, state: State) -> list[str]:
         return [each.subjects[0] for each in self._model.endings(state) if each.is_certain]

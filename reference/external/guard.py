@@ -9,8 +9,9 @@ import tempfile
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
@@ -174,3 +175,7 @@ def save_input(cluster: Cluster) -> str:
     except OSError:
         return ""
     return file.name
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

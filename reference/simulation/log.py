@@ -55,6 +55,11 @@ class Log(Sequence[Entry]):
         self._rows.append((time, SIMULATION, event, describe, job, items))
         self._count += len(items)
 
+    @property
+    def entries(self) -> list[Entry]:
+        """A copy of all entries so far."""
+        return list(self)
+
     def __len__(self) -> int:
         return self._count
 

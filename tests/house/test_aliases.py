@@ -410,3 +410,33 @@ def test_yunikorn_functions_accept_books():
     partition = SimpleNamespace(applications={}, ended=[])
     with pytest.warns(DeprecationWarning, match="use partition"):
         assert next_due(books=partition) == next_due(partition)
+
+
+def test_the_released_sample_runs_still_run():
+    from gangproof.analysis.verification import Question, Verdict
+    from gangproof.analysis.verification.analysis import Analysis
+    from gangproof.analysis.verification.bounds import Room
+    from gangproof.analysis.verification.budget import Budget
+    from gangproof.analysis.verification.parts import isolated
+    from gangproof.analysis.verification.progress import Progress
+    from gangproof.analysis.verification.runs import NOT_SUBMITTED, Order, Runs
+    from gangproof.analysis.verification.safety import below_minimum
+    from gangproof.systems.yunikorn.placeholders.relaxation import behind_reservations
+
+    analysis, budget = Analysis(gangproof.load(SPARK).cluster, "yunikorn-current"), Budget(60, 100_000)
+    model, names = analysis.model, analysis.waiting(budget)
+    runs = Runs(model, budget)
+    assert names == analysis.waiting()
+    for order in Order:
+        *_, last = runs.play(model.unsubmitted(), order, [names[:1]])
+        assert last.has_started(names[0])
+        assert [last.failed[name] for name in names[1:]] == [NOT_SUBMITTED] * 2
+        assert runs.rest(last).timeouts == ()
+        assert list(runs.past_timeouts(last)) == []
+    [part] = analysis.parts(model.initial)
+    assert isolated(model, model.initial, part).gangs.keys() == part.gangs
+    assert Progress(analysis, budget).deadlock().verdict is Verdict.VIOLATED
+    assert below_minimum(analysis, budget, [last]).verdict is Verdict.VIOLATED
+    room = Room(analysis.rules.inventory)
+    alone = [room.claim(names[0])]
+    assert behind_reservations(room, alone, alone, Question.DEADLOCK, 10) == []

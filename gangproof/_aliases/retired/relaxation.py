@@ -1,4 +1,4 @@
-"""The released CP-SAT model of YuniKorn's stuck states, which has no node reservations."""
+"""The released CP-SAT models of YuniKorn's stuck states, without and with node reservations."""
 
 # float: seconds only
 from __future__ import annotations
@@ -13,11 +13,14 @@ from ortools.sat.python import cp_model
 
 from gangproof.analysis.verification.bounds import Claim, Room, Shape, slots_in
 from gangproof.analysis.verification.quotas import Quota
+from gangproof.analysis.verification.results import Question
 from reference.cluster import Resources, total
 
 MAX_CELLS: Final = 20_000
 """The number of pairs of task group and node above which the model is not built."""
 _MAX_AMOUNT: Final = 2**60
+_MAX_RESERVATION_WORK: Final = 3.0
+"""In CP-SAT's deterministic seconds."""
 
 
 def stuck_state(
@@ -47,6 +50,24 @@ def stuck_state(
     if status not in (cp_model.OPTIMAL, cp_model.FEASIBLE):
         return {}
     return {claim.name: [solver.value(count) for count in states.counts[claim.name]] for claim in claims}
+
+
+def behind_reservations(
+    room: Room, claims: Sequence[Claim], among: Sequence[Claim], question: Question, seconds: float
+) -> list[str]:
+    """Return gangs of ``among`` that reservations may keep for good from the nodes that they need.
+
+    The list is empty only if no stuck state has such a gang that matters to the question.
+    """
+    if not _is_too_large(room, claims):
+        states = _ReservedStates(room, claims)
+        victims = states.require_victim(among, question)
+        solver, status = _solve(states.model, seconds, _MAX_RESERVATION_WORK)
+        if status == cp_model.INFEASIBLE:
+            return []
+        if status in (cp_model.OPTIMAL, cp_model.FEASIBLE):
+            return [name for name, each in victims.items() if solver.value(each)]
+    return [claim.name for claim in among]
 
 
 def _is_too_large(room: Room, claims: Sequence[Claim]) -> bool:
@@ -157,3 +178,77 @@ class _StuckStates:
         # The snapshot may be overcommitted already.
         self.model.add(load <= max(limit, total(self._bound[place]).amount(name)))
         return load
+
+
+class _ReservedStates(_StuckStates):
+    """Also, each pod that a gang lacks may reserve one node on which it cannot start. No other pod gets that node."""
+
+    def __init__(self, room: Room, claims: Sequence[Claim]) -> None:
+        self._reservers: defaultdict[str, list[tuple[str, cp_model.IntVar]]] = defaultdict(list)
+        self._is_reserved = functools.cache(lambda node: self.model.new_bool_var(""))
+        self._present: dict[str, cp_model.IntVar] = {}
+        super().__init__(room, claims)
+        for node in room.free:
+            self.model.add(sum(each for _, each in self._reservers[node]) == self._is_reserved(node))
+
+    def _is_counted(self, name: str) -> cp_model.IntVar:
+        if name not in self._present:
+            self._present[name] = self.model.new_bool_var("")
+            self.model.add_implication(self.holds[name], self._present[name])
+        return self._present[name]
+
+    def _quota_shortages(self, claim: Claim, shape: Shape) -> list[cp_model.IntVar]:
+        """Another application of its user may have started since the gang reserved."""
+        found = super()._quota_shortages(claim, shape)
+        if any(quota.whose and quota.applications for quota in claim.quotas):
+            found.append(is_overtaken := self.model.new_bool_var(""))
+            self.model.add_implication(is_overtaken, ~self.holds[claim.name])
+            self.model.add_bool_or([~is_overtaken, bool(self._room.inventory.staying), *self.holds.values()])
+        return found
+
+    def _closing(self, node: str, shape: Shape) -> list[cp_model.IntVar]:
+        return [*super()._closing(node, shape), self._is_reserved(node)]
+
+    def _add_blocking(self, claim: Claim) -> None:
+        super()._add_blocking(claim)
+        room, model, nodes = self._room, self.model, self._room.inventory.cluster.nodes
+        for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
+            quotas, eligible = self._quota_shortages(claim, shape), room.eligible(shape.constraints)
+            large = (n.name for n in nodes if n.name in eligible and n.counted(shape.request).fits_in(n.capacity))
+            cells = {node: model.new_bool_var("") for node in large}
+            for node, cell in cells.items():
+                self._reservers[node].append((claim.name, cell))
+                if shape.neighbours is None:
+                    model.add_bool_or([~cell, *quotas, *self._lacking(node, shape)])
+            model.add(sum(cells.values()) <= size * self._is_counted(claim.name) - count)
+
+    def require_victim(self, claims: Sequence[Claim], question: Question) -> dict[str, cp_model.IntVar]:
+        """Require that one of these gangs lacks a pod only because a node is reserved."""
+        model = self.model
+        victims = {claim.name: model.new_bool_var("") for claim in claims}
+        is_mutual = question is Question.DEADLOCK
+        has_room = functools.cache(self._new_has_room)
+        for claim in claims:
+            ways = []
+            for (shape, size), count in zip(claim.asks, self.counts[claim.name], strict=True):
+                ways.append(way := model.new_bool_var(""))
+                model.add(count < size).only_enforce_if(way)
+                model.add_bool_and([has_room(quota, shape) for quota in claim.quotas]).only_enforce_if(way)
+                nodes = {node: model.new_bool_var("") for node in self._nodes(shape)}
+                model.add_bool_or([~way, *nodes.values()])
+                for node, is_wanted in nodes.items():
+                    own = (~cell for name, cell in self._reservers[node] if name == claim.name and is_mutual)
+                    model.add_bool_and([has_room(node, shape), self._is_reserved(node), *own]).only_enforce_if(
+                        is_wanted
+                    )
+            model.add_bool_or([~victims[claim.name], *ways])
+            is_stuck = self._is_counted(claim.name) if question is Question.NEVER_STARTS else self.holds[claim.name]
+            model.add_implication(victims[claim.name], is_stuck)
+        model.add_bool_or(list(victims.values()))
+        return victims
+
+    def _new_has_room(self, place: str | Quota, shape: Shape) -> cp_model.IntVar:
+        has_room = self.model.new_bool_var("")
+        for load, most in self._needs(place, shape):
+            self.model.add(load <= most).only_enforce_if(has_room)
+        return has_room

@@ -79,13 +79,13 @@ class Runs:
     def schedule(self, state: State) -> State:
         """Run the scheduler until it is idle."""
         model = Analysis(state.now.cluster, self.analysis.policy).model
-        idle = current.Runs(model, self.budget).settle(model.snapshot)
+        idle = current.DefaultRuns(model, self.budget).settle(model.snapshot)
         return self._released(model, idle, state.absent, state.steps)
 
     def play(self, waves: Iterable[Iterable[str]], *, drained: bool) -> Iterator[State]:
         """Yield the states of one run. The gangs arrive in waves, and then all running work finishes in rounds."""
         model = self.analysis.model
-        own = current.Runs(model, self.budget)
+        own = current.DefaultRuns(model, self.budget)
         phases = (*[strategies.drain()] * drained, strategies.waves(*map(list, waves)))
         run = strategies.in_turn(*phases, strategies.finish(strategies.together, until_rest=True))
         states = own.play(model.unsubmitted(), run)

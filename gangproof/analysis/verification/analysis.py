@@ -12,6 +12,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
+from gangproof._aliases import ignores_released_argument, renamed_attribute
 from gangproof.analysis.fates import Starts
 from gangproof.analysis.impasse import Impasse
 from gangproof.analysis.opening import Opening
@@ -24,7 +25,7 @@ from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
 from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.runs import Runs, cause_of
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
@@ -149,7 +150,7 @@ class Analysis:
         others = [n for n, g in start.gangs.items() if g.left and n not in preemptors and present.has_started(n)]
         with contextlib.suppress(Exhausted):
             if others:
-                without = Runs(self.model, budget).settle(variants.without_requests(start, old))
+                without = DefaultRuns(self.model, budget).settle(variants.without_requests(start, old))
                 others = [name for name in others if not without.has_started(name)]
             may_wait = (prover := self.prover(budget)) is None or prover.may_wait_without_evictions()
             if not (others or present.failed or may_wait):  # the rest starts when the victims end
@@ -308,7 +309,7 @@ class Analysis:
             try:
                 for state in model.cycles(state):  # noqa: B020  # the last one counts
                     model.before_cycle = rounds.spend if state.evictions else unlimited.spend
-                state = Runs(model, unlimited).settle(state)
+                state = DefaultRuns(model, unlimited).settle(state)
             except Exhausted:
                 model.caveats[_UNSETTLED] = None
             dict(state.causes)  # after the next cycle, reading them would run the last one again
@@ -326,7 +327,7 @@ class Analysis:
         self, gang: str, budget: Budget, staying: Collection[str] = (), *, only_certain: bool = False
     ) -> State:
         """A gang that must evict even then depends on how the running release evicts, which the first cycle hides."""
-        model, runs = self.model, Runs(self.model, budget)
+        model, runs = self.model, DefaultRuns(self.model, budget)
         workload = model.initial.gangs[gang].workload
         before = runs.beside_services(model.initial, workload, staying)
         after = runs.past_stages(before, workload, only_certain=only_certain)
@@ -336,6 +337,7 @@ class Analysis:
             model.caveats.update(dict.fromkeys(each for each in found if each.gang))
         return after
 
+    @ignores_released_argument("budget", 1)
     def waiting(self) -> list[str]:
         """Return the gangs that have yet to start and that the model can start, oldest first."""
         gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
@@ -349,3 +351,5 @@ class Analysis:
             if cause_of(present, gang.name).code is not ReasonCode.SHORT_OF_PODS and not present.has_started(gang.name)
         ]
         return sorted(names, key=lambda name: (self.model.snapshot.gangs[name].definition.submitted, name))
+
+    spare_cycles = renamed_attribute("spare_cycles", "effort")

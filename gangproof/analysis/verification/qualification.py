@@ -14,7 +14,7 @@ from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, may_stay, needs_peers, violation
 from gangproof.analysis.verification.results import Question, Result, Verdict
 from gangproof.analysis.verification.rules import Rules
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from reference.cluster import Caveat, Reason, ReasonCode, RunningPod
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Transitions, variants
@@ -106,7 +106,7 @@ def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
 
 def _unserved_drivers(analysis: Analysis, budget: Budget) -> Iterator[str]:
     """The runs have no executors for a Spark driver whose executors are not in the input."""
-    model, runs = analysis.model, Runs(analysis.model, budget)
+    model, runs = analysis.model, DefaultRuns(analysis.model, budget)
     batch = [name for name in model.initial.members if model.workloads[name].lifetime is Lifetime.BATCH]
     drivers = {name for name in batch if model.workloads[name].kind == SPARK and may_stay(model, name)}
     try:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from functools import cached_property
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
@@ -256,3 +257,7 @@ class Rules:
 def full_size(app: Application) -> Resources:
     """Return the sum of all pods of a gang, including those above its minimum."""
     return total(group.pod_resource * group.max_pods for group in app.task_groups)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

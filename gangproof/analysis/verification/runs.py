@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis import strategies
 from gangproof.analysis.reductions import MAX_EXPLORED_GANGS
 from gangproof.analysis.regions import TOO_LARGE
@@ -13,10 +15,10 @@ from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions, variants
 
-__all__ = ["MAX_EXPLORED_GANGS", "TOO_LARGE", "Runs", "cause_of"]
+__all__ = ["MAX_EXPLORED_GANGS", "TOO_LARGE", "DefaultRuns", "cause_of"]
 
 
-class Runs:
+class DefaultRuns:
     """Runs of one model that share a budget. Methods raise Exhausted when that is spent."""
 
     def __init__(self, model: Model, budget: Budget) -> None:
@@ -67,3 +69,7 @@ def cause_of(state: State, gang: str) -> Reason:
     """Return why a gang lacks pods in an idle state."""
     hold = state.gangs[gang].status.hold if gang in state.gangs else None
     return state.failed.get(gang) or state.causes.get(gang) or hold or Reason("its workload waits for other pods")
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

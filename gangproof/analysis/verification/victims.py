@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable
 from functools import cache, cached_property
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.verification.bounds import Room, slots_in
 from gangproof.analysis.verification.inventory import needs_peers
 from gangproof.analysis.verification.rules import Rules
@@ -177,3 +179,7 @@ class Victims:
         owners: list[TaskGroup | RunningPod] = [*cluster.running, *cluster.foreign]
         owners += [group for app in cluster.applications for group in app.task_groups]
         return {term for each in owners for term in each.neighbours.anti_affinity}
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

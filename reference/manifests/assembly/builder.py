@@ -36,7 +36,7 @@ from reference.cluster.status import Lifetime, is_whole, remainder, required_pod
 from reference.manifests.assembly.census import Census
 from reference.manifests.assembly.census import short_of_pods as short_of_pods
 from reference.manifests.assembly.controllers import gang_controller, role_controller
-from reference.manifests.assembly.expected import expected_pods
+from reference.manifests.assembly.expected import expected_gangs
 from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.assembly.owners import ownership
@@ -224,7 +224,7 @@ class ClusterBuilder:
             load.setdefault(pod.node, []).append(pod.resources)
         # A node from a REST dump already counts its foreign pods.
         nodes = [replace(n, occupied=largest(n.occupied, total(load.get(name, ())))) for name, n in self.nodes.items()]
-        expected = expected_pods(self.pods, self.shapes, self.running, self.priorities, self.notices)
+        expected = expected_gangs(self.pods, self.shapes, self.running, self.priorities, self.notices)
         groups = (group for gang in (*(each.definition for each in statuses), *expected) for group in gang.task_groups)
         rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
         by_node = (term.topology_key for pod in (*self.pods, *self.stand_ins.values()) for term in pod.claimed.affinity)

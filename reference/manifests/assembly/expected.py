@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import NOBODY, Application, Caveat, Effect, Node, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.node import NODE_LOSS
 from reference.errors import sample
@@ -48,7 +49,7 @@ def _evicts(taint: Taint, pod: Pod) -> bool:
     return match is None or match.get("tolerationSeconds") is not None
 
 
-def expected_pods(
+def expected_gangs(
     pods: Sequence[Pod], shapes: Shapes, running: Mapping[str, RunningPod], priorities: Priorities, notices: Notices
 ) -> tuple[Application, ...]:
     """Return ``Cluster.expected``. Pods that are sure to end are left out, because they only delay a gang."""
@@ -90,3 +91,7 @@ def _like(
         is_gang=False,
         can_preempt=priorities.can_preempt(pod.spec),
     )
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

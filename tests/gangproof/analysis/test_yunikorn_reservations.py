@@ -11,7 +11,7 @@ from small_clusters import snapshot, with_spare_node
 from gangproof.analysis.diagnosis import diagnose
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.budget import Budget
-from gangproof.analysis.verification.runs import Runs
+from gangproof.analysis.verification.runs import DefaultRuns
 from gangproof.systems import scheduler_of
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup
 from reference.cluster.status import Lifetime
@@ -22,7 +22,7 @@ def test_an_idle_core_stays_idle_after_a_restart():
     memories = []
     for seed in range(100):
         model = Model(snapshot("yunikorn", Random(seed).choice), scheduler_of("yunikorn-current"))
-        for state in Runs(model, Budget(1000, 1000)).play(model.initial):
+        for state in DefaultRuns(model, Budget(1000, 1000)).play(model.initial):
             if state.looping or not any(gang.left for gang in state.gangs.values()):
                 continue
             again = model.scheduler.cycle(model.cluster_of(state), None, state.memory)
