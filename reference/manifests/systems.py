@@ -29,6 +29,7 @@ from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.claims import add_stand_ins
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.volcano.system import VOLCANO
+from reference.manifests.workloads import Workload
 from reference.manifests.yunikorn.system import YUNIKORN
 from reference.parsing.document import ManifestError, VariableError
 
@@ -93,36 +94,51 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
         add_stand_ins(builder)
     claimed_objects = Claims(builder)
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
-    # The fairness objective reads these under any scheduler.
+    _read_namespace_weights(builder)
+    own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
+    if chosen is KUEUE:
+        own.update(claims[KUBERNETES])
+    chosen.read(builder, [pod for pod in pods if pod in own])
+    _add_held_without_pods(builder, workloads)
+    for other, claimed in claims.items():
+        if other is not chosen:
+            _note_other_scheduler(builder, chosen, other, [pod for pod in claimed if pod.is_active and pod not in own])
+    if system is not None:
+        builder.system = system.value
+    return _finished(builder, claimed_objects)
+
+
+def _read_namespace_weights(builder: ClusterBuilder) -> None:
+    """The fairness objective reads Volcano's weights under any scheduler."""
     for quota in builder.index.of(CORE, "ResourceQuota"):
         from reference.manifests.volcano.queues import namespace_weight
 
         if (weight := namespace_weight(quota.field, builder.notices)) is not None:
             builder.namespace_weights[quota.namespace] = max(builder.namespace_weights.get(quota.namespace, 1), weight)
-    own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
-    if chosen is KUEUE:
-        own.update(claims[KUBERNETES])
-    chosen.read(builder, [pod for pod in pods if pod in own])
+
+
+def _add_held_without_pods(builder: ClusterBuilder, workloads: Sequence[Workload]) -> None:
+    """A workload whose pods are unknown, such as one with a missing runtime, is still a gang with a cause."""
     for each in workloads:
-        if each.hold is not None and not each.pod_sets and not any(pod.workload is each for pod in pods):
+        if each.hold is not None and not each.pod_sets and not any(pod.workload is each for pod in builder.pods):
             builder.add(each.source, Application(each.full_name, "", ()), [], [], hold=each.hold)
-    for other, claimed in claims.items():
-        if other is not chosen:
-            _note_other(builder, chosen, other, [pod for pod in claimed if pod.is_active and pod not in own])
-    if system is not None:
-        builder.system = system.value
+
+
+def _finished(builder: ClusterBuilder, claimed_objects: Claims) -> Cluster:
+    """Return the cluster once all gangs are read, with the quotas, node pools and caveats that depend on them."""
+    notices = builder.notices
     note_executor_quota(builder)
     builder.resource_quotas = tuple(refusing_quotas(builder))
     node_pools = read_node_pools(builder)
     cluster = builder.cluster(read_budgets(builder))
-    cluster = replace(cluster, release=running_tag(collection.index, cluster.system))
+    cluster = replace(cluster, release=running_tag(builder.index, cluster.system))
     for caveat in claimed_objects.caveats(cluster):
-        collection.notices.general_caveat(caveat)
+        notices.general_caveat(caveat)
     return replace(
         cluster,
         node_pools=node_pools,
-        caveats=tuple(sorted(collection.notices.caveats)),
-        unread_work=tuple(sorted(collection.notices.unread_work)),
+        caveats=tuple(sorted(notices.caveats)),
+        unread_work=tuple(sorted(notices.unread_work)),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
     )
 
@@ -207,11 +223,8 @@ def _note_preemptor(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         builder.notices.caveat(pod.source, Caveat("foreign preemptor", text, effects=Effect.EVICTS))
 
 
-def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem | None, pods: Sequence[Pod]) -> None:
-    waiting = pod_count(pod for pod in pods if pod.is_waiting)
-    name = (other or KUBERNETES).system.value
-    if waiting and other in (None, KUBERNETES):
-        _note_preemptor(builder, [pod for pod in pods if not pod.follows])
+def _note_waiting_services(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
+    """A waiting service of another scheduler may take room for good."""
     services = [pod for pod in pods if pod.is_waiting and not pod.hold and pod.lifetime in LASTING]
     for pod in services:
         if pod.follows:
@@ -222,6 +235,17 @@ def _note_other(builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem
     if service := next((pod for pod in rivals if not pod.follows), None):
         text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
         builder.notices.caveat(service.source, Caveat("foreign service", text))
+
+
+def _note_other_scheduler(
+    builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem | None, pods: Sequence[Pod]
+) -> None:
+    """Add caveats for the pods of a scheduler that the answer is not about."""
+    waiting = pod_count(pod for pod in pods if pod.is_waiting)
+    name = (other or KUBERNETES).system.value
+    if waiting and other in (None, KUBERNETES):
+        _note_preemptor(builder, [pod for pod in pods if not pod.follows])
+    _note_waiting_services(builder, pods)
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return

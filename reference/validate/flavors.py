@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from fractions import Fraction
 
 from reference.cluster import NOTHING, PODS, Application, Assignment, Cluster, Constraints, Node, Placement, TaskGroup
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.placement import FlavorAssignment
-from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor
+from reference.cluster.settings.kueue import KueueSettings, PodSet, QueueSpec, ResourceFlavor, Workload
 from reference.validate.gangs import Fault
 from reference.validate.matching import why_not
 
@@ -24,20 +24,11 @@ def flavor_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
     queues = {each.name: each for each in settings.queues}
     workloads = {each.name: each for each in settings.workloads}
     gangs = {each.name: each.definition for each in cluster.statuses} | {app.name: app for app in cluster.applications}
-    victims, nodes = {each.victim for each in placement.evictions}, {node.name: node for node in cluster.nodes}
-    staying = {pod.application for pod in cluster.running if pod.name not in victims and not pod.is_terminating}
+    staying, nodes = _keeping_pods(cluster, placement), {node.name: node for node in cluster.nodes}
     yield from ((name, "releases its quota, but keeps pods") for name in placement.released if name in staying)
     holders = {name for name, each in workloads.items() if each.admission and name in gangs} - {*placement.released}
-    held: _Usage = defaultdict(Counter)
-    for name in holders:
-        for assignment in workloads[name].admission:
-            for resource, flavor in assignment.flavors:
-                held[flavor, resource][workloads[name].queue] += assignment.usage.get(resource, 0)
-    reserved, placed = defaultdict[str, list[FlavorAssignment]](list), defaultdict[str, list[Assignment]](list)
-    for each in placement.flavors:
-        reserved[each.application].append(each)
-    for cell in (*placement.assignments, *placement.partial):
-        placed[cell.application].append(cell)
+    held = _held(workloads[name] for name in holders)
+    reserved, placed = _by_gang(placement)
     added: _Usage = defaultdict(Counter)
     for name in sorted(reserved.keys() | placed.keys()):
         if name not in gangs or gangs[name].queue not in queues or name in holders or name in staying:
@@ -47,18 +38,42 @@ def flavor_faults(cluster: Cluster, placement: Placement) -> Iterator[Fault]:
         queue = queues[gangs[name].queue]
         for pod_set in _pod_sets(gangs[name], workloads[name].pod_sets if name in workloads else ()):
             own = [each for each in reserved[name] if each.pod_set == pod_set.name]
-            pods = [
-                (nodes[a.node], a.count)
-                for a in placed[name]
-                if a.task_group in pod_set.task_groups and a.node in nodes
-            ]
-            if own or pods:
-                yield from ((f"{name}/{pod_set.name}", text) for text in _faults(settings, queue, pod_set, own, pods))
+            for text in _pod_set_faults(settings, queue, pod_set, own, _on_nodes(placed[name], pod_set, nodes)):
+                yield f"{name}/{pod_set.name}", text
             for each in own:
                 amount = 1 if each.resource == PODS else _quota_request(settings, pod_set).get(each.resource, 0)
                 added[each.flavor, each.resource][queue.name] += amount * each.count
     for key, new in sorted(added.items()):
         yield from _exceeded(queues, *key, held[key], new)
+
+
+def _keeping_pods(cluster: Cluster, placement: Placement) -> set[str]:
+    """Return the gangs that still have a running pod after the evictions."""
+    victims = {each.victim for each in placement.evictions}
+    return {pod.application for pod in cluster.running if pod.name not in victims and not pod.is_terminating}
+
+
+def _held(workloads: Iterable[Workload]) -> _Usage:
+    held: _Usage = defaultdict(Counter)
+    for workload in workloads:
+        for assignment in workload.admission:
+            for resource, flavor in assignment.flavors:
+                held[flavor, resource][workload.queue] += assignment.usage.get(resource, 0)
+    return held
+
+
+def _by_gang(placement: Placement) -> tuple[dict[str, list[FlavorAssignment]], dict[str, list[Assignment]]]:
+    """Return the new reservations and the new pods of each gang. A gang without any has empty lists."""
+    reserved, placed = defaultdict[str, list[FlavorAssignment]](list), defaultdict[str, list[Assignment]](list)
+    for each in placement.flavors:
+        reserved[each.application].append(each)
+    for cell in (*placement.assignments, *placement.partial):
+        placed[cell.application].append(cell)
+    return reserved, placed
+
+
+def _on_nodes(cells: Iterable[Assignment], pod_set: PodSet, nodes: Mapping[str, Node]) -> list[tuple[Node, int]]:
+    return [(nodes[a.node], a.count) for a in cells if a.task_group in pod_set.task_groups and a.node in nodes]
 
 
 def with_flavor_labels(cluster: Cluster, placement: Placement) -> Iterator[tuple[tuple[str, str], TaskGroup]]:
@@ -102,29 +117,44 @@ def _quota_request(settings: KueueSettings, pod_set: PodSet) -> dict[str, int]:
     return charged
 
 
-def _faults(
+def _pod_set_faults(
     settings: KueueSettings,
     queue: QueueSpec,
     pod_set: PodSet,
     own: list[FlavorAssignment],
     pods: list[tuple[Node, int]],
 ) -> Iterator[str]:
-    count, counts = sum(n for _, n in pods), {each.resource: each.count for each in own}
-    needed = {name for name, amount in _quota_request(settings, pod_set).items() if amount}
-    if settings.ignores_undeclared:
-        needed &= {name for group in queue.resource_groups for name in group.resources}
+    """Yield what is wrong with the reservations ``own`` for these pods of one pod set."""
+    if not (own or pods):
+        return
     for group in queue.resource_groups:
-        needed |= {PODS} & set(group.resources)
         if len({each.flavor for each in own if each.resource in group.resources}) > 1:
             yield f"{', '.join(map(resource_name, group.resources))} must come from one flavor"
-    for name in sorted(needed):
-        if counts.get(name, 0) < count and not (name == PODS and name.startswith(settings.excluded_prefixes)):
-            yield f"{count} pods are placed, but {resource_name(name)} is reserved for {counts.get(name, 0)}"
+    yield from _unreserved(settings, queue, pod_set, own, sum(n for _, n in pods))
     offered = {(q.flavor, name) for group in queue.resource_groups for q in group.flavors for name in group.resources}
     for each in own:
         if (each.flavor, each.resource) not in offered:
             yield f"{queue.name} has no {resource_name(each.resource)} of flavor {each.flavor}"
-    flavors: list[ResourceFlavor] = [f for f in settings.flavors if any(each.flavor == f.name for each in own)]
+    names = {each.flavor for each in own}
+    yield from _outside_flavors([f for f in settings.flavors if f.name in names], pod_set, pods)
+
+
+def _unreserved(
+    settings: KueueSettings, queue: QueueSpec, pod_set: PodSet, own: list[FlavorAssignment], count: int
+) -> Iterator[str]:
+    """Yield each resource that is reserved for fewer than the ``count`` placed pods."""
+    covered = {name for group in queue.resource_groups for name in group.resources}
+    needed = {name for name, amount in _quota_request(settings, pod_set).items() if amount}
+    if settings.ignores_undeclared:
+        needed &= covered
+    counts = {each.resource: each.count for each in own}
+    for name in sorted(needed | ({PODS} & covered)):
+        if counts.get(name, 0) < count and not (name == PODS and name.startswith(settings.excluded_prefixes)):
+            yield f"{count} pods are placed, but {resource_name(name)} is reserved for {counts.get(name, 0)}"
+
+
+def _outside_flavors(flavors: list[ResourceFlavor], pod_set: PodSet, pods: list[tuple[Node, int]]) -> Iterator[str]:
+    """Yield each node that lacks a flavor's labels, and each taint that the pods do not tolerate."""
     tolerations = (*pod_set.constraints.tolerations, *(each for f in flavors for each in f.tolerations))
     for flavor in flavors:
         described = Node(flavor.name, NOTHING, labels=dict(flavor.node_labels), taints=flavor.node_taints)

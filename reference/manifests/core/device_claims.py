@@ -30,6 +30,7 @@ _QUOTA: Final = ".deviceclass.resource.k8s.io/devices"
 _ADD: Final = (
     "add the output of `kubectl get deviceclasses,resourceslices,resourceclaims,resourceclaimtemplates -A -o yaml`"
 )
+_Doubt = tuple[str, Effect]
 
 
 @dataclass(slots=True)
@@ -196,39 +197,59 @@ class DeviceClaims:
         return held
 
     def _note_doubts(self, names: Mapping[str, str], held: set[Device], system: str) -> None:
+        """Add to each waiting pod why its devices may be counted wrongly. ``names`` has the resource of each class."""
         extended = {s.name: r for r, s in self._devices.extended.items() if r in self._requested}
-        supplies = {name: self._devices.supply(name).devices.keys() for name in (*names, *extended)}
         unknown = [pod for pod, each in self._demands.items() if not each.is_counted]
-        doubts: dict[str, tuple[str, Effect]] = {}
+        of_classes = self._class_doubts(names, extended, held)
+        self._devices.are_claimed = bool(unknown) or self._claims_take_extended(names, extended, held)
+        refused = dict(self._over_quota())
+        for pod, demand in self._demands.items():
+            if pod.is_waiting:
+                found = [(text, Effect.BLOCKS) for text in demand.doubts]
+                found += [of_classes[name] for name in demand.counts if name in of_classes]
+                quotas = (refused.get((pod.namespace, name)) for name in demand.counts)
+                found += [(text, Effect.BLOCKS) for text in quotas if text]
+                for text, effects in self._with_scheduler_doubts(found, pod, system, unknown):
+                    pod.claimed = pod.claimed.doubting(SUBJECT, text, effects)
+
+    def _class_doubts(
+        self, names: Mapping[str, str], extended: Mapping[str, str], held: set[Device]
+    ) -> dict[str, _Doubt]:
+        """Return a doubt for each class whose devices may also be taken, or released, in another way."""
+        supplies = {name: self._devices.supply(name).devices.keys() for name in (*names, *extended)}
+        doubts: dict[str, _Doubt] = {}
         for name in (each for each in names if not held.isdisjoint(supplies[each])):
             text = f"a ResourceClaim that no single running pod owns holds devices of {name}, and may release them"
             doubts[name] = text, Effect.ADMITS
         for name, other in itertools.product(names, supplies):
-            is_twice = name in extended and extended[name] != names[name] if name == other else True
-            if is_twice and not supplies[name].isdisjoint(supplies[other]):
+            is_counted_twice = name != other or (name in extended and extended[name] != names[name])
+            if is_counted_twice and not supplies[name].isdisjoint(supplies[other]):
                 how = f"as {extended[name]}" if name == other else f"through DeviceClass {other}"
                 doubts[name] = f"pods also take the devices of {name} {how}, which is not modelled", Effect.BLOCKS
-        is_shared = any(names.get(n) != r for n, r in extended.items() if n in names) or any(
-            n != o and not supplies[n].isdisjoint(supplies[o]) for n in extended for o in names
-        )
-        self._devices.are_claimed = bool(unknown) or is_shared or (bool(held) and not extended.keys() <= names.keys())
-        refused = dict(self._over_quota())
-        for pod, demand in self._demands.items():
-            found = [(text, Effect.BLOCKS) for text in demand.doubts]
-            found += [doubts[name] for name in demand.counts if name in doubts]
-            found += [
-                (refused[key], Effect.BLOCKS) for name in demand.counts if (key := (pod.namespace, name)) in refused
-            ]
-            if any(name.startswith(OF_CLASS) for name in self._stated.get(pod, ())):
-                if not demand.is_counted or system not in ("", "kubernetes"):
-                    text = "it asks for a DeviceClass as an extended resource, whose amount is not known"
-                    found.append((text, Effect.BLOCKS | Effect.ADMITS))
-            if system == "yunikorn" and not found:
-                found.append(("YuniKorn checks ResourceClaims, but is not known to allocate them", Effect.BLOCKS))
-            elif demand.is_counted and demand.counts and unknown:
-                found.append((f"the claims of pod {unknown[0].full_name} may take the same devices", Effect.BLOCKS))
-            for text, effects in found if pod.is_waiting else ():
-                pod.claimed = pod.claimed.doubting(SUBJECT, text, effects)
+        return doubts
+
+    def _claims_take_extended(self, names: Mapping[str, str], extended: Mapping[str, str], held: set[Device]) -> bool:
+        """Return whether claims may take devices that the requested extended resources count as free."""
+        if any(names[name] != resource for name, resource in extended.items() if name in names):
+            return True
+        supply = self._devices.supply
+        pairs = ((name, other) for name in extended for other in names if name != other)
+        if any(not supply(name).devices.keys().isdisjoint(supply(other).devices) for name, other in pairs):
+            return True
+        return bool(held) and not extended.keys() <= names.keys()
+
+    def _with_scheduler_doubts(self, found: list[_Doubt], pod: Pod, system: str, unknown: list[Pod]) -> list[_Doubt]:
+        """Add the doubts that come from the scheduler, and from the ``unknown`` claims of other pods."""
+        demand = self._demands[pod]
+        names_class = any(name.startswith(OF_CLASS) for name in self._stated.get(pod, ()))
+        if names_class and (not demand.is_counted or system not in ("", "kubernetes")):
+            text = "it asks for a DeviceClass as an extended resource, whose amount is not known"
+            found = [*found, (text, Effect.BLOCKS | Effect.ADMITS)]
+        if system == "yunikorn" and not found:
+            return [("YuniKorn checks ResourceClaims, but is not known to allocate them", Effect.BLOCKS)]
+        if demand.is_counted and demand.counts and unknown:
+            return [*found, (f"the claims of pod {unknown[0].full_name} may take the same devices", Effect.BLOCKS)]
+        return found
 
     def _over_quota(self) -> Iterator[tuple[tuple[str, str], str]]:
         """Yield each namespace and class whose ResourceQuota may refuse the claims of new pods."""

@@ -165,11 +165,7 @@ class Pod:
             return Lifetime.UNCERTAIN if may_end else Lifetime.SERVICE
         if self.workload is not None and self.workload.keeps_pods:
             return Lifetime.SERVICE if self.workload.finished else Lifetime.UNCERTAIN
-        if self.workload is not None and self.workload.is_open_ended:
-            return Lifetime.UNCERTAIN
-        if self.labels.raw.get("component") == "singleuser-server":  # JupyterHub may stop idle notebooks
-            return Lifetime.UNCERTAIN
-        if "RayCluster" in kinds and "RayJob" not in kinds:  # it runs until a user deletes it
+        if self._runs_until_stopped(kinds):
             return Lifetime.UNCERTAIN
         policy = self.spec.mapping().get("restartPolicy")
         is_batch = policy in ("Never", "OnFailure") or any(kind.endswith("Job") for kind in kinds)
@@ -177,11 +173,23 @@ class Pod:
             return Lifetime.SERVICE
         if policy == "Always" and self.workload is None and "volcano.sh/job-name" in self.labels:
             return Lifetime.UNCERTAIN  # only a policy of its Job can end it
-        if self.has_failing_peer or self.failure or self._never_exits:
-            return Lifetime.UNCERTAIN
-        if self.has_missing_peer and self.workload and self.workload.controller.may_need is not Needs.ANY_POD:
+        if self._may_hang:
             return Lifetime.UNCERTAIN
         return Lifetime.BATCH if is_batch else Lifetime.UNKNOWN
+
+    def _runs_until_stopped(self, owner_kinds: list[str]) -> bool:
+        """Return whether a user or another program decides when it ends."""
+        if self.workload is not None and self.workload.is_open_ended:
+            return True
+        is_notebook = self.labels.raw.get("component") == "singleuser-server"  # JupyterHub may stop idle ones
+        return is_notebook or ("RayCluster" in owner_kinds and "RayJob" not in owner_kinds)
+
+    @property
+    def _may_hang(self) -> bool:
+        """Whether it fails, never exits, or may wait for a peer that does not come."""
+        if self.has_failing_peer or self.failure or self._never_exits:
+            return True
+        return bool(self.has_missing_peer and self.workload and self.workload.controller.may_need is not Needs.ANY_POD)
 
     @property
     def failure(self) -> str:

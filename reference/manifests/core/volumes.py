@@ -141,15 +141,11 @@ class Volumes:
                     pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}: bind the claim first, with a single pod")
 
     def _keep_together(self, mount: Mount, users: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> None:
+        """Give the pods that share a ReadWriteOnce claim an affinity to each other, and a caveat."""
         waiting, hosts = [pod for pod in users if pod.is_waiting], {pod.node for pod in users if pod.is_bound}
-        label = next((pod.claimed.shared_volume for pod in users if pod.claimed.shared_volume), mount.full_name)
-        for pod in users:
-            pod.claimed = replace(pod.claimed, shared_volume=pod.claimed.shared_volume or label)
-        if len(hosts) > 1 and any(
-            pod.is_bound and text_at(pod.source, "status", "phase") == "Pending" for pod in users
-        ):
-            for pod in users:  # one of them waits for the attachment
-                pod.has_failing_peer = True
+        label = _label_users(mount, users)
+        if len(hosts) > 1:
+            _mark_unattached(users)
         nodes = hosts | _all_nodes(waiting, candidates)
         if len(nodes) < 2 or (len(hosts) < 2 and all(_stays_with(pod, users, shapes) for pod in waiting)):
             return
@@ -229,3 +225,18 @@ def _stays_with(pod: Pod, users: Sequence[Pod], shapes: Shapes) -> bool:
 
 if not TYPE_CHECKING:
     __getattr__ = moved_names(__name__)
+
+
+def _label_users(mount: Mount, users: Sequence[Pod]) -> str:
+    """Give one label to the pods that share a claim, and return it. A pod keeps the label of an earlier claim."""
+    label = next((pod.claimed.shared_volume for pod in users if pod.claimed.shared_volume), mount.full_name)
+    for pod in users:
+        pod.claimed = replace(pod.claimed, shared_volume=pod.claimed.shared_volume or label)
+    return label
+
+
+def _mark_unattached(users: Sequence[Pod]) -> None:
+    """These pods are on several nodes, so one that is still Pending may wait for the volume for ever."""
+    if any(pod.is_bound and text_at(pod.source, "status", "phase") == "Pending" for pod in users):
+        for pod in users:
+            pod.has_failing_peer = True

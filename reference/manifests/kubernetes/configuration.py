@@ -64,15 +64,9 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
         if name != chosen and (stated := found.get(name) or found.get(chosen)):
             text = f"only one profile is modelled: the pods of {name} are placed with that of {chosen}"
             builder.notices.caveat(stated[1], Caveat("profiles", text, effects=Effect.ASSUMES))
-    coscheduling = [name for name, (_, each) in found.items() if _weight(each, "permit", "Coscheduling")]
-    for pod in pods if coscheduling else ():
-        scheduler = pod.scheduler or DEFAULT_SCHEDULER
-        if pod.is_waiting and "scheduling.x-k8s.io/pod-group" in pod.labels and scheduler not in coscheduling:
-            text = (
-                f"{scheduler} has no Coscheduling plugin and binds pods one by one: set schedulerName {coscheduling[0]}"
-            )
-            builder.notices.finding(pod.source, text)
-            builder.notices.caveats[Caveat("spec.schedulerName", text)] = None
+    _note_missing_coscheduling(
+        builder, pods, [n for n, (_, own) in found.items() if _weight(own, "permit", "Coscheduling")]
+    )
     if chosen not in found:
         return None, set(found)
     for caveat in _caveats(*found[chosen]):
@@ -82,6 +76,18 @@ def read_profiles(builder: ClusterBuilder, pods: Sequence[Pod]) -> tuple[Profile
             text = f"the scheduler plugin {name} is disabled, but this answer still applies its rule"
             builder.notices.caveat(found[chosen][1], Caveat(name, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS))
     return _profile(*found[chosen]), set(found)
+
+
+def _note_missing_coscheduling(builder: ClusterBuilder, pods: Sequence[Pod], coscheduling: list[str]) -> None:
+    """Warn of a PodGroup's pods that do not name one of the ``coscheduling`` profiles."""
+    for pod in pods if coscheduling else ():
+        scheduler = pod.scheduler or DEFAULT_SCHEDULER
+        if pod.is_waiting and "scheduling.x-k8s.io/pod-group" in pod.labels and scheduler not in coscheduling:
+            text = (
+                f"{scheduler} has no Coscheduling plugin and binds pods one by one: set schedulerName {coscheduling[0]}"
+            )
+            builder.notices.finding(pod.source, text)
+            builder.notices.caveats[Caveat("spec.schedulerName", text)] = None
 
 
 def _configurations(builder: ClusterBuilder) -> list[Field]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Final, NamedTuple
+from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import (
@@ -29,7 +29,6 @@ from reference.manifests.assembly.builder import ClusterBuilder, replicas, short
 from reference.manifests.assembly.gangs import Part, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.admission import admitted
-from reference.manifests.core.neighbours import NAMESPACE_NAME, read_label_selector
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
 from reference.manifests.core.pods import Pod, PodState
 from reference.manifests.core.requests import effective_request
@@ -37,11 +36,11 @@ from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
 from reference.manifests.kueue import ABANDONED, GROUP
+from reference.manifests.kueue.access import QueueAccess
 from reference.manifests.kueue.claims import of_pod_set
 from reference.manifests.kueue.configuration import Configuration
 from reference.manifests.kueue.management import QUEUE_NAME, WORKLOAD, Unit, pod_group
 from reference.manifests.kueue.pod_sets import PodSetReader, PodSets
-from reference.manifests.kueue.queue_specs import stop_policy
 from reference.manifests.kueue.queues import KueueQueues
 from reference.manifests.kueue.waiting import admission_gate, awaited, failed_node, with_readiness
 from reference.manifests.workloads import ADAPTERS
@@ -67,15 +66,6 @@ _TOPOLOGY_ANNOTATIONS: Final = {
 }
 
 
-class _Access(NamedTuple):
-    """What a ClusterQueue and a LocalQueue do with the Workloads of one namespace."""
-
-    local_stop_policy: str
-    drains: bool
-    is_queued: bool
-    namespace_matches: bool
-
-
 @dataclass(slots=True)
 class WorkloadReader:
     """Adds Workloads to the cluster. ``uncovered`` are the resources that they ask of a ClusterQueue without quota."""
@@ -88,10 +78,11 @@ class WorkloadReader:
     _workloads: list[Workload] = field(default_factory=list)
     _tree: dict[str, QuotaNode] = field(init=False)
     _pod_sets: PodSetReader = field(init=False)
-    _access: dict[tuple[str, str, str], _Access] = field(default_factory=dict, init=False)
+    _access: QueueAccess = field(init=False)
 
     def __post_init__(self) -> None:
         self._tree = quota_tree(self.queues.specs)
+        self._access = QueueAccess(self.builder, self.queues)
         self._pod_sets = PodSetReader(self.builder, self.queues, self.flavors, self.config, self.uncovered, self._tree)
 
     def workloads(self) -> tuple[Workload, ...]:
@@ -121,19 +112,23 @@ class WorkloadReader:
                 else:
                     self._implied(name, own, id(own[0].workload) not in singly)
         for own in by_workload(pod for pod in rest if not groups.owning(pod)).values():
-            workload = own[0].workload
-            with self.builder.isolated(own[0], workload.full_name if workload else own[0].full_name, own):
-                if workload is not None and not workload.independent and id(workload) not in singly:
-                    self._implied(workload.full_name, own, True)
-                    continue
-                for pod in (one for each in own for one in replicas(each)):
-                    self._implied(pod.full_name, [pod], False)
-                if workload is not None and not workload.independent and _needs_all_pods(own):
-                    text = (
-                        f"{workload.source.kind} {workload.full_name} is not queued as a whole: "
-                        "Kueue admits its pods one by one, although they may need each other"
-                    )
-                    self.builder.notices.caveat(workload.source.field, Caveat("queue label", text))
+            self._without_workload(own, is_queued_singly=id(own[0].workload) in singly)
+
+    def _without_workload(self, pods: list[Pod], *, is_queued_singly: bool) -> None:
+        """Add the Workload that Kueue will create for a job, or one for each of its pods."""
+        job = pods[0].workload
+        with self.builder.isolated(pods[0], job.full_name if job else pods[0].full_name, pods):
+            if job is not None and not job.independent and not is_queued_singly:
+                self._implied(job.full_name, pods, True)
+                return
+            for pod in (one for each in pods for one in replicas(each)):
+                self._implied(pod.full_name, [pod], False)
+            if job is not None and not job.independent and _needs_all_pods(pods):
+                text = (
+                    f"{job.source.kind} {job.full_name} is not queued as a whole: "
+                    "Kueue admits its pods one by one, although they may need each other"
+                )
+                self.builder.notices.caveat(job.source.field, Caveat("queue label", text))
 
     def _spare_suspended(self, units: Mapping[Pod, Unit]) -> None:
         """Kueue preempts a job by suspending it, and the pods that end then do not count as failures."""
@@ -156,61 +151,61 @@ class WorkloadReader:
         return result
 
     def _stored(self, each: Object, pods: list[Pod]) -> None:
-        spec, builder, admission = each.spec, self.builder, each.status.get("admission")
+        """Add a Workload that is in the input."""
+        spec, admission = each.spec, each.status.get("admission")
         local = spec.optional("queueName", Field.string, "")
-        queue = self.queues.resolve(local, each.namespace)
-        if admission and (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
-            queue = reserved
+        queue = self._cluster_queue(each, local)
         assignments = _by_name(section(each.status, "admission").list_of("podSetAssignments"))
-        gates = self.config.gates
-        reclaimable = _by_name(each.status.list_of("reclaimablePods")) if gates["ReclaimablePods"] else {}
+        reclaimable = _by_name(each.status.list_of("reclaimablePods")) if self.config.gates["ReclaimablePods"] else {}
         pod_sets, requested = self._stored_pod_sets(each, assignments, reclaimable)
         priority = self._priority(spec)
         members = [pod for pod in pods if pod.is_active or not reclaimable]
         is_finished = each.has_condition("Finished")
-        held = assignments if admission and not is_finished else None
+        holds_quota = bool(admission) and not is_finished
         pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
-        header, parts, workload = self._pod_sets.gang(each.full_name, queue, priority, pod_sets, held)
-        condition = each.condition("QuotaReserved")
-        workload = replace(
-            workload,
-            # After an eviction it asks for its original size again, and partial admission applies.
-            pod_sets=tuple(
-                replace(own, count=requested[own.name][0], min_count=requested[own.name][1])
-                for own in workload.pod_sets
-            ),
-            reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
-            is_evicted=each.has_condition("Evicted"),
-            has_uncreated_pods=any(map(_is_over_quota, pods)),
-            uid=each.metadata.optional("uid", Field.string, ""),
+        header, parts, workload = self._pod_sets.gang(
+            each.full_name, queue, priority, pod_sets, assignments if holds_quota else None
         )
-        workload, hold = self._queued(with_readiness(workload, each), queue, local, each.namespace)
-        if admission is None and gates["AdmissionGatedBy"] and (gate := admission_gate(each.annotations())):
-            workload, hold = replace(workload, is_queued=False), hold or gate
-        if not spec.optional("active", Field.boolean, True):
-            workload = replace(workload, is_evicted=True, is_queued=False)
-            hold = Reason("the Workload is not active", ReasonCode.SUSPENDED)
+        workload, hold = self._access.apply(_with_status(workload, each, requested, pods), queue, local, each.namespace)
+        workload, hold = self._with_own_hold(each, workload, hold)
         _add_deadline(pods, whole_number(spec.get("maximumExecutionTimeSeconds"), 0))
-        status = builder.add(
+        status = self.builder.add(
             each,
             replace(header, is_gang=_needs_all_pods(pods)),
             parts,
             pods,
             hold=hold
-            or (self._abandoned(each, pods) if held is not None else None)
+            or (self._abandoned(each, pods) if holds_quota else None)
             or awaited(each)
             or unusable
             or failed_node(each, pods)
             or _lost_pods(members, sum(part.size for part in parts)),
-            holds_quota=held is not None,
+            holds_quota=holds_quota,
             finished=is_finished,
-            message=condition.optional("message", Field.string, "") if condition and admission is None else "",
+            message=_refusal_message(each),
         )
         if each.has_condition("Admitted") and not is_finished and not workload.is_evicted:
             self._note_suspended(each, status, pods)
         if not pods and status.state is not GangState.FINISHED:
             self._note_quota_only(each, status)
         self._record(replace(workload, is_evicted=False) if status.is_left_over else workload, status)
+
+    def _cluster_queue(self, each: Object, local: str) -> str:
+        """A Workload with quota stays in the ClusterQueue that has admitted it."""
+        queue, admission = self.queues.resolve(local, each.namespace), each.status.get("admission")
+        if admission and (reserved := admission.optional("clusterQueue", Field.string, "")) in self.queues.quotas:
+            return reserved
+        return queue
+
+    def _with_own_hold(self, each: Object, workload: Workload, hold: Reason | None) -> tuple[Workload, Reason | None]:
+        """Take a Workload out of its queue if it has an admission gate, or is not active."""
+        may_be_gated = each.status.get("admission") is None and self.config.gates["AdmissionGatedBy"]
+        if may_be_gated and (gate := admission_gate(each.annotations())):
+            workload, hold = replace(workload, is_queued=False), hold or gate
+        if not each.spec.optional("active", Field.boolean, True):
+            workload = replace(workload, is_evicted=True, is_queued=False)
+            hold = Reason("the Workload is not active", ReasonCode.SUSPENDED)
+        return workload, hold
 
     def _stored_pod_sets(
         self, each: Object, assignments: Mapping[str, Field], reclaimable: Mapping[str, Field]
@@ -318,47 +313,6 @@ class WorkloadReader:
                 text = f"admission check {check.name} is not modelled: new Workloads are assumed to pass it"
                 self.builder.notices.caveats[Caveat("spec.admissionChecks", text, status.name)] = None
 
-    def _queued(self, workload: Workload, queue: str, local: str, namespace: str) -> tuple[Workload, Reason | None]:
-        """Apply the stop policies and the namespace selector. Also return why a waiting Workload is not considered."""
-        cluster_queue = self.builder.index.find(GROUP, "ClusterQueue", queue)
-        if cluster_queue is None:
-            return workload, None
-        if (queue, local, namespace) not in self._access:
-            local_queue = self.builder.index.find(GROUP, "LocalQueue", local, namespace)
-            stopped = stop_policy(local_queue) if local_queue else ""
-            self._access[queue, local, namespace] = _Access(
-                stopped,
-                "HoldAndDrain" in (stopped, stop_policy(cluster_queue)),
-                local_queue is not None and not stopped,
-                self._selects(cluster_queue, namespace),
-            )
-        stopped, drains, is_queued, matches = self._access[queue, local, namespace]
-        workload = replace(
-            workload, is_evicted=workload.is_evicted or drains, is_queued=is_queued, namespace_matches=matches
-        )
-        hold = self.queues.closed.get(queue)
-        if stopped:
-            text = f"LocalQueue {namespace}/{local} has stopPolicy {stopped}"
-            hold = Reason(text, ReasonCode.QUEUE_CLOSED, queue=workload.queue)
-        elif hold is None and not workload.namespace_matches:
-            text = f"the namespaceSelector of ClusterQueue {queue} does not match namespace {namespace}"
-            if cluster_queue.spec.get("namespaceSelector") is None:
-                text = f"ClusterQueue {queue} admits nothing without a namespaceSelector: set it to {{}} to accept all"
-            hold = Reason(text, ReasonCode.REJECTED, queue=workload.queue)
-        return workload, None if workload.admission else hold
-
-    def _selects(self, queue: Object, namespace: str) -> bool:
-        stated, known = queue.spec.get("namespaceSelector"), self.builder.index.find(CORE, "Namespace", namespace)
-        selector = read_label_selector(stated)
-        labels = {**(known.labels().raw if known else {}), NAMESPACE_NAME: namespace}
-        if stated is None:
-            return False
-        if known is None and any(each.key != NAMESPACE_NAME for each in selector):
-            text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
-            self.builder.notices.caveats[Caveat("spec.namespaceSelector", text)] = None
-            return True
-        return all(each.matches(labels) for each in selector)
-
     def _with_pods(self, pod_sets: PodSets, pods: Sequence[Pod]) -> PodSets:
         """Assign each pod to the pod set that it names, or else to one with its request that has room."""
         members: dict[str, list[Pod]] = {part.name: [] for part, _ in pod_sets}
@@ -378,23 +332,21 @@ class WorkloadReader:
         return [(replace(part, pods=tuple(members[part.name])), request) for part, request in pod_sets]
 
     def _implied(self, name: str, pods: list[Pod], is_job: bool) -> None:
+        """Add the Workload that Kueue will create for these pods."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
         gates = self.config.gates
         parts, minimum = self._implied_parts(pods, is_job)
         label, named = first.label(QUEUE_NAME), first.label(PRIORITY_CLASS)
         priority = self._implied_priority(named, pods)
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
-        queue = self.queues.resolve(local, first.namespace)
-        if label is None and isinstance(queue, Reason) and self.config.manages_unlabelled:
-            text = f"it has no label {QUEUE_NAME}, and manageJobsWithoutQueueName keeps such jobs suspended"
-            queue = Reason(text, ReasonCode.MISSING_QUEUE, queue="")
+        queue = self._implied_queue(local, first.namespace, is_labelled=label is not None)
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
         header, parts, implied = self._pod_sets.gang(name, queue, priority, pod_sets, {} if is_running else None)
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
         implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)
         implied = replace(implied, has_uncreated_pods=any(map(_is_over_quota, pods)))
-        implied, hold = self._queued(implied, queue, local, first.namespace)
+        implied, hold = self._access.apply(implied, queue, local, first.namespace)
         if named and not is_running:
             hold = hold or self._missing_class(named.string(), workload.source.field if workload else first.source)
         marks = workload.source.annotations() if workload and is_job else first.annotations
@@ -405,6 +357,13 @@ class WorkloadReader:
             _add_deadline(pods, _count(seconds, 2**31 - 1, "seconds"))
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
+
+    def _implied_queue(self, local: str, namespace: str, *, is_labelled: bool) -> str:
+        queue = self.queues.resolve(local, namespace)
+        if not is_labelled and isinstance(queue, Reason) and self.config.manages_unlabelled:
+            text = f"it has no label {QUEUE_NAME}, and manageJobsWithoutQueueName keeps such jobs suspended"
+            return Reason(text, ReasonCode.MISSING_QUEUE, queue="")
+        return queue
 
     def _implied_parts(self, pods: list[Pod], is_job: bool) -> tuple[list[Part], int | None]:
         """Return the pod sets that Kueue would create, and the stated size of a pod group."""
@@ -440,6 +399,30 @@ class WorkloadReader:
             return None
         text = f"WorkloadPriorityClass {name} does not exist, so Kueue creates no Workload"
         return Reason(text, ReasonCode.MISSING_OBJECT, kind="WorkloadPriorityClass", name=name)
+
+
+def _with_status(
+    workload: Workload, each: Object, requested: Mapping[str, tuple[int, int]], pods: Sequence[Pod]
+) -> Workload:
+    """Add what the object's conditions say. ``requested`` has the count and minimum of each pod set."""
+    condition = each.condition("QuotaReserved")
+    workload = replace(
+        workload,
+        # After an eviction it asks for its original size again, and partial admission applies.
+        pod_sets=tuple(
+            replace(own, count=requested[own.name][0], min_count=requested[own.name][1]) for own in workload.pod_sets
+        ),
+        reserved_at=(timestamp(condition.get("lastTransitionTime")) if condition else None) or each.created or 0,
+        is_evicted=each.has_condition("Evicted"),
+        has_uncreated_pods=any(map(_is_over_quota, pods)),
+        uid=each.metadata.optional("uid", Field.string, ""),
+    )
+    return with_readiness(workload, each)
+
+
+def _refusal_message(each: Object) -> str:
+    condition = each.condition("QuotaReserved")
+    return condition.optional("message", Field.string, "") if condition and each.status.get("admission") is None else ""
 
 
 def _with_job_name(template: Field, workload: Object) -> Field:

@@ -63,18 +63,23 @@ class Management:
         if not (self._defaulted or self._config.manages_unlabelled or _names_queue(pod)):
             return None
         if job is not None and self._is_enabled(job.source.kind):
-            is_new = job.suspended or not is_stored(job.source.field)
             if QUEUE_NAME in job.labels:
                 is_checked = self._config.gates["ManagedJobsNamespaceSelectorAlwaysRespected"]
                 return Unit.JOB if not is_checked or self._selects(pod.namespace) else None
+            is_new = job.suspended or not is_stored(job.source.field)
             if pod.is_waiting and is_new and self._needs_no_label(pod, is_stored(job.source.field)):
                 return Unit.JOB
+        return Unit.POD if self._has_pod_integration(pod) else None
+
+    def _has_pod_integration(self, pod: Pod) -> bool:
+        """Return whether Kueue queues the pod itself."""
+        job = pod.workload
         # Without its job in the input, a pod's label may be a copy of the job's.
-        if self._is_enabled("Pod") or (job is None and pod.owners):
-            is_new = pod.is_waiting and not is_stored(job.source.field if job else pod.source)
-            if QUEUE_NAME in pod.labels or (is_new and self._needs_no_label(pod, False)):
-                return Unit.POD if self._selects(pod.namespace) else None
-        return None
+        if not (self._is_enabled("Pod") or (job is None and pod.owners)):
+            return False
+        is_new = pod.is_waiting and not is_stored(job.source.field if job else pod.source)
+        has_queue = QUEUE_NAME in pod.labels or (is_new and self._needs_no_label(pod, False))
+        return has_queue and self._selects(pod.namespace)
 
     def note_ignored(self, pod: Pod) -> None:
         """Report why Kueue ignores a pod that names a queue, and hold it if nothing resumes its job."""

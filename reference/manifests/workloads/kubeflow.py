@@ -55,31 +55,64 @@ _PREFIX: Final = "training.kubeflow.org/"
 
 def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     """Read a pod set for each replica type, and the gang of ``runPolicy.schedulingPolicy``."""
-    selector, is_mpi = {_PREFIX + "job-name": obj.name}, obj.kind == "MPIJob"
-    role_label = "job-role" if is_mpi and text_at(obj.field, "apiVersion") != "kubeflow.org/v1" else "replica-type"
+    selector = {_PREFIX + "job-name": obj.name}
+    pod_sets = _pod_sets(obj, selector)
+    gang = _gang_request(obj, pod_sets, index)
+    suspended = section(obj.spec, "runPolicy").optional("suspend", Field.boolean, False)
+    finished = obj.has_condition("Succeeded", "Failed")
+    # MPI workers and parameter servers never exit by themselves.
+    has_servers = any(each.count and each.name == ("worker" if obj.kind == "MPIJob" else "ps") for each in pod_sets)
+    keeps_failed, doubts = _keeps_failed_pods(obj), tuple(_elasticity(obj, pod_sets))
+    keeps_pods = has_servers and keeps_failed
+    yield Workload(
+        obj,
+        obj.name,
+        pod_sets,
+        gang,
+        selector,
+        suspended=suspended,
+        finished=finished,
+        keeps_pods=keeps_pods,
+        caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts,
+        controller=_controller(obj, pod_sets, doubts, keeps_failed),
+        # The remaining pods of a failed job may wait for their peers without end.
+        is_open_ended=keeps_failed and obj.has_condition("Failed"),
+    )
+
+
+def _is_of_mpi_operator(obj: Object) -> bool:
+    """training-operator has an MPIJob too, in kubeflow.org/v1."""
+    return obj.kind == "MPIJob" and text_at(obj.field, "apiVersion") != "kubeflow.org/v1"
+
+
+def _pod_sets(obj: Object, selector: dict[str, str]) -> tuple[PodSet, ...]:
+    spec, role_label = obj.spec, "job-role" if _is_of_mpi_operator(obj) else "replica-type"
     found: list[tuple[Field, PodSet]] = []
-    spec = obj.spec
     for kind, replica in spec.need(REPLICA_SPECS[obj.kind], "the replica types").members():
         name = kind.lower()
         role = {_PREFIX + role_label: name}
-        count = whole_number(replica.get("replicas"), 0 if is_mpi and name == "worker" else 1)
+        count = whole_number(replica.get("replicas"), 0 if obj.kind == "MPIJob" and name == "worker" else 1)
         template = pod_template(replica, selector | role)
         if obj.kind in _PORTS:
             template = with_port(template, *_PORTS[obj.kind])
         is_late = name == "launcher" and text_at(spec, "launcherCreationPolicy") == "WaitForWorkersReady"
         found.append((replica, PodSet(name, count, template, selector=role, starts_late=is_late)))
     pod_sets = unique(sorted(found, key=lambda pair: pair[1].name), "replica type")
-    if (elastic := at(spec, "elasticPolicy", "minReplicas")) is not None:
-        workers = max(whole_number(elastic, 1) - sum(each.count for each in pod_sets if each.name != "worker"), 0)
-        pod_sets = tuple(replace(each, elastic_minimum=workers) if each.name == "worker" else each for each in pod_sets)
-    policy = section(spec, "runPolicy", "schedulingPolicy")
+    if (elastic := at(spec, "elasticPolicy", "minReplicas")) is None:
+        return pod_sets
+    workers = max(whole_number(elastic, 1) - sum(each.count for each in pod_sets if each.name != "worker"), 0)
+    return tuple(replace(each, elastic_minimum=workers) if each.name == "worker" else each for each in pod_sets)
+
+
+def _gang_request(obj: Object, pod_sets: tuple[PodSet, ...], index: Index) -> GangRequest:
+    policy, is_mpi = section(obj.spec, "runPolicy", "schedulingPolicy"), obj.kind == "MPIJob"
     minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
     classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
     group, request = VolcanoGroup(policy.get("queue"), "runPolicy.schedulingPolicy.queue", not is_mpi), _as_training
-    if role_label == "job-role":  # mpi-operator
+    if _is_of_mpi_operator(obj):
         queue = policy.get("queue") if text_at(policy, "queue") else obj.annotations().first(VOLCANO_QUEUE)
         group, request = VolcanoGroup(queue, f"{group.source}, or the MPIJob's annotation {VOLCANO_QUEUE}"), _as_mpi
-    gang = GangRequest(
+    return GangRequest(
         "volcano" if text_at(policy, "queue") else "",
         minimum if policy.get("minAvailable") else None,
         policy.get("queue"),
@@ -87,33 +120,28 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         policy.optional("minResources", kubernetes_resources, None) or min_resources(pod_sets, minimum, index, request),
         volcano=group,
     )
-    suspended = section(spec, "runPolicy").optional("suspend", Field.boolean, False)
-    finished = obj.has_condition("Succeeded", "Failed")
-    # MPI workers and parameter servers never exit by themselves.
-    has_servers = any(each.count and each.name == ("worker" if is_mpi else "ps") for each in pod_sets)
-    cleanup = text_at(spec, "runPolicy", "cleanPodPolicy") or text_at(spec, "cleanPodPolicy")
+
+
+def _keeps_failed_pods(obj: Object) -> bool:
+    cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
     # mpi-operator applies the TTL to the launcher alone.
-    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(spec, "runPolicy", _TTL) is not None
-    keeps_failed = cleanup in ("", "None") and not expires
-    keeps_pods, doubts = has_servers and keeps_failed, tuple(_elasticity(obj, pod_sets))
+    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
+    return cleanup in ("", "None") and not expires
+
+
+def _controller(
+    obj: Object, pod_sets: tuple[PodSet, ...], doubts: tuple[Caveat, ...], keeps_failed: bool
+) -> Controller:
     controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, keeps_failed_pods=keeps_failed)
-    if spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
+    if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
     reaction = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT  # only a cleanPodPolicy removes its other pods
     fatal = tuple((role, reaction, rule) for role, rule in _fatal_roles(obj))
     if len(fatal) == len(pod_sets) > 0:
-        controller = replace(controller, on_pod_loss=reaction, loss_rule=fatal[0][2])
-    else:
-        controller = replace(controller, by_task_group=fatal)
-    # The remaining pods of a failed job may wait for their peers without end.
-    is_abandoned = keeps_failed and obj.has_condition("Failed")
-    caveats = (kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts
-    yield Workload(
-        obj, obj.name, pod_sets, gang, selector, suspended=suspended, finished=finished, keeps_pods=keeps_pods,
-        caveats=caveats, controller=controller, is_open_ended=is_abandoned,
-    )  # fmt: skip
+        return replace(controller, on_pod_loss=reaction, loss_rule=fatal[0][2])
+    return replace(controller, by_task_group=fatal)
 
 
 def _as_training(spec: Field) -> Resources:

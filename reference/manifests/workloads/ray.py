@@ -75,36 +75,13 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     spec, mode = obj.spec.get("rayClusterSpec"), text_at(obj.spec, "submissionMode") or "K8sJobMode"
     if texts(obj.spec, "clusterSelector").raw:
         spec = None
-    if spec is not None and mode == "SidecarMode":
-        spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [_SUBMITTER])
-    submitters: list[PodSet] = []
-    if mode == "K8sJobMode":
-        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [_SUBMITTER]}})
-        template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
-        is_reserved = spec is None or _system(obj, spec) == "yunikorn"
-        submitter = PodSet("submitter", 1, template, int(is_reserved), starts_late=spec is not None)
-        submitters.append(replace(submitter, may_have_ended=bool(text_at(obj.status, "jobStatus"))))
-    if spec is None:
-        workload = Workload(obj, obj.name, tuple(submitters))
-    else:
-        name = text_at(obj.status, "rayClusterName")
-        workload = _workload(obj, _scaled(obj, spec, name, index), name or obj.name, submitters)
+    workload = _job_workload(obj, spec, mode, index)
     finished = text_at(obj.status, "jobDeploymentStatus") in ("Complete", "Failed", "ValidationFailed")
-    is_elastic = any(each.required < each.count and not each.starts_late for each in workload.pod_sets)
-    if obj.status.mapping():  # its PodGroup exists, and may have been sized by minReplicas
-        is_elastic |= any((each.elastic_minimum or each.count) < each.count for each in workload.pod_sets)
     controller, caveats = Controller(Needs.MINIMUM, Needs.MINIMUM), workload.caveats
     keeps_pods = spec is not None and not _deletes_cluster(obj)
     if text_at(obj.status, "jobDeploymentStatus") == "Running":
-        # The job's driver ends with the head. A retry gets a new cluster.
-        left = max(whole_number(obj.spec.get("backoffLimit"), 0) - whole_number(obj.status.get("failed"), 0), 0)
-        if (left or not keeps_pods) and mode == "K8sJobMode":  # the head returns, and so may the submitter
-            cause = "whether its submitter can submit the job to a new head"
-            controller = replace(controller, by_task_group=(("headgroup", PodLoss.UNKNOWN, cause),))
-        elif left or not keeps_pods:
-            rule = "headgroup", PodLoss.RESTART, "the loss of the head"
-            controller = replace(controller, by_task_group=(rule,), restarts_left=left)
-    elif is_elastic and not finished:
+        controller = _with_loss_of_head(controller, obj, mode, keeps_pods)
+    elif _is_elastic(obj, workload.pod_sets) and not finished:
         caveats += (needs_more("KubeRay submits the job only when all replicas run"),)
         controller = replace(controller, may_need=Needs.ALL_PODS)
     if keeps_pods:
@@ -115,6 +92,42 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         workload, keeps_pods=keeps_pods, is_open_ended=awaits_user, caveats=caveats, controller=controller
     )
     yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
+
+
+def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> Workload:
+    """Return the pod sets of a RayJob. ``spec`` is None if it uses an existing cluster."""
+    if spec is not None and mode == "SidecarMode":
+        spec = extended(spec, ("headGroupSpec", "template", "spec", "containers"), [_SUBMITTER])
+    submitters: list[PodSet] = []
+    if mode == "K8sJobMode":
+        default = obj.spec.child("submitterPodTemplate", {"spec": {"containers": [_SUBMITTER]}})
+        template = with_labels(obj.spec.get("submitterPodTemplate") or default, _inherited(obj))
+        is_reserved = spec is None or _system(obj, spec) == "yunikorn"
+        submitter = PodSet("submitter", 1, template, int(is_reserved), starts_late=spec is not None)
+        submitters.append(replace(submitter, may_have_ended=bool(text_at(obj.status, "jobStatus"))))
+    if spec is None:
+        return Workload(obj, obj.name, tuple(submitters))
+    name = text_at(obj.status, "rayClusterName")
+    return _workload(obj, _scaled(obj, spec, name, index), name or obj.name, submitters)
+
+
+def _is_elastic(obj: Object, pod_sets: Sequence[PodSet]) -> bool:
+    if any(each.required < each.count and not each.starts_late for each in pod_sets):
+        return True
+    # With a status its PodGroup exists, and may have been sized by minReplicas.
+    return bool(obj.status.mapping()) and any((each.elastic_minimum or each.count) < each.count for each in pod_sets)
+
+
+def _with_loss_of_head(controller: Controller, obj: Object, mode: str, keeps_pods: bool) -> Controller:
+    """The driver of a running job ends with the head. A retry gets a new cluster."""
+    left = max(whole_number(obj.spec.get("backoffLimit"), 0) - whole_number(obj.status.get("failed"), 0), 0)
+    if keeps_pods and not left:
+        return controller
+    if mode == "K8sJobMode":  # the head returns, and so may the submitter
+        cause = "whether its submitter can submit the job to a new head"
+        return replace(controller, by_task_group=(("headgroup", PodLoss.UNKNOWN, cause),))
+    rule = "headgroup", PodLoss.RESTART, "the loss of the head"
+    return replace(controller, by_task_group=(rule,), restarts_left=left)
 
 
 def _deletes_cluster(job: Object) -> bool:

@@ -91,12 +91,24 @@ def _overridden(job: Field, obj: Object, runtime: Object) -> Field:
         for key in ("requests", "limits"):
             kubernetes_resources(resources.get(key))  # an error points to the job, not to the runtime
         pod = merged(pod, {"spec": {"containers": [{"name": "node", "resources": resources.value}]}})
-    if is_trainer and (command := {key: each.value for key in ("command", "args") if (each := trainer.get(key))}):
-        if any(each.get("name") == "node" for each in section(pod, "spec").mappings_of("containers")):
-            pod = merged(pod, {"spec": {"containers": [{"name": "node", **command}]}})
+    if is_trainer:
+        pod = _with_command(pod, trainer)
+    pod = _with_pod_overrides(pod, obj, name)
+    return patched(job, template=patched(section(job, "template"), spec=patched(spec, template=pod.value).value).value)
+
+
+def _with_command(pod: Field, trainer: Field) -> Field:
+    command = {key: each.value for key in ("command", "args") if (each := trainer.get(key))}
+    if command and any(each.get("name") == "node" for each in section(pod, "spec").mappings_of("containers")):
+        return merged(pod, {"spec": {"containers": [{"name": "node", **command}]}})
+    return pod
+
+
+def _with_pod_overrides(pod: Field, obj: Object, name: str) -> Field:
+    """Apply the TrainJob's overrides for the replicated job ``name``."""
     for key in ("podTemplateOverrides", "podSpecOverrides"):
         for override in obj.spec.list_of(key):
             if any(text_at(target, "name") == name for target in override.list_of("targetJobs")):
                 values = {member: each.value for member, each in override.members() if member != "targetJobs"}
                 pod = merged(pod, values if key == "podTemplateOverrides" else {"spec": values})
-    return patched(job, template=patched(section(job, "template"), spec=patched(spec, template=pod.value).value).value)
+    return pod

@@ -54,13 +54,7 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     for task in tasks:
         if task.get("replicas") is None and not is_stored(obj.field):
             index.notices.add(task, "a task without replicas has no pods")
-    stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets)
-    if stated is not None and stated.value != 0:
-        minimum = stated.integer(1, max(size, 1), f"at most the total replicas ({size})")
-    else:
-        minimum = sum(
-            whole_number(task.get("minAvailable"), each.count) for task, each in zip(tasks, pod_sets, strict=True)
-        )
+    minimum = _min_available(spec, pod_sets)
     resources = min_resources(pod_sets, minimum, index, stated_requests)
     # The controller passes schedulerName on to the pods, and kube-scheduler binds them one by one.
     is_plain = all(text_at(each.template, "spec", "schedulerName") == DEFAULT_SCHEDULER for each in pod_sets)
@@ -73,22 +67,12 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         spec.get("networkTopology"),
     )
     finished = text_at(obj.status, "state", "phase") in _ENDED
-    on_host = any(section(each.template, "spec").mapping().get("hostNetwork") for each in pod_sets)
-    caveats = tuple(
-        Caveat(f"spec.plugins.{name}", f"the host ports that the {name} plugin adds are not modelled")
-        for name in ("mpi", "pytorch", "ray")
-        if on_host and name in section(spec, "plugins").mapping()
-    )
-    frameworks = [name for name in ("mpi", "pytorch", "tensorflow") if name in section(spec, "plugins").mapping()]
+    caveats = tuple(_host_port_caveats(spec, pod_sets))
     controller = _controller(obj, pod_sets, index)
-    if minimum > 1:  # also under a scheduler that ignores the PodGroup
+    if minimum < sum(each.count for each in pod_sets) and (reason := _why_all_pods(spec, pod_sets)):
+        controller, caveats = replace(controller, may_need=Needs.ALL_PODS), (*caveats, needs_more(reason))
+    elif minimum > 1:  # also under a scheduler that ignores the PodGroup
         controller = replace(controller, may_need=Needs.MINIMUM)
-    if minimum < size and (frameworks or any(each.starts_late for each in pod_sets)):
-        controller = replace(controller, may_need=Needs.ALL_PODS)
-    if minimum < size and frameworks:
-        caveats += (needs_more(f"the {frameworks[0]} plugin counts all replicas"),)
-    elif minimum < size and any(each.starts_late for each in pod_sets):
-        caveats += (needs_more("it has a task with dependsOn"),)
     workload = Workload(
         obj, obj.name, pod_sets, gang, {"volcano.sh/job-name": obj.name}, caveats=caveats, controller=controller
     )
@@ -96,9 +80,35 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         workload = replace(
             workload, keeps_pods=True, caveats=(*caveats, Caveat("spec.policies", text, effects=Effect.NONE))
         )
-    policies = (policy for owner in (spec, *tasks) for policy in owner.list_of("policies"))
-    reacts = any(_exit_code(policy) or {"PodFailed", "*"} & _events(policy) for policy in policies)
-    yield replace(workload, finished=finished, leaves_failed_pods=not reacts)
+    yield replace(workload, finished=finished, leaves_failed_pods=not _reacts_to_failure(spec))
+
+
+def _min_available(spec: Field, pod_sets: Sequence[PodSet]) -> int:
+    stated, size = spec.get("minAvailable"), sum(each.count for each in pod_sets)
+    if stated is not None and stated.value != 0:
+        return stated.integer(1, max(size, 1), f"at most the total replicas ({size})")
+    tasks = zip(spec.list_of("tasks"), pod_sets, strict=True)
+    return sum(whole_number(task.get("minAvailable"), each.count) for task, each in tasks)
+
+
+def _host_port_caveats(spec: Field, pod_sets: Sequence[PodSet]) -> Iterator[Caveat]:
+    on_host = any(section(each.template, "spec").mapping().get("hostNetwork") for each in pod_sets)
+    for name in ("mpi", "pytorch", "ray"):
+        if on_host and name in section(spec, "plugins").mapping():
+            yield Caveat(f"spec.plugins.{name}", f"the host ports that the {name} plugin adds are not modelled")
+
+
+def _why_all_pods(spec: Field, pod_sets: Sequence[PodSet]) -> str:
+    """Return why the Job may need more pods than its minimum to finish."""
+    for name in ("mpi", "pytorch", "tensorflow"):
+        if name in section(spec, "plugins").mapping():
+            return f"the {name} plugin counts all replicas"
+    return "it has a task with dependsOn" if any(each.starts_late for each in pod_sets) else ""
+
+
+def _reacts_to_failure(spec: Field) -> bool:
+    policies = (policy for owner in (spec, *spec.list_of("tasks")) for policy in owner.list_of("policies"))
+    return any(_exit_code(policy) or {"PodFailed", "*"} & _events(policy) for policy in policies)
 
 
 def _controller(obj: Object, pod_sets: Sequence[PodSet], index: Index) -> Controller:
@@ -161,8 +171,7 @@ def _why_endless(spec: Field, pod_sets: Sequence[PodSet]) -> str:
     """A Job waits for all its pods, unless ``minSuccess`` or a policy for a completed task ends it sooner."""
     tasks = [(task, pods) for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True) if pods.count]
     ending = [(task, pods) for task, pods in tasks if not _restarts_always(pods)]
-    policies = (policy for task, _ in ending for owner in (task, spec) for policy in owner.list_of("policies"))
-    if any({"TaskCompleted", "*"} & _events(each) and _reaction(each, None) is PodLoss.ABORT for each in policies):
+    if any(_ends_job_when_complete(spec, task) for task, _ in ending):
         return ""
     size = sum(each.count for each in pod_sets)
     needed = min(whole_number(spec.get("minSuccess"), size), size)
@@ -174,6 +183,11 @@ def _why_endless(spec: Field, pod_sets: Sequence[PodSet]) -> str:
     if (uses_ssh or "ray" in plugins or "ps" in roles) and len(roles) > 1 and needed == size:
         return "no policy completes the Job, so its servers may keep their resources after the work is done"
     return ""
+
+
+def _ends_job_when_complete(spec: Field, task: Field) -> bool:
+    policies = (policy for owner in (task, spec) for policy in owner.list_of("policies"))
+    return any({"TaskCompleted", "*"} & _events(each) and _reaction(each, None) is PodLoss.ABORT for each in policies)
 
 
 def _restarts_always(pods: PodSet) -> bool:

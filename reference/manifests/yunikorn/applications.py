@@ -7,16 +7,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from functools import reduce
 from typing import Final
 
 from reference.cluster import (
     NOBODY,
     Application,
     Caveat,
-    Constraints,
     Effect,
     GangState,
+    GangStatus,
     Operator,
     Reason,
     ReasonCode,
@@ -24,8 +23,6 @@ from reference.cluster import (
     User,
 )
 from reference.cluster.controller import REPLICATED_JOB
-from reference.cluster.settings.yunikorn import UndersizedGroup
-from reference.cluster.status import Lifetime
 from reference.manifests.assembly.builder import ClusterBuilder, replicas
 from reference.manifests.assembly.gangs import Part, pod_count, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import without_created
@@ -40,6 +37,7 @@ from reference.manifests.core.shapes import Shape
 from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kubernetes.resource_quotas import note_placeholder_quota, note_placeholder_races
 from reference.manifests.quantity import kubernetes_quantity
+from reference.manifests.yunikorn.gang_parts import GangParts
 from reference.manifests.yunikorn.labels import (
     ALLOW_PREEMPTION,
     POLICY,
@@ -72,12 +70,12 @@ class ApplicationReader:
         self._unique_ids = "admissionController.filtering.generateUniqueAppId" in enabled
         self._namespaces: dict[str, Namespace] = {}
         self._definitions: dict[tuple[str, str], tuple[TaskGroup, ...]] = {}
-        self._narrower: dict[tuple[Constraints, Constraints], bool] = {}
+        self._parts = GangParts(builder)
         classes = builder.index.of("scheduling.k8s.io", "PriorityClass")
         self._opted_out = {each.name for each in classes if each.annotations().raw.get(ALLOW_PREEMPTION) == "false"}
         self._reserving: list[tuple[Application, list[Pod]]] = []
         self.names: set[str] = set()
-        self.undersized: list[UndersizedGroup] = []
+        self.undersized = self._parts.undersized
         self.without_placeholders: list[str] = []
         self.required_nodes: dict[str, str] = {}
 
@@ -128,25 +126,28 @@ class ApplicationReader:
                 self._notices.finding(stray, "YuniKorn ignores these task groups: put them on the pod template")
             return first if _gets_task_groups(first) else None
         origin = defining[0]
-        is_late = first.created and origin.created and first.created < origin.created
-        is_late = is_late or (origin.is_template and not first.is_template and not application_id(origin))
-        is_late = is_late or _is_created_after(origin, first)
-        if is_late and first.is_active and not any(map(is_placeholder, pods)):
+        if _is_created_after(origin, first) and first.is_active and not any(map(is_placeholder, pods)):
             text = f"YuniKorn ignores the task groups of {name}: its first pod, {first.full_name}, has none"
             self._notices.finding(origin.annotations[TASK_GROUPS], text)
             return None
-        has_limits = self._builder.index.in_namespace(CORE, "LimitRange", origin.namespace)
-        if has_limits and not any(is_placeholder(pod) or pod.is_bound for pod in pods):
-            for group in self._groups(origin):
-                if refusal := rejection(self._placeholder(origin, group), origin.namespace, self._builder.index):
-                    text = f"YuniKorn schedules {name} without a gang: it cannot create the placeholders ({refusal})"
-                    self._notices.finding(origin.annotations[TASK_GROUPS], text)
-                    return None
+        if refusal := self._placeholder_refusal(origin, pods):
+            text = f"YuniKorn schedules {name} without a gang: it cannot create the placeholders ({refusal})"
+            self._notices.finding(origin.annotations[TASK_GROUPS], text)
+            return None
         for other in defining:
             if self._groups(other) != self._groups(origin):
                 text = f"the pods of {name} define different task groups: YuniKorn uses those of {origin.full_name}"
                 self._notices.finding(other.annotations[TASK_GROUPS], text)
         return origin
+
+    def _placeholder_refusal(self, origin: Pod, pods: list[Pod]) -> Reason | None:
+        """Return why a LimitRange refuses the placeholders that the gang has yet to get."""
+        index = self._builder.index
+        has_limits = index.in_namespace(CORE, "LimitRange", origin.namespace)
+        if not has_limits or any(is_placeholder(pod) or pod.is_bound for pod in pods):
+            return None
+        specs = (self._placeholder(origin, group) for group in self._groups(origin))
+        return next(filter(None, (rejection(spec, origin.namespace, index) for spec in specs)), None)
 
     def _placeholder(self, origin: Pod, group: TaskGroup) -> Field:
         """Return the spec of a new placeholder pod, as the API server stores it."""
@@ -197,17 +198,7 @@ class ApplicationReader:
         is_user_known = not first.is_template or user != NOBODY
         queue = self._queues.place(Submission(asked, user, namespace, is_user_known))
         if isinstance(queue, Reason):
-            if not is_user_known and self._queues.rules_read_user():
-                text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
-                self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
-                return Reason(text, ReasonCode.UNSUPPORTED)
-            if not any(pod.is_bound for pod in pods):
-                if user == NOBODY and not is_stored(first.source):
-                    self._note_unknown_user(name, first)
-                return queue
-            recovery = self._queues.recovery_queue()
-            self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {queue}")
-            return recovery
+            return self._rejected(name, pods, user, queue, label)
         if not is_user_known and self._queues.depends_on_user(queue):
             text = (
                 f"the submitter of {name} is unknown: ACLs are not checked, and rules and limits are those of user "
@@ -222,10 +213,21 @@ class ApplicationReader:
             self._notices.caveat(first.source, Caveat("Namespace", text, effects=Effect.ASSUMES))
         return queue
 
-    def _note_unknown_user(self, name: str, pod: Pod) -> None:
-        if self._queues.rules_read_user():
+    def _rejected(self, name: str, pods: list[Pod], user: User, reason: Reason, label: Field | None) -> str | Reason:
+        """Return the hold of an application that no placement rule accepts, or the recovery queue if it runs."""
+        first, depends_on_user = pods[0], user == NOBODY and self._queues.rules_read_user()
+        if depends_on_user and first.is_template:
+            text = f"its queue depends on who submits it: set the label {USER_LABEL} on its pods"
+            self._notices.caveat(first.source, Caveat(USER_LABEL, f"{name}: {text}", effects=Effect.ASSUMES))
+            return Reason(text, ReasonCode.UNSUPPORTED)
+        if any(pod.is_bound for pod in pods):
+            recovery = self._queues.recovery_queue()
+            self._notices.finding(label or first.source, f"application {name} is counted in {recovery}: {reason}")
+            return recovery
+        if depends_on_user and not is_stored(first.source):
             text = f"{name} is placed as user {NOBODY.name}: set the label {USER_LABEL} to check its real submitter"
-            self._notices.caveat(pod.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
+            self._notices.caveat(first.source, Caveat(USER_LABEL, text, effects=Effect.ASSUMES))
+        return reason
 
     def _single(self, header: Application, pod: Pod) -> None:
         name, priority = f"{header.name}/{pod.name}", self._builder.priorities.value(pod.spec)
@@ -266,42 +268,53 @@ class ApplicationReader:
             is_gang=runs or not started,
         )
         minimum = None
-        if TASK_GROUPS in origin.annotations and self._groups(origin):
-            members: dict[str, list[Pod]] = {}
-            for pod in active:
-                if not pod.is_terminating:
-                    members.setdefault(task_group_name(pod), []).append(pod)
-            parts = []
-            for group in self._groups(origin):
-                own = members.pop(group.name, [])
-                parts.append(self._part(header, self._as_admitted(origin, group, own), own, started))
-            others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
-            if pod_count(others) > 1 and not any(task_group_name(pod) for pod in real):
-                text = f"no pod of {header.name} has the annotation task-group-name, so none can replace a placeholder"
-                self._notices.finding(others[0].source, text)
-                self._notices.caveats[Caveat("task-group-name", text, header.name)] = None
-            for pod in filter(task_group_name, others):
-                text = f"{header.name} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
-                self._notices.finding(pod.source, text)
+        if TASK_GROUPS in origin.annotations and (groups := self._groups(origin)):
+            parts = self._task_group_parts(header.name, origin, active, real, started)
             if runs:
-                minimum = self._unmet_minimum(header.name, pods, sum(g.min_member for g in self._groups(origin)))
-            parts += split_by_shape("(no task group)", others, 0, builder.shapes)
+                minimum = self._unmet_minimum(header.name, pods, sum(group.min_member for group in groups))
         else:
             parts, _ = workload_parts(pods, builder.shapes)
         finished, hold = all(pod.is_terminating for pod in active), _in_failed_application(header.name, pods)
         status = builder.add(pods[0], header, parts, active, minimum=minimum, hold=hold, finished=finished)
-        is_new = status.state is GangState.WAITING and not any(map(is_placeholder, active))
-        if is_new and (status.hold is None or status.hold.code is ReasonCode.QUOTA):
-            # The shim submits real pods only after the placeholders. These have timed out, or served evicted pods.
-            if status.message.startswith(_CORE_REFUSAL) or note_placeholder_quota(builder, status.definition, active):
-                self.without_placeholders.append(status.name)
-            else:
-                self._reserving.append((status.definition, active))
-        if any(pod.is_waiting and is_placeholder(pod) for pod in pods):
-            self._note_namespace_quota(status.definition, origin)
+        self._record_placeholders(status, origin, active)
         if age and age >= timeout and status.minimum > 1 and status.name not in self.without_placeholders:
             text = f"{header.name} is {age} s older than the scheduler, so it times out with its first placeholder"
             self._notices.caveats[Caveat("scheduler restart", text, header.name)] = None
+
+    def _task_group_parts(
+        self, gang: str, origin: Pod, active: list[Pod], real: list[Pod], started: bool
+    ) -> list[Part]:
+        """Return a part for each task group, and then those of the waiting pods that are in none."""
+        members: dict[str, list[Pod]] = {}
+        for pod in active:
+            if not pod.is_terminating:
+                members.setdefault(task_group_name(pod), []).append(pod)
+        parts = []
+        for group in self._groups(origin):
+            own = members.pop(group.name, [])
+            parts.append(self._parts.of(gang, self._as_admitted(origin, group, own), own, started))
+        others = [pod for own in members.values() for pod in own if pod.is_waiting and not is_placeholder(pod)]
+        if pod_count(others) > 1 and not any(task_group_name(pod) for pod in real):
+            text = f"no pod of {gang} has the annotation task-group-name, so none can replace a placeholder"
+            self._notices.finding(others[0].source, text)
+            self._notices.caveats[Caveat("task-group-name", text, gang)] = None
+        for pod in filter(task_group_name, others):
+            text = f"{gang} does not define the task group {task_group_name(pod)!r}: it has no placeholders"
+            self._notices.finding(pod.source, text)
+        return parts + split_by_shape("(no task group)", others, 0, self._builder.shapes)
+
+    def _record_placeholders(self, status: GangStatus, origin: Pod, active: list[Pod]) -> None:
+        """Record whether a gang has yet to get its placeholders, will never get them, or has some that wait."""
+        gang, placeholders = status.definition, list(filter(is_placeholder, active))
+        is_new = status.state is GangState.WAITING and not placeholders
+        if is_new and (status.hold is None or status.hold.code is ReasonCode.QUOTA):
+            # The shim submits real pods only after the placeholders. These have timed out, or served evicted pods.
+            if status.message.startswith(_CORE_REFUSAL) or note_placeholder_quota(self._builder, gang, active):
+                self.without_placeholders.append(status.name)
+            else:
+                self._reserving.append((gang, active))
+        if any(pod.is_waiting for pod in placeholders):
+            self._note_namespace_quota(gang, origin)
 
     def _age_at_restart(self, pods: list[Pod]) -> int:
         """Return the seconds that the core took off the timeout (adjustTimeout), unless the timer was running."""
@@ -338,82 +351,6 @@ class ApplicationReader:
                 f"namespace {namespace.name} only for a new application"
             )
             self._notices.caveats[Caveat("namespace.quota", text, gang.name, effects=Effect.STALE)] = None
-
-    def _part(self, gang: Application, group: TaskGroup, pods: list[Pod], started: bool) -> Part:
-        """A bound placeholder stands for the pod that will replace it, unless it is too small for that pod."""
-        real = [pod for pod in pods if not is_placeholder(pod)]
-        placeholders = [pod for pod in pods if is_placeholder(pod) and pod.is_bound]
-        waiting = [pod for pod in real if pod.is_waiting]
-        shapes = [self._builder.shapes.of(pod) for pod in waiting or real]
-        requests = {each.request for each in shapes}
-        shape = Shape(group.min_resource, group.constraints, group.neighbours)
-        if not all(request.fits_in(group.min_resource) for request in requests):
-            released = tuple(pod.full_name for pod in placeholders) if waiting else ()
-            self.undersized.append(UndersizedGroup(gang.name, group.name, group.min_resource, released))
-            shape = replace(shape, request=reduce(largest, requests, group.min_resource))
-            placeholders = [] if waiting else placeholders
-        reserving = [pod for pod in pods if is_placeholder(pod) and pod.is_waiting]
-        if started and not waiting and real and (len(real) >= group.min_member or real[0].lifetime is Lifetime.SERVICE):
-            placeholders, reserving = [], []  # no pod will replace them, so they stay until their timeout
-        if waiting and started and not placeholders:
-            shape = replace(shapes[0], request=reduce(largest, requests))
-        if waiting:
-            own = self._binding_rules(shape, shapes, placeholders)
-            self._note_differences(gang.name, group.name, shape, waiting, own)
-            if own is not None:
-                shape, placeholders = own, self._usable(placeholders, own)
-        expected = len(placeholders) + len(reserving)
-        size = pod_count(real) + max(expected - pod_count(waiting), 0)
-        size = size if started else max(size, group.min_member)
-        return Part(group.name, min(group.min_member, size), size, shape, pods=(*placeholders, *real))
-
-    def _binding_rules(self, assumed: Shape, shapes: list[Shape], placeholders: list[Pod]) -> Shape | None:
-        """Return ``assumed`` with the pods' own rules, if those are stricter and decide whether the gang runs.
-
-        A pod that may not take its placeholder's node needs another one.
-        """
-        own = shapes[0]
-        if len({(each.constraints, each.neighbours.host_ports) for each in shapes}) > 1:
-            return None
-        if placeholders and len(self._usable(placeholders, own)) == len(placeholders):
-            return None
-        shape = assumed
-        is_narrower = self._is_narrower(own.constraints, assumed.constraints)
-        if is_narrower and (placeholders or not self._is_narrower(assumed.constraints, own.constraints)):
-            shape = replace(shape, constraints=own.constraints)
-        if _adds_rules(own, assumed) and not assumed.neighbours.has_required_rules:
-            shape = replace(shape, neighbours=own.neighbours)
-        return None if shape is assumed else shape
-
-    def _usable(self, placeholders: list[Pod], shape: Shape) -> list[Pod]:
-        """Return the placeholders on nodes that the pods may use."""
-        nodes = self._builder.nodes
-        return [pod for pod in placeholders if pod.node in nodes and nodes[pod.node].admits(shape.constraints)]
-
-    def _note_differences(
-        self, gang: str, group: str, assumed: Shape, waiting: list[Pod], applied: Shape | None
-    ) -> None:
-        for pod in waiting:
-            shape = self._builder.shapes.of(pod)
-            if not assumed.request.fits_in(shape.request):
-                text = f"pods of {group} request less than their task group: the difference is not counted as free"
-                self._notices.caveats[Caveat("minResource", text, gang, effects=Effect.NONE)] = None
-            if _adds_rules(shape, assumed) or self._is_narrower(shape.constraints, assumed.constraints):
-                is_checked = applied and not self._is_narrower(shape.constraints, applied.constraints)
-                effect = "real placeholders may take other nodes" if is_checked else "these are not checked"
-                text = f"pods of {group} have placement constraints that their task group lacks: {effect}"
-                self._notices.caveat(pod.source, Caveat(TASK_GROUPS, text, gang))
-
-    def _is_narrower(self, own: Constraints, assumed: Constraints) -> bool:
-        if (own, assumed) not in self._narrower:
-            nodes = self._builder.nodes.values()
-            self._narrower[own, assumed] = any(node.admits(assumed) and not node.admits(own) for node in nodes)
-        return self._narrower[own, assumed]
-
-
-def _adds_rules(shape: Shape, assumed: Shape) -> bool:
-    own, stated = shape.neighbours, assumed.neighbours
-    return (own.has_required_rules and not stated.has_required_rules) or own.host_ports != stated.host_ports
 
 
 def _in_failed_application(name: str, pods: list[Pod]) -> Reason | None:
@@ -454,10 +391,14 @@ def _age(pod: Pod) -> tuple[bool, bool, bool, int]:
 
 
 def _is_created_after(pod: Pod, first: Pod) -> bool:
-    """Return whether a JobSet creates the pod only after the first pod of its application."""
+    """Return whether the pod is sure to come after the first pod of its application."""
+    if first.created and pod.created and first.created < pod.created:
+        return True
+    if pod.is_template and not first.is_template and not application_id(pod):
+        return True
     if not (pod.is_template and pod.workload and pod.workload is first.workload):
         return False
-    jobs = [each.labels.raw.get(REPLICATED_JOB) for each in (pod, first)]
+    jobs = [each.labels.raw.get(REPLICATED_JOB) for each in (pod, first)]  # a JobSet's jobs may depend on each other
     return any([each.job, each.earlier] == jobs for each in pod.workload.controller.depends_on)
 
 

@@ -125,18 +125,8 @@ class DumpReader:
         runs = any(pod.node and not pod.is_placeholder for pod in pods)
         started = runs or states[0] in ("Running", "Completing")
         reserving = not started and "Resuming" not in states
-        groups: dict[str, TaskGroup | None] = {}
-        for data in each.list_of("placeholderData"):
-            name = data.need("taskGroupName", "the name of a task group")
-            if name.name() in groups:
-                raise name.invalid(f"task group {name.value!r} is listed twice")
-            count = data.need("count", "the number of placeholders").integer(1, 2**31 - 1, "a whole number, 1 or more")
-            stated = TaskGroup(name.name(), count, amounts(data.get("minResource")).without_pods())
-            own = [pod for pod in pods if pod.task_group == stated.name]
-            groups[stated.name] = self._group(gang.name, stated, own, started)
-            # The shim does not replace a lost placeholder.
-            if reserving and 0 < (left := sum(pod.is_placeholder for pod in own)) < count:
-                hold = hold or short_of_pods(left, count, f"placeholders of {stated.name}")
+        groups, lost = self._groups(each, gang.name, pods, started)
+        hold = hold or (lost if reserving else None)
         others = Counter(pod.resources for pod in pods if not pod.node and pod.task_group not in groups)
         extra = [
             TaskGroup(f"(no task group)-{i}", 0, size.without_pods(), size=n)
@@ -149,6 +139,30 @@ class DumpReader:
             priority=max([pod.priority for pod in pods if not pod.node] or [pod.priority for pod in pods], default=0),
             is_gang=reserving or any(pod.node for pod in pods),
         )
+        self._record(each, number, *self._status(gang, pods, hold))
+
+    def _groups(
+        self, each: Field, gang: str, pods: list[RunningPod], started: bool
+    ) -> tuple[dict[str, TaskGroup | None], Reason | None]:
+        """Return the task groups by name, and a hold if one has lost a placeholder. The shim does not replace those."""
+        groups: dict[str, TaskGroup | None] = {}
+        lost = None
+        for data in each.list_of("placeholderData"):
+            name = data.need("taskGroupName", "the name of a task group")
+            if name.name() in groups:
+                raise name.invalid(f"task group {name.value!r} is listed twice")
+            count = data.need("count", "the number of placeholders").integer(1, 2**31 - 1, "a whole number, 1 or more")
+            stated = TaskGroup(name.name(), count, amounts(data.get("minResource")).without_pods())
+            own = [pod for pod in pods if pod.task_group == stated.name]
+            groups[stated.name] = self._group(gang, stated, own, started)
+            if 0 < (left := sum(pod.is_placeholder for pod in own)) < count:
+                lost = lost or short_of_pods(left, count, f"placeholders of {stated.name}")
+        return groups, lost
+
+    def _status(
+        self, gang: Application, pods: list[RunningPod], hold: Reason | None
+    ) -> tuple[GangStatus, Application | None]:
+        """Return the gang's status, and what is left of it to place."""
         placed = Counter(self._builder.running[pod.name].task_group for pod in pods if pod.node)
         rest = remainder(gang, placed, {}) if gang.task_groups else None
         if rest is None:
@@ -157,7 +171,7 @@ class DumpReader:
             state = GangState.SHORT_OF_PODS
         else:
             state = GangState.PARTLY_PLACED if placed else GangState.WAITING
-        self._record(each, number, GangStatus(gang, state, required_pods(gang), hold=hold), rest)
+        return GangStatus(gang, state, required_pods(gang), hold=hold), rest
 
     def _group(self, gang: str, stated: TaskGroup, pods: list[RunningPod], started: bool) -> TaskGroup | None:
         real = [pod for pod in pods if not pod.is_placeholder]
