@@ -49,10 +49,12 @@ def depends_on_order(good: State, bad: State, blockers: str) -> str:
     return f"That depends on the order of events. {orders}: {blockers}."
 
 
-def condition(model: Model, state: State) -> str:
+def condition(model: Model, state: State, subject: str = "") -> str:
     """Say what must happen for a run to go on from a state in which no work is sure to finish."""
     names = [each.subjects[0] for each in model.endings(state) if not each.is_certain]
     if partial := [name for name in names if name not in state.running]:
+        if partial == [subject]:
+            return "it can run with the pods that it gets, as the others find no room"
         return f"{listed(partial)} can finish with only some of {'their' if partial[1:] else 'its'} pods"
     if drivers := [name for name in names if model.workloads[name].lifetime is Lifetime.BATCH]:
         return f"the executors of {listed(drivers)}, which are not in the input, find room"

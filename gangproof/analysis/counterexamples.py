@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof.analysis.regions import Found
 from gangproof.analysis.timeouts import past_timeouts
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, prefixed, violation
-from gangproof.analysis.verification.results import Violation
+from gangproof.analysis.verification.results import Holding, Violation
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
-from reference.cluster import GangState, Reason, ReasonCode
+from reference.cluster import GangState, Reason, ReasonCode, total
 from reference.dynamics import Event, Gang, Model, State, variants
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.workloads import SPARK
@@ -152,7 +153,12 @@ def deadlock(analysis: Analysis, state: State, workloads: Sequence[str], budget:
     already = _is_in_snapshot(analysis, state, workloads, budget)
     text = f"{listed(workloads)} {'are deadlocked' if already else 'can deadlock'}, each holding a part"
     text = _staged(analysis.model, state, workloads) or text
-    return violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+    found = violation(analysis.cluster, text, reasons, state.steps, in_snapshot=already)
+    return replace(found, holdings={name: _holding_of(state.gangs[name]) for name in reasons})
+
+
+def _holding_of(gang: Gang) -> Holding:
+    return Holding(len(gang.pods), gang.status.minimum, total(pod.resources for pod in gang.pods))
 
 
 def _is_in_snapshot(analysis: Analysis, state: State, workloads: Collection[str], budget: Budget) -> bool:

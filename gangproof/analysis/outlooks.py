@@ -269,7 +269,7 @@ class Outlooks:
         if bad:
             return self._refusal(name, cause, bad.state)
         if doubtful:
-            return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(self._model, doubtful)}.")
+            return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(self._model, doubtful, name)}.")
         if name in self._sure or name in starts.decided:
             return self._waits(name, cause, starts.delayed.get(name))
         if not (good and (orders := starts.orders(name))):

@@ -48,7 +48,7 @@ def every_gang_can_start(analysis: Analysis, budget: Budget) -> Result:
         return Result.violated(question, *counterexamples.starvations(analysis, bad, budget))
     if doubtful := {name: each.doubtful[name] for each in both[::-1] for name in names if name in each.doubtful}:
         name, state = next(iter(doubtful.items()))
-        text = f"{name} starts only if {condition(analysis.model, state)}"
+        text = f"{name} starts only if {condition(analysis.model, state, name)}"
         return Result(question, Verdict.UNKNOWN, text, doubtful=tuple(sorted(doubtful)))
     if left := [name for name in names if not all(name in each.decided for each in both)]:
         orders = min(sum(each.orders(name) for each in both) for name in left)

@@ -74,9 +74,12 @@ UNDECIDED = 3
     help="Time limit of each verification search, in seconds.",
 )
 @gang_seed_option
+@click.option("--verbose", is_flag=True, help="Also print the reason for each verdict, and the evidence.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
-def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports: Reports, **options: Any) -> int:
+def command(
+    paths: tuple[str, ...], output: Path | None, as_json: bool, verbose: bool, reports: Reports, **options: Any
+) -> int:
     """Verify a cluster, compare its scheduler with the optimum, lint it, and write an HTML page.
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
@@ -89,10 +92,10 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
     Exit status: 0 reviewed, whatever the findings; 1 a regression with --fail-on-regression, or placement validation
     failed; 2 bad input; 3 a check or the optimum is undecided.
     """
-    from gangproof.fixes.report import fixes_text
     from gangproof.render.owners import showing_owners
     from gangproof.render.placement import release_text
-    from gangproof.review.summary import changes_text, review_text
+    from gangproof.review.summary import changes_text
+    from gangproof.review.terminal import review_text
 
     fail_on_regression, fixes = options["require_pair"], options["fixes"]
     if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
@@ -106,15 +109,14 @@ def command(paths: tuple[str, ...], output: Path | None, as_json: bool, reports:
         print_answer(result)
     else:
         with showing_owners(review.subject.display_names):
-            click.echo(
-                (changes_text(changed) if changed else review_text(review)) + release_text(review.subject.release)
-            )
-            if review.fixes and review.fixes.problems:
-                click.echo(f"\n{fixes_text(review.fixes)}\n")
+            parts = [changes_text(changed)] if changed else []
+            if not changed or verbose or fixes:
+                parts.append(review_text(review, verbose=verbose))
+            click.echo("\n\n".join(parts) + release_text(review.subject.release))
         hint = " No fix is proposed." if fixes else ""
         if fixes and review.fixes and any(each.offered for each in review.fixes.problems):
             hint = f" {fixes / 'README.txt'} lists all fixes and how to apply them."
-        click.echo(paragraph(f"The page is in {output}.{hint}"))
+        click.echo(paragraph(f"The page is in {output}{'' if verbose else '; --verbose has details'}.{hint}"))
     if changed and reports:
         from gangproof.ci.suites import of_changes
 

@@ -18,32 +18,44 @@ from reference.errors import one_line, sample
 
 _SHOWN: Final = 5
 _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|ClusterQueue) [\w.-]+")
-_MAX_LINES: Final = 12
-"""In the terminal, no further fix begins after this many lines."""
 
 
 def describe(fix: Fix) -> str:
-    """Return the change, its effects, and whether it lasts."""
-    effects = [f"'{question.title}' becomes {after.name}" for question, _, after in fix.verdicts]
-    effects += [f"{sample(list(fix.gains))} can start"] if fix.gains else []
-    effects += [f"{sample(list(fix.unblocks))} can start after running work ends"] if fix.unblocks else []
-    if fix.orders_tried:
-        effects += [f"'{question.title}' holds" for question in fix.likely_holds]
-        effects += [f"{sample(list(fix.likely_starts))} can start"] if fix.likely_starts else []
-    effects += [f"{sample(list(fix.at_risk))} can be left behind work that may never end"] if fix.at_risk else []
-    effects += [f"worse off: {sample(list(fix.loses))}"] if fix.loses else []
-    unknown = [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]
-    effects += [f"the effect on {sample(unknown, 3)} is unknown"] if unknown else []
-    if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
-        effects.append("no gang is worse off")
+    """Return the harm that a fix does, the change, its effects, and whether it lasts."""
     basis = f"Probably ({counted(fix.orders_tried, 'order')} tried, no proof)" if fix.orders_tried else "Verified"
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
-    lasts = f" {lasting_text(fix.lasting)}" if fix.lasting else ""
+    lasts = [lasting_text(fix.lasting)] if fix.lasting else []
     if fix.lasts_for:
         own = sample(list(fix.lasts_for), 3)
-        lasts = f" It lasts for any number of gangs like {own}, and other gangs were not examined."
-    return one_line(f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(effects)}.{lasts}")
+        lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
+    text = f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(_effects(fix)) or 'it resolves the problem'}."
+    return one_line(" ".join([*_harms(fix), text, *lasts, *fix.cautions]))
+
+
+def _harms(fix: Fix) -> Iterator[str]:
+    if fix.loses:
+        yield f"This leaves {counted(len(fix.loses), 'gang')} worse off: {sample(list(fix.loses), 3)}."
+    for question, _, after in fix.verdicts:
+        if question in fix.worsens:
+            yield f"With it, '{question.title}' becomes {after.name}."
+    if fix.at_risk:
+        yield f"With it, {sample(list(fix.at_risk), 3)} can be left behind work that may never end."
+
+
+def _effects(fix: Fix) -> Iterator[str]:
+    yield from (f"'{q.title}' becomes {after.name}" for q, _, after in fix.verdicts if q not in fix.worsens)
+    if fix.gains:
+        yield f"{sample(list(fix.gains))} can start"
+    if fix.unblocks:
+        yield f"{sample(list(fix.unblocks))} can start after running work ends"
+    if fix.orders_tried:
+        yield from (f"'{question.title}' holds" for question in fix.likely_holds)
+        yield from [f"{sample(list(fix.likely_starts))} can start"] if fix.likely_starts else []
+    if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
+        yield f"the effect on {sample(unknown, 3)} is unknown"
+    if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
+        yield "no gang is worse off"
 
 
 def _in_short(changes: Sequence[str]) -> Sequence[str]:
@@ -90,28 +102,17 @@ def without_fix(problem: Problem) -> str:
     return one_line(f"No remedy for this cause passes verification. If you {change}, {reason}.")
 
 
-def fixes_text(fixes: Fixes) -> str:
-    """Return the best fix of the first problems. Those with the same fix share it."""
-    texts: dict[object, tuple[str, list[str]]] = {}
-    for each in (each for each in fixes.problems if not each.only_waits):
-        text = describe(each.offered[0]) if each.offered else without_fix(each)
-        texts.setdefault(each.offered[0].changes if each.offered else text, (text, []))[1].append(each.name)
-    lines, room = list[str](), _MAX_LINES
-    for key, (text, (first, *others)) in texts.items():
-        if room <= 0:
-            break
-        head = f"{'No fix' if key == text else 'Fix'} for {first}: {text}"
-        also = [f"The same for {sample(others, 3)}."] if others else []
-        lines.append("\n  ".join(paragraph(one_line(each), indent="  ") for each in (head, *also)))
-        room -= lines[-1].count("\n") + 1
-    rest = [f"... and {len(texts) - len(lines)} more; --json lists all"] if len(lines) < len(texts) else []
+def waiting_text(fixes: Fixes) -> str:
+    """Say how to get a fix for a gang that is not known to be blocked."""
+    lines = []
     if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in fixes.problems):
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
-        rest.append(paragraph(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME."))
+        lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
     if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
-        text = f"Whether waiting helps is unknown for {sample(unknown, 3)}. To search for a fix, add --gang NAME."
-        rest.append(paragraph(one_line(text)))
-    return "\n".join([*lines, *rest])
+        lines.append(
+            f"Whether waiting helps is unknown for {sample(unknown, 3)}. To search for a fix, add --gang NAME."
+        )
+    return " ".join(lines)
 
 
 def write_fixes(fixes: Fixes, directory: Path) -> None:
@@ -133,6 +134,9 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
                 if problem.is_outlook_unknown
                 else "This gang only waits, and needs no fix. These changes would start it now."
             )
+        if not problem.offered and (others := fixes.also_resolving(problem)):
+            lines.append(paragraph(f"A fix of another problem resolves this too. {describe(others[0])}"))
+            continue
         if not problem.offered:
             lines.append(paragraph(without_fix(problem)))
         elif problem.offered[0].risk.is_costly and problem.rejected:
@@ -143,28 +147,30 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
                 for change, why in problem.rejected
             ]
         for stem, fix in named(number, problem):
-            steps = ["", paragraph(describe(fix))]
-            if len(fix.changes) > _SHOWN:
-                steps += [paragraph(one_line(f"  - {each}"), indent="    ") for each in fix.changes]
-            if fix.diff:
-                write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
-                command = ["patch", "-p1", "--binary", "-d", str(fixes.base), "-i", str(file)]
-                steps.append(f"  To your files:  {shlex.join(command)}")
-            files = attachments(stem, fix)
-            for attachment, name in files.items():
-                write_text(directory / name, attachment.content)
-            for step in fix.steps:
-                command_line = step.command(
-                    str(directory.resolve() / files[step.attachment]) if step.attachment else ""
-                )
-                steps.append(
-                    f"  To the cluster: {command_line}" if step.words else f"  By hand:        {one_line(step.by_hand)}"
-                )
+            steps = _write_fix(stem, fix, fixes.base, directory)
             same = first.setdefault(fix.changes, stem)
             lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
     if skipped:
         lines += ["", f"== {one_line(sample([each.name for each in skipped]))}", paragraph(without_fix(skipped[0]))]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
+
+
+def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:
+    """Write the files of a fix, and return its lines in README.txt."""
+    lines = ["", paragraph(describe(fix))]
+    if len(fix.changes) > _SHOWN:
+        lines += [paragraph(one_line(f"  - {each}"), indent="    ") for each in fix.changes]
+    if fix.diff:
+        write_text(file := directory.resolve() / f"{stem}.diff", fix.diff)
+        command = ["patch", "-p1", "--binary", "-d", str(base), "-i", str(file)]
+        lines.append(f"  To your files:  {shlex.join(command)}")
+    files = attachments(stem, fix)
+    for attachment, name in files.items():
+        write_text(directory / name, attachment.content)
+    for step in fix.steps:
+        line = step.command(str(directory.resolve() / files[step.attachment]) if step.attachment else "")
+        lines.append(f"  To the cluster: {line}" if step.words else f"  By hand:        {one_line(step.by_hand)}")
+    return lines
 
 
 def attachments(stem: str, fix: Fix) -> dict[Attachment, str]:

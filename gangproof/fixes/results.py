@@ -46,6 +46,8 @@ class Fix:
     """Gangs that are better off in all the orders that were tried, without a proof."""
     orders_tried: int = 0
     """For one of ``Problem.likely``: in how many orders it resolved the problem."""
+    cautions: tuple[str, ...] = ()
+    """What to check before applying it, because the input cannot show it."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:
@@ -94,3 +96,14 @@ class Fixes:
     problems: tuple[Problem, ...] = ()
     base: Path = Path()
     is_quick: bool = False
+
+    def also_resolving(self, problem: Problem) -> tuple[Fix, ...]:
+        """Return the verified fixes of other problems that resolve this one too."""
+
+        def resolves(fix: Fix) -> bool:
+            if problem.question:
+                return any(q is problem.question and after is Verdict.HOLDS for q, _, after in fix.verdicts)
+            return not problem.only_waits and problem.name in (*fix.gains, *fix.unblocks)
+
+        others = (fix for each in self.problems if each is not problem for fix in each.fixes)
+        return tuple({fix.changes: fix for fix in others if resolves(fix)}.values())

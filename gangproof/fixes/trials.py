@@ -354,6 +354,7 @@ class Trials:
             undecided=tuple(sorted(undecided)),
             likely_holds=tuple(q for q in violated if after.result(q).likely is Verdict.HOLDS),
             likely_starts=tuple(sorted(likely)),
+            cautions=tuple(dict.fromkeys(each.caution for each in plan.changes if each.caution)),
         )
 
     def _better_off(self, trial: Trial, doubtful: set[str]) -> tuple[set[str], set[str], set[str]]:

@@ -64,6 +64,8 @@ class Change:
     """Edits of a stock configuration that the input lacks. ``Remedies.completed`` turns them into one step."""
     only_relaxes: bool = False
     """Whether all that the scheduler may do before this change is still allowed after it."""
+    caution: str = ""
+    """What the operator must check first, because the input cannot show it."""
 
 
 @dataclass(frozen=True, slots=True)

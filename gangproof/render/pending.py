@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
+from gangproof.render.causes import cause_key, outlook_in_words
 from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
@@ -17,14 +18,9 @@ from reference.errors import sample
 from solver_placement.explain import Explanation, Kind, Status
 
 _URGENCY: Final = (Outlook.STUCK, Outlook.NEVER, Outlook.EXTERNAL, Outlook.UNKNOWN, Outlook.WAIT)
-_OUTLOOKS: Final = {
-    Outlook.STUCK: "blocked by work that cannot finish, so waiting will not help",
-    Outlook.NEVER: "waiting will not help",
-    Outlook.EXTERNAL: "a user or controller must act",
-    Outlook.UNKNOWN: "unknown whether waiting will help",
-    Outlook.WAIT: "can start after others finish",
-}
 _SHOWN: Final = 3
+_OWN_CAUSES: Final = (ReasonCode.OTHER, ReasonCode.UNSUPPORTED, ReasonCode.REJECTED, ReasonCode.MISSING_OBJECT)
+"""Gangs with one of these codes need not have anything in common."""
 
 
 def pending_text(report: PendingReport) -> str:
@@ -47,10 +43,9 @@ def _summary(report: PendingReport) -> Iterator[str]:
     yield paragraph(f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start")
     groups: dict[tuple[Outlook, ReasonCode, str], list[Diagnosis]] = {}
     for each in report.pending:
-        groups.setdefault((each.outlook, each.reason.code, _heading(each)), []).append(each)
+        groups.setdefault((each.outlook, each.reason.code, outlook_in_words(each)), []).append(each)
     for (_, code, heading), own in sorted(groups.items(), key=lambda pair: (_URGENCY.index(pair[0][0]), -len(pair[1]))):
-        items = [_item(each) for each in own[:_SHOWN]]
-        items += [f"also {sample([each.gang for each in own[_SHOWN:]])}"] if own[_SHOWN:] else []
+        items = list(_items(own))
         yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {heading}", items)
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
@@ -71,7 +66,11 @@ def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
         if report.message:
             yield paragraph(f"The cluster reports: {report.message}", indent="  ")
         return
-    if found.status is Status.FITS and found.placement is not None:
+    yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found)
+
+
+def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
+    if found.placement is not None:
         how = f"is admitted by {report.policy}" if report.policy else "can be placed beside the running pods"
         victims = [each.victim for each in found.placement.evictions]
         yield paragraph(f"FITS: {found.gang} {how}" + (f" after evicting {sample(victims)}." if victims else "."))
@@ -79,7 +78,9 @@ def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
             yield paragraph(f"The cluster last reported: {report.message}", indent="  ")
         if rows := [(each.node, f"{each.task_group} x{each.count}") for each in found.placement.assignments]:
             yield cut(["node", "pods"], rows)
-        return
+
+
+def _blocked(report: PendingReport, found: Explanation) -> Iterator[str]:
     if not report.pending:
         yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
@@ -111,14 +112,18 @@ def _holders(gang: Diagnosis, count: int | None = None) -> str:
     return ", ".join(f"{each.workload} ({in_words(each.resource, each.amount)})" for each in gang.holders[:count])
 
 
-def _heading(gang: Diagnosis) -> str:
-    if gang.depends_on_order:
-        return "whether waiting helps depends on the order of events"
-    if gang.is_one_by_one:
-        return "its pods start one by one as running pods finish"
-    if gang.likely:
-        return "probably starts, but that is not proved" if gang.likely is Outlook.WAIT else "probably stays pending"
-    return "a timeout must pass first" if gang.after_timeouts else _OUTLOOKS[gang.outlook]
+def _items(gangs: Sequence[Diagnosis]) -> Iterator[str]:
+    """Explain each cause once, for its first gang."""
+    causes: dict[object, list[Diagnosis]] = {}
+    for each in gangs:
+        is_own = each.reason.code in _OWN_CAUSES or not each.reason.details
+        causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message), []).append(each)
+    groups = list(causes.values())
+    for first, *others in groups[:_SHOWN]:
+        yield _item(first)
+        yield from [f"likewise {sample([each.gang for each in others])}"] if others else []
+    if rest := [each.gang for own in groups[_SHOWN:] for each in own]:
+        yield f"also {sample(rest)}"
 
 
 def _item(gang: Diagnosis) -> str:

@@ -95,14 +95,17 @@ def lacking(gang: PartlyPlaced, system: str = "") -> str:
     return f"{text}; {counted(gang.status.succeeded, 'pod')} already succeeded" if gang.status.succeeded else text
 
 
-def caveats_text(caveats: Sequence[Caveat]) -> str:
-    """Return one paragraph for each caveat, with the gangs that it concerns."""
+def caveat_lines(caveats: Sequence[Caveat]) -> list[str]:
+    """Return each caveat once, with the gangs that it concerns."""
     gangs: dict[str, list[str]] = {}
     for each in caveats:
         gangs.setdefault(each.text, []).append(each.gang)
-    lines = [
-        f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()
-    ]
+    return [f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()]
+
+
+def caveats_text(caveats: Sequence[Caveat]) -> str:
+    """Return one paragraph for each caveat."""
+    lines = caveat_lines(caveats)
     rest = [f"... and {len(lines) - LONG:,} more; --json lists all"] if len(lines) > LONG else []
     return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:LONG]), *rest])
 

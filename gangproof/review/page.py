@@ -14,21 +14,21 @@ from typing import TYPE_CHECKING
 
 from gangproof import __version__
 from gangproof._aliases import moved_names
-from gangproof.fixes.report import describe, without_fix
+from gangproof.analysis.one_order import POD_LOSS
+from gangproof.fixes.report import describe
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
 from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
 from gangproof.render.witness import free, reasons, whole_request
-from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.overview import main_resource, pools, queue_bars
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
-from gangproof.review.summary import answers, lasting_summary
-from gangproof.systems import DEFAULT_POLICIES
+from gangproof.review.problems import problems, remedies
+from gangproof.review.summary import answers, headline, lasting_summary, placement_summary
 from model.display import environment
 from reference.cluster import Cluster, Placement
 from reference.cluster.amounts import resource_name
@@ -59,6 +59,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         queue_table(cluster, placed.greedy, resources),
         node_table(cluster, placed.greedy, resources),
     )
+    found = problems(review)
     script = (Path(__file__).with_name("templates") / "report.js").read_text(encoding="utf-8")
     return _filled(
         "report.html.j2",
@@ -66,7 +67,11 @@ def render(review: Review, changed: Changes | None = None) -> str:
         changed,
         system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
         colours=colours,
-        actions=list(actions(review)),
+        problems=found,
+        remedies=remedies(found, review.fixes),
+        headline=headline(review, len(found)),
+        placement_summary=placement_summary(review),
+        caveats=[each for each in review.caveats if each.subject != POD_LOSS],
         inventory=inventory,
         main_resource=main_resource(snapshot),
         queue_bars=queue_bars(snapshot),
@@ -79,10 +84,9 @@ def render(review: Review, changed: Changes | None = None) -> str:
         script=script,
         script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         version=__version__,
-        own_policy=DEFAULT_POLICIES.get(review.subject.system.value) if placed.run else placed.policy,
         SOURCES=SOURCES,
         MAX_EXPLAINED=MAX_EXPLAINED,
-        **{f.__name__: f for f in (percent, reasons, sample, describe, without_fix)},
+        **{f.__name__: f for f in (percent, reasons, sample, describe)},
         **{
             f.__name__: partial(f, system=cluster.system)
             for f in (show_resources, whole_request, free, lacking, resource_name)

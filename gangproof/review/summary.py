@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -13,24 +12,24 @@ from gangproof.analysis.verification import Verdict
 from gangproof.render.messages import evidence
 from gangproof.render.placement import caveats_text, snapshot_text
 from gangproof.render.text import paragraph, percent, table
-from gangproof.review.actions import actions
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
 from model.display import counted
 from model.verdict import Outcome
+from reference.cluster import EvictionRule
+from reference.manifests import System
 from reference.manifests.assembly.gangs import WEIGHT
 from solver_placement import Status
 
 LINES = 10
 """The most gangs or changes that the terminal lists."""
-_MAX_LINES = 64
-_MAIN = 3
-"""The problems and causes that a short report names."""
+_SYSTEMS = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 _SHORT = 80
 """A reason up to this long is repeated instead of referred to."""
 _TERMS = (
     f"The weight counts admitted gangs, each as 1 unless it has the annotation {WEIGHT}. "
-    "The gap is the distance to the bound, which no placement can beat."
+    "The gap is the distance to the bound, which no placement can beat. The best placement ignores queue order and "
+    "fair shares."
 )
 
 
@@ -99,40 +98,52 @@ def lasting_summary(review: Review) -> str:
     return f"With any number of such gangs, {'; '.join(parts)}." if parts else ""
 
 
-def review_text(review: Review) -> str:
-    """Return the verdicts with their evidence, or only the main problems if that would not fit about two screens."""
+def headline(review: Review, problems: int) -> str:
+    """Name the cluster, and say how many problems it has. Finding none means little if a check has no answer."""
+    cluster, system = review.placed.cluster, review.subject.system
+    name = _SYSTEMS.get(system, system.value.capitalize())
+    size = f"{counted(len(cluster.nodes), 'node')}, " if system is not System.RAY else ""
+    text = counted(problems, "problem") if problems else "no problem found"
+    if unknown := sum(check.outcome is Outcome.UNKNOWN for check in review.checks) + len(review.not_checked):
+        text += f", {'and' if problems else 'but'} {counted(unknown, 'check')} without an answer"
+    return f"{name}, {size}{counted(len(cluster.applications), 'waiting gang')}: {text}"
+
+
+def placement_summary(review: Review) -> str:
+    """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
+    placed, best = review.placed, review.placed.solution
+    if placed.refusals:
+        return "A placement failed validation."
+    if not placed.cluster.applications:
+        return "The scheduler has nothing to place."
+    who = "The scheduler" if review.is_own else placed.policy
+    text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
+    if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
+        text += " after placeholder timeouts"
+    if placed.launched:
+        text += f" and launches {counted(sum(placed.launched.values()), 'node')}"
+    if not placed.falls_short:
+        return text + (". No better placement was found, but one may exist." if placed.gap else ", the best possible.")
+    better = f"{text}. {'The best' if placed.proven else 'A better'} placement admits {len(best.placement.admitted):,}"
+    if placed.run is None:
+        return f"{better} and launches {sum(best.launched.values())}."
+    if len(best.placement.admitted) <= len(placed.greedy.admitted):
+        better += " and ranks higher by the objectives"
+    return f"{better}, but ignores queue order and fair shares."
+
+
+def details_text(review: Review) -> str:
+    """Return the reason for each verdict, and the evidence."""
     head = [table(["question", "answer", "detail"], [(a.question, a.answer, a.more) for a in answers(review)])]
     head += ["", paragraph(text)] if (text := lasting_summary(review)) else []
-    whole = "\n".join(head) + _details(review)
-    return whole if whole.count("\n") < _MAX_LINES else "\n".join([*head, *_main_problems(review)])
-
-
-def _main_problems(review: Review) -> Iterator[str]:
-    found = [each for each in actions(review) if each.gangs or each.is_present]
-    yield from ["", "What to act on:"] if found else []
-    for each in found[:_MAIN]:
-        example = each.evidence[0] if each.evidence and each.anchor != "gangs" else each.cause
-        yield paragraph(f"- {each.title}{f' ({each.cost})' * bool(each.cost)}. {example}", indent="  ")
-    yield from [f"- ... and {len(found) - _MAIN} more"] * (len(found) > _MAIN)
-    causes: dict[str, Counter[str]] = {}
-    for own in (each.diagnosis for each in review.waiting if each.diagnosis):
-        causes.setdefault(own.outlook.value, Counter())[own.reason.code.value.replace("_", " ")] += 1
-    rows = [
-        (outlook, f"{own.total():,}", ", ".join(f"{name} ({count:,})" for name, count in own.most_common(_MAIN)))
-        for outlook, own in sorted(causes.items(), key=lambda each: each[0] == "wait")
-    ]
-    yield from ["", table(["outlook", "gangs", "main causes"], rows)] if rows else []
-    notes = [f"caution: {each}" for each in review.cautions] + [f"advisory for {each}" for each in review.advisories]
-    notes += dict.fromkeys(f"caveat: {each.text}" for each in review.caveats if each.text not in review.cautions)
-    yield from ["", *(paragraph(each, indent="  ") for each in notes[:2])] if notes else []
-    more = f" {counted(len(notes) - 2, 'more note')} and" if notes[2:] else ""
-    yield f"The page and --json have{more} the details of each gang."
+    return "\n".join(head) + _details(review)
 
 
 def _details(review: Review) -> str:
     """Return the evidence of each violation, the pending gangs and the caveats."""
     placed, parts = review.placed, [""]
     is_last: dict[str, bool] = {}
+    caveats = [each for each in review.caveats if each.text not in review.cautions]
     causes = {**placed.greedy.pending, **{w.gang.name: w.diagnosis.reason for w in review.waiting if w.diagnosis}}
 
     def line(gang: str, why: str) -> str:
@@ -150,6 +161,13 @@ def _details(review: Review) -> str:
         lines = [line(*pair) if i < LINES else "" for i, pair in enumerate(reasons)]
         lines += [f"- {each.summary}" for each in violations if not each.reasons]
         parts += ["", f"Violation of '{check.title}':", *_first_lines(lines)] if lines else []
+    return "\n".join([*parts, *_pending_and_notes(review, line)]) + snapshot_text(
+        placed.cluster, placed.greedy, caveats
+    )
+
+
+def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[str]:
+    placed, parts = review.placed, list[str]()
     pending = [
         f"{line(each.gang.name, now.reason)}. Will waiting help? {now.advice}"
         + "".join(f" {text}" for text in evidence(now) if _is_reported(now))
@@ -164,8 +182,7 @@ def _details(review: Review) -> str:
     notes += [f"caution: {each}" for each in review.cautions]
     notes += [f"advisory for {each}" for each in review.advisories]
     parts += ["", *_first_lines(notes)] if notes else []
-    caveats = [each for each in review.caveats if each.text not in review.cautions]
-    return "\n".join(parts) + snapshot_text(placed.cluster, placed.greedy, caveats)
+    return parts
 
 
 def changes_text(changed: Changes) -> str:

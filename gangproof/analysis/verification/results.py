@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
-from reference.cluster import VCORE, Caveat, Reason
+from reference.cluster import VCORE, Caveat, Reason, Resources
 from reference.dynamics.events import Event, Step
 
 __all__ = ["Event", "Question", "Result", "Step", "Verdict", "Verification", "Violation"]
@@ -50,6 +50,15 @@ class Verdict(enum.Enum):
 
 
 @dataclass(frozen=True, slots=True)
+class Holding:
+    """The pods or placeholders that a gang has, and their total."""
+
+    pods: int
+    minimum: int
+    resources: Resources
+
+
+@dataclass(frozen=True, slots=True)
 class Violation:
     """A bad state, and the steps from the snapshot to it."""
 
@@ -61,6 +70,8 @@ class Violation:
     resources: tuple[str, ...] = ()
     in_snapshot: bool = False
     """Whether the snapshot is already in the bad state."""
+    holdings: Mapping[str, Holding] = field(default_factory=dict)
+    """In a deadlock, what each gang holds."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -45,6 +45,11 @@ for (const player of document.querySelectorAll(".player")) {
   show(last);
 }
 
+// A link opens the section that it leads to.
+const reveal = (hash) => document.getElementById(hash.slice(1))?.querySelector(":scope > .fold")?.setAttribute("open", "");
+addEventListener("click", (event) => reveal(event.target.closest("a")?.hash ?? ""));
+reveal(location.hash);
+
 // Paper cannot be unfolded.
 addEventListener("beforeprint", () => {
   const folded = document.querySelectorAll("details:not([open])");

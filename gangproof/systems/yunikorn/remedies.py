@@ -56,7 +56,9 @@ from reference.parsing.document import Field, ManifestError, embedded_yaml
 _NAMESPACE_QUOTA: Final = DOMAIN + "namespace.quota"
 _NAMESPACE_APPLICATIONS: Final = DOMAIN + "namespace.maxApps"
 _GROUP_NAME: Final = DOMAIN + "task-group-name"
-_UNLESS_LEAKED: Final = " (unless its allocatingAcceptedApps in the REST API has an application that is gone)"
+_CHECK_FOR_LEAKS: Final = (
+    "First check that the queue counts no deleted application (allocatingAcceptedApps in YuniKorn's REST API)."
+)
 _BEFORE_1_9: Final = tuple(f"1.{minor}." for minor in range(9))
 _MAX_SERIALISED: Final = 12
 _PAUSE_IMAGE: Final = "registry.k8s.io/pause:3.7"
@@ -144,7 +146,7 @@ class YuniKornRemedies(Remedies):
             return self._with_restart(change)
         holder = self.scope.source.object_of(change.edits[0]) if change.edits else None
         if top.children and holder and is_stored(holder.field):  # see side_effect
-            return replace(change, text=f"{change.text}{_UNLESS_LEAKED}")
+            return replace(change, caution=_CHECK_FOR_LEAKS)
         return change
 
     def _for_dynamic_leaves(self, parent: Queue, setting: Setting) -> Setting:
@@ -162,9 +164,7 @@ class YuniKornRemedies(Remedies):
         """Only a restart reloads maxapplications of the root queue, and resets what a parent queue has counted."""
         holder = self.scope.source.object_of(change.edits[0]) if change.edits else None
         steps = restart("yunikorn-scheduler", holder.namespace) if holder else ()
-        return replace(
-            change, text=f"{change.text.removesuffix(_UNLESS_LEAKED)}, and restart the scheduler", steps=steps
-        )
+        return replace(change, text=f"{change.text}, and restart the scheduler", steps=steps, caution="")
 
     @staticmethod
     def reserving(cluster: Cluster) -> set[str]:

@@ -7,7 +7,7 @@ from fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volca
 from gangproof.review import review
 from gangproof.review.actions import actions
 from gangproof.review.overview import pools, queue_bars
-from gangproof.review.summary import review_text
+from gangproof.review.terminal import review_text
 from reference.cluster.amounts import exact, show
 
 STUCK = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"

@@ -21,7 +21,7 @@ from gangproof.review.build import build
 from gangproof.review.page import render
 from gangproof.review.pictures import node_pictures
 from gangproof.review.subject import Subject
-from gangproof.review.summary import review_text
+from gangproof.review.terminal import review_text
 from model.verdict import Outcome
 from reference.cluster import (
     Application,

@@ -18,7 +18,7 @@ from gangproof.review.answer import review_json
 from gangproof.review.build import build
 from gangproof.review.placing import place
 from gangproof.review.subject import Subject, read
-from gangproof.review.summary import review_text
+from gangproof.review.terminal import review_text
 from gangproof.systems import SYSTEMS
 from model.verdict import Outcome
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, TaskGroup

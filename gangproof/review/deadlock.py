@@ -1,0 +1,74 @@
+"""Who holds what in a deadlock, and what each gang waits for."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Final
+
+from gangproof.analysis.verification import Violation
+from gangproof.render.causes import cause_key
+from gangproof.review.overview import with_unit
+from reference.cluster import PODS, Reason, ReasonCode
+
+_NAMED: Final = 3
+_LIMITS: Final = (ReasonCode.QUOTA, ReasonCode.QUOTA_HELD, ReasonCode.USER_LIMIT)
+
+
+@dataclass(frozen=True, slots=True)
+class Member:
+    """A gang that holds ``pods`` of its ``minimum``, and waits for room in ``place``."""
+
+    gang: str
+    pods: int
+    minimum: int
+    holds: str
+    needs: str
+    place: str
+
+
+@dataclass(frozen=True, slots=True)
+class Deadlock:
+    """``limit`` describes the one limit that stops all the members, or is empty."""
+
+    members: tuple[Member, ...]
+    limit: str
+
+    def sentences(self) -> list[str]:
+        """Say what the gangs share, and how much each has."""
+        parts = [f"{each.gang} holds {each.holds}" for each in self.members[:_NAMED]]
+        more = f", and {len(self.members) - _NAMED} more also wait" if self.members[_NAMED:] else ""
+        return [*([f"{self.limit}."] if self.limit else []), f"{'; '.join(parts)}{more}."]
+
+
+def deadlock_of(violation: Violation) -> Deadlock | None:
+    """Return the deadlock in a violation, or None if it does not record what the gangs hold."""
+    if not violation.holdings:
+        return None
+    members = []
+    for gang, holding in violation.holdings.items():
+        reason = violation.reasons[gang]
+        resource, needed = str(reason.details.get("resource", PODS)), reason.details.get("needed")
+        holds = f"{holding.pods} of {holding.minimum} pods"
+        if resource != PODS and (amount := holding.resources.amount(resource)):
+            holds += f" ({with_unit(resource, amount)})"
+        needs = with_unit(resource, needed) if isinstance(needed, int) and resource != PODS else "room"
+        members.append(Member(gang, holding.pods, holding.minimum, holds, needs, _place(reason)))
+    first, *others = violation.reasons.values()
+    is_shared = all(cause_key(each) == cause_key(first) for each in others)
+    return Deadlock(tuple(members), _limit(first) if is_shared else "")
+
+
+def _place(reason: Reason) -> str:
+    if reason.code not in _LIMITS:
+        return "on the nodes" if reason.code is ReasonCode.NO_NODE_FITS else f"({reason.code.value.replace('_', ' ')})"
+    if "quota" in reason.details:
+        return f"in ResourceQuota {reason.details['quota']}"
+    return f"in queue {reason.details['queue']}" if "queue" in reason.details else "in its quota"
+
+
+def _limit(reason: Reason) -> str:
+    """Only a queue's own maximum is described here. The reason itself says whose any other limit is."""
+    details = reason.details
+    if reason.code not in _LIMITS[:2] or "quota" in details or not {"queue", "resource", "limit"} <= details.keys():
+        return ""
+    return f"Queue {details['queue']} allows {with_unit(str(details['resource']), int(details['limit']))}"

@@ -1,0 +1,185 @@
+"""Groups what a review has found by cause. One cause can violate several checks, for several gangs."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
+from gangproof.analysis.one_order import POD_LOSS
+from gangproof.analysis.support import ON_PURPOSE
+from gangproof.analysis.verification import Question, Violation
+from gangproof.fixes import Fix, Fixes
+from gangproof.fixes.report import without_fix
+from gangproof.render.causes import cause_key
+from gangproof.review.build import Review
+from gangproof.review.deadlock import Deadlock, deadlock_of
+from reference.cluster import Reason
+from reference.dynamics.events import listed
+
+_SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
+_OUTCOMES: Final = {
+    Question.DEADLOCK: "can deadlock",
+    Question.NEVER_STARTS: "may not start",
+    Question.BELOW_MINIMUM: "can be left running below the minimum",
+}
+
+
+@dataclass(slots=True)
+class Problem:
+    """What goes wrong and why. ``questions`` are the checks that it violates, the main one first."""
+
+    title: str
+    why: list[str] = field(default_factory=list)
+    gangs: tuple[str, ...] = ()
+    questions: list[Question] = field(default_factory=list)
+    deadlock: Deadlock | None = None
+
+
+@dataclass(slots=True)
+class Remedy:
+    """The fixes of the problems with these ``numbers``, the best first, or else the reason that there are none."""
+
+    numbers: list[int]
+    fixes: Sequence[Fix]
+    why_none: str = ""
+
+    @property
+    def label(self) -> str:
+        """For example, ``Fix for 1 and 2``."""
+        numbers = " and ".join(", ".join(map(str, self.numbers)).rsplit(", ", 1))
+        return f"{'Fix' if self.fixes else 'No fix'} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
+
+
+def problems(review: Review) -> list[Problem]:
+    """Return the problems, the most serious first. Waiting in turn is not one of them."""
+    diagnoses = {row.diagnosis.gang: row.diagnosis for row in review.waiting if row.diagnosis}
+    violations = {check.result.question: check.result.violations for check in review.checks}
+    deadlocks = [(each, _deadlock(each)) for each in violations.get(Question.DEADLOCK, ())]
+    found = [problem for _, problem in deadlocks]
+    for question in _SERIOUS_FIRST[1:]:
+        found += _of_check(question, violations.get(question, ()), deadlocks, diagnoses)
+    waiting = (violations.get(question, ()) for question in _SERIOUS_FIRST[:2])
+    covered = {gang for own in waiting for each in own for gang in each.reasons}
+    found += _blocked([each for name, each in diagnoses.items() if name not in covered])
+    return [*found, *_failing(review), *_in_future(review)]
+
+
+def _deadlock(violation: Violation) -> Problem:
+    picture = deadlock_of(violation)
+    why = picture.sentences() if picture else []
+    why += [] if picture and picture.limit else _example(violation.reasons)
+    return Problem(violation.summary, why, tuple(violation.reasons), [Question.DEADLOCK], picture)
+
+
+def _follows_from(deadlock: Violation, violation: Violation, gang: str) -> bool:
+    """Return whether the gang is in the deadlock, or waits for what the deadlocked gangs hold."""
+    reason = violation.reasons[gang]
+    if gang in deadlock.reasons:
+        return cause_key(reason) == cause_key(deadlock.reasons[gang])
+    return violation.steps == deadlock.steps and reason.details.get("holder") in deadlock.reasons
+
+
+def _of_check(
+    question: Question,
+    violations: Sequence[Violation],
+    deadlocks: Sequence[tuple[Violation, Problem]],
+    diagnoses: Mapping[str, Diagnosis],
+) -> Iterator[Problem]:
+    """Yield a problem for each new cause. What follows from a deadlock is added to that problem."""
+    groups: dict[Hashable, dict[str, Reason]] = {}
+    results: dict[int, list[str]] = {}
+    for violation in violations:
+        for gang, reason in violation.reasons.items():
+            known = next((i for i, (own, _) in enumerate(deadlocks) if _follows_from(own, violation, gang)), None)
+            if known is None:
+                outlook = diagnoses[gang].outlook if question is Question.NEVER_STARTS and gang in diagnoses else None
+                groups.setdefault((cause_key(reason), outlook is Outlook.NEVER), {}).setdefault(gang, reason)
+            else:
+                results.setdefault(known, []).append(gang)
+    for known, gangs in results.items():
+        _add_result(deadlocks[known][1], question, gangs, violations)
+    for reasons in groups.values():
+        yield _of_cause(question, reasons, violations, diagnoses)
+    yield from _of_queues(question, [each for each in violations if not each.reasons])
+
+
+def _add_result(problem: Problem, question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> None:
+    problem.questions.append(question)
+    problem.why.append(f"As a result, {_title(question, gangs, violations)}.")
+
+
+def _title(question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> str:
+    """A violation's own summary is the most exact, if it is about just these gangs."""
+    own = (each.summary for each in violations if each.reasons.keys() == set(gangs))
+    return next(own, f"{listed(list(dict.fromkeys(gangs)))} {_OUTCOMES.get(question, 'can exceed a quota')}")
+
+
+def _of_cause(
+    question: Question, reasons: Mapping[str, Reason], violations: Sequence[Violation], known: Mapping[str, Diagnosis]
+) -> Problem:
+    first, title = next(iter(reasons)), _title(question, list(reasons), violations)
+    why = [] if len(reasons) == 1 and title.endswith(reasons[first]) else _example(reasons)  # Ray's title has it
+    if question is Question.NEVER_STARTS and first in known and known[first].outlook in BLOCKED:
+        why.append(f"Will waiting help? {known[first].advice}")
+    return Problem(title, why, tuple(reasons), [question])
+
+
+def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[Problem]:
+    """Violations that differ only in the resource are one problem."""
+    groups: dict[Hashable, list[Violation]] = {}
+    for number, each in enumerate(violations):
+        groups.setdefault(each.queues or number, []).append(each)
+    for first, *others in groups.values():
+        yield Problem(first.summary, [f"Also, {each.summary}." for each in others], (), [question])
+
+
+def _example(reasons: Mapping[str, Reason]) -> list[str]:
+    opening = "For example, " if len(reasons) > 1 else ""
+    return [f"{opening}{gang}: {reason}." for gang, reason in list(reasons.items())[:1]]
+
+
+def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
+    groups: dict[Hashable, list[Diagnosis]] = {}
+    for each in diagnoses:
+        if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
+            groups.setdefault((each.outlook, cause_key(each.reason)), []).append(each)
+    for own in groups.values():
+        reasons = {each.gang: each.reason for each in own}
+        why = [*_example(reasons), f"Will waiting help? {own[0].advice}"]
+        why += [f"The cluster reports: {own[0].message}"] if own[0].message else []
+        yield Problem(f"{listed(reasons, 'is', 'are')} blocked", why, tuple(reasons))
+
+
+def _failing(review: Review) -> Iterator[Problem]:
+    if texts := {each.gang: each.text for each in review.caveats if each.subject == POD_LOSS}:
+        opening = "For example, " if len(texts) > 1 else ""
+        title = f"{listed(texts, 'starts', 'start')}, but can then fail"
+        yield Problem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))
+
+
+def _in_future(review: Review) -> Iterator[Problem]:
+    for each in review.lasting:
+        if each.violations:
+            yield Problem(f"'{each.question.title}' holds only for the present gangs", [f"It fails {each.summary}."])
+
+
+def remedies(found: Sequence[Problem], fixes: Fixes | None) -> list[Remedy]:
+    """Return each fix once, with all the problems that it is for."""
+    shared: dict[Hashable, Remedy] = {}
+    for number, problem in enumerate(found, 1):
+        for remedy in _remedies_of(problem, fixes or Fixes()):
+            key = remedy.fixes[0].changes if remedy.fixes else remedy.why_none
+            if number not in (numbers := shared.setdefault(key, remedy).numbers):
+                numbers.append(number)
+    return sorted(shared.values(), key=lambda each: not each.fixes)
+
+
+def _remedies_of(problem: Problem, fixes: Fixes) -> list[Remedy]:
+    searched = [each for question in problem.questions for each in fixes.problems if each.question is question]
+    searched += [e for e in fixes.problems if not (e.question or e.only_waits) and e.name in problem.gangs]
+    offered = (each.offered or fixes.also_resolving(each) for each in searched)
+    if best := next(filter(None, offered), ()):
+        return [Remedy([], best)]
+    return [Remedy([], (), without_fix(each)) for each in searched[:1]]

@@ -1,0 +1,125 @@
+"""A review in the terminal: the problems, their fixes, and then the verdicts."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from gangproof.analysis.one_order import POD_LOSS
+from gangproof.analysis.verification import Result, Verdict
+from gangproof.fixes.report import describe, waiting_text, without_fix
+from gangproof.render.causes import outlook_in_words
+from gangproof.render.placement import caveat_lines
+from gangproof.render.text import counted, paragraph
+from gangproof.review.build import Review
+from gangproof.review.problems import Problem, remedies
+from gangproof.review.problems import problems as problems_of
+from gangproof.review.summary import details_text, headline, placement_summary
+from reference.cluster import Cluster
+from reference.errors import one_line
+
+_MAX_LINES: Final = 45
+"""The command adds the release and the name of the page."""
+_MAX_PROBLEMS: Final = 5
+_MAX_NOTES: Final = 3
+_INDENT: Final = "   "
+
+
+def review_text(review: Review, *, verbose: bool = False) -> str:
+    """Return as many problems as fit one screen. ``verbose`` has them all, and adds the evidence."""
+    found = problems_of(review)
+    if verbose:
+        return f"{_short(review, found, len(found), 0)}\n\n{details_text(review)}"
+    sizes = [(count, _MAX_NOTES) for count in range(_MAX_PROBLEMS, 2, -1)] + [(3, 1), (2, 1), (1, 1)]
+    for count, notes in sizes:
+        if (text := _short(review, found, count, notes)).count("\n") < _MAX_LINES:
+            break
+    return text
+
+
+def _short(review: Review, found: Sequence[Problem], count: int, notes: int) -> str:
+    parts = (
+        [paragraph(headline(review, len(found)))],
+        _problems(found, count),
+        _fixes(review, found, count),
+        _verdicts(review, found),
+        _outlooks(review),
+        _notes(review, notes),
+    )
+    return "\n\n".join(filter(None, map("\n".join, parts)))
+
+
+def _wrapped(text: str) -> str:
+    return paragraph(one_line(text), indent=_INDENT)
+
+
+def _problems(found: Sequence[Problem], count: int) -> Iterator[str]:
+    for number, each in enumerate(found[:count], 1):
+        yield _wrapped(f"{number}. {each.title}.")
+        if each.why:
+            yield paragraph(_INDENT + one_line(" ".join(each.why)), indent=_INDENT)
+    if rest := len(found[count:]):
+        yield f"... and {counted(rest, 'more problem')}; --verbose lists all"
+
+
+def _fixes(review: Review, found: Sequence[Problem], count: int) -> Iterator[str]:
+    known = remedies(found, review.fixes)
+    for each in (each for each in known if each.numbers[0] <= count):
+        yield _wrapped(f"{each.label}: {describe(each.fixes[0]) if each.fixes else each.why_none}")
+    yield from _other_fixes(review, found)
+    is_searched = review.fixes is not None and not review.fixes.is_quick
+    if found and not (known or is_searched) and isinstance(review.subject.question, Cluster):
+        yield "To search for fixes, add --fixes DIR."
+
+
+def _other_fixes(review: Review, found: Sequence[Problem]) -> Iterator[str]:
+    """Yield the fixes for gangs that have no problem: those that the user has named, or that are held on purpose."""
+    if review.fixes is None:
+        return
+    covered = {gang for each in found for gang in each.gangs}
+    others = [e for e in review.fixes.problems if not (e.question or e.only_waits or e.name in covered)]
+    for each in others[:_MAX_NOTES]:
+        offered = each.offered or review.fixes.also_resolving(each)
+        text = describe(offered[0]) if offered else without_fix(each)
+        yield _wrapped(f"{'Fix' if offered else 'No fix'} for {each.name}: {text}")
+    if others[_MAX_NOTES:]:
+        yield f"... and {counted(len(others) - _MAX_NOTES, 'more gang')}; --json lists all"
+    if text := waiting_text(review.fixes):
+        yield _wrapped(text)
+
+
+def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[str]:
+    for result in (*(check.result for check in review.checks), *review.not_checked):
+        row = f"{result.question.title:<22}{result.verdict.name.replace('_', ' '):<8}  "
+        yield paragraph(row + one_line(_remark(result, found)), indent=" " * len(row))
+    if findings := review.subject.findings:
+        rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
+        yield paragraph(f"{'lint':<22}{counted(len(findings), 'finding')}: {rules}", indent=" " * 22)
+
+
+def _remark(result: Result, found: Sequence[Problem]) -> str:
+    if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
+        return f"problem{'s' * (len(numbers) > 1)} {', '.join(numbers[:9])}{', ...' * bool(numbers[9:])}"
+    if result.likely:
+        return f"probably holds: {counted(result.orders_tried, 'order')} tried, no proof"
+    if result.verdict is Verdict.HOLDS:
+        return "by design" if result.by_design else ""
+    return result.summary
+
+
+def _outlooks(review: Review) -> Iterator[str]:
+    pending = [row.diagnosis for row in review.waiting if row.diagnosis]
+    if counts := Counter(map(outlook_in_words, pending)):
+        yield _wrapped(f"Pending gangs: {'; '.join(f'{words} ({n:,})' for words, n in counts.most_common())}.")
+    yield _wrapped(placement_summary(review))
+
+
+def _notes(review: Review, count: int) -> Iterator[str]:
+    """With a ``count`` of 0, the details follow and have them all."""
+    caveats = [each for each in review.caveats if each.subject != POD_LOSS and each.text not in review.cautions]
+    notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(caveats)
+    notes += [f"advisory for {each}" for each in review.advisories]
+    yield from map(_wrapped, notes[:count])
+    if count and notes[count:]:
+        yield f"... and {counted(len(notes) - count, 'more caveat')}; --verbose lists all"
