@@ -17,6 +17,7 @@ from gangproof.render.text import counted, paragraph
 from reference.errors import one_line, sample
 
 _SHOWN: Final = 5
+_MAX_FIXES: Final = 3
 _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|ClusterQueue) [\w.-]+")
 
 
@@ -35,7 +36,7 @@ def describe(fix: Fix) -> str:
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
-        yield f"This leaves {counted(len(fix.loses), 'gang')} worse off: {sample(list(fix.loses), 3)}."
+        yield f"It leaves {counted(len(fix.loses), 'gang')} worse off: {sample(list(fix.loses), 3)}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
             yield f"With it, '{question.title}' becomes {after.name}."
@@ -44,7 +45,10 @@ def _harms(fix: Fix) -> Iterator[str]:
 
 
 def _effects(fix: Fix) -> Iterator[str]:
-    yield from (f"'{q.title}' becomes {after.name}" for q, _, after in fix.verdicts if q not in fix.worsens)
+    better = [(f"'{q.title}'", after) for q, _, after in fix.verdicts if q not in fix.worsens]
+    if holding := [title for title, after in better if after is Verdict.HOLDS]:
+        yield f"{', '.join(holding)} {'become' if holding[1:] else 'becomes'} HOLDS"
+    yield from (f"{title} becomes {after.name}" for title, after in better if after is not Verdict.HOLDS)
     if fix.gains:
         yield f"{sample(list(fix.gains))} can start"
     if fix.unblocks:
@@ -102,8 +106,22 @@ def without_fix(problem: Problem) -> str:
     return one_line(f"No remedy for this cause passes verification. If you {change}, {reason}.")
 
 
-def waiting_text(fixes: Fixes) -> str:
-    """Say how to get a fix for a gang that is not known to be blocked."""
+def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None) -> str:
+    """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
+    texts: dict[object, tuple[str, list[str]]] = {}
+    for each in (each for each in (fixes.problems if among is None else among) if not each.only_waits):
+        offered = each.offered or fixes.also_resolving(each)
+        text = describe(offered[0]) if offered else without_fix(each)
+        texts.setdefault(offered[0].changes if offered else text, (text, []))[1].append(each.name)
+    lines = [
+        f"{'No fix' if key == text else 'Fix'} for {sample(names, 3)}: {text}" for key, (text, names) in texts.items()
+    ]
+    rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
+    shown = (*lines[:_MAX_FIXES], *rest, *_about_waiting(fixes))
+    return "\n".join(paragraph(one_line(each), indent="   ") for each in shown)
+
+
+def _about_waiting(fixes: Fixes) -> list[str]:
     lines = []
     if waiting := sum(each.only_waits and not each.is_outlook_unknown for each in fixes.problems):
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
@@ -112,7 +130,7 @@ def waiting_text(fixes: Fixes) -> str:
         lines.append(
             f"Whether waiting helps is unknown for {sample(unknown, 3)}. To search for a fix, add --gang NAME."
         )
-    return " ".join(lines)
+    return lines
 
 
 def write_fixes(fixes: Fixes, directory: Path) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
@@ -41,6 +41,7 @@ class Action:
     """The amount of ``resource`` that these gangs hold without working, or that is free and would be theirs."""
     is_present: bool = True
     """False if it takes a certain order of events, or more gangs."""
+    question: Question | None = None
 
     @property
     def cost(self) -> str:
@@ -54,12 +55,21 @@ def actions(review: Review) -> Iterator[Action]:
     """Yield first the problems that leave resources idle now, and the most costly first."""
     problems = {each.question or each.name: each for each in review.fixes.problems} if review.fixes else {}
     cluster = review.subject.question if isinstance(review.subject.question, Cluster) else review.placed.cluster
-    costs, found, covered = _Costs(cluster), list[Action](), set[str]()
+    costs = _Costs(cluster)
+    found = list(_violated(review, costs, problems))
+    found += _blocked(review, costs, problems, {gang for each in found for gang in each.gangs})
+    yield from sorted(found, key=lambda each: (not (each.is_present and each.idle), -each.idle))
+    numbers = {check.result.question: number for number, check in enumerate(review.checks, 1)}
+    for result in (each for each in review.lasting if each.violations):
+        title, anchor = f"{_TITLES[result.question][0]} when more gangs arrive", f"check-{numbers[result.question]}"
+        yield Action(title, result.summary, (), anchor, None, is_present=False)
+
+
+def _violated(review: Review, costs: _Costs, problems: Mapping[Question | str, Problem]) -> Iterator[Action]:
     for number, check in enumerate(review.checks, 1):
         if (violations := check.result.violations) and not check.repeats(review.checks[: number - 1]):
             first, result = violations[0], check.result
             evidence = [f"{gang}: {reason}" for gang, reason in first.reasons.items()][:_EXAMPLES]
-            covered.update(result.gangs)
             is_present = first.in_snapshot or (result.question is Question.NEVER_STARTS and not first.steps)
             idle = (
                 costs.now(result.gangs)
@@ -68,9 +78,13 @@ def actions(review: Review) -> Iterator[Action]:
             )
             title, problem = _TITLES[result.question][first.in_snapshot], problems.get(result.question)
             anchor, idle = f"check-{number}", idle * (result.question is not Question.QUOTA)
-            found.append(
-                Action(title, check.summary, evidence, anchor, problem, result.gangs, costs.resource, idle, is_present)
-            )
+            cost = costs.resource, idle, is_present
+            yield Action(title, check.summary, evidence, anchor, problem, result.gangs, *cost, result.question)
+
+
+def _blocked(
+    review: Review, costs: _Costs, problems: Mapping[Question | str, Problem], covered: Collection[str]
+) -> Iterator[Action]:
     groups: dict[ReasonCode, list[Diagnosis]] = {}
     for each in (row.diagnosis for row in review.waiting if row.diagnosis and row.gang.name not in covered):
         if each.outlook in BLOCKED and each.reason.code not in ON_PURPOSE:
@@ -83,14 +97,7 @@ def actions(review: Review) -> Iterator[Action]:
         ]
         title, names = f"{len(own):,} blocked: {code.value.replace('_', ' ')}", tuple(each.gang for each in own)
         cause = f"{'for example, ' * (len(own) > 1)}{shown.gang}: {shown.reason}"
-        found.append(
-            Action(title, cause, evidence, "gangs", problems.get(shown.gang), names, costs.resource, costs.now(names))
-        )
-    yield from sorted(found, key=lambda each: (not (each.is_present and each.idle), -each.idle))
-    numbers = {check.result.question: number for number, check in enumerate(review.checks, 1)}
-    for result in (each for each in review.lasting if each.violations):
-        title, anchor = f"{_TITLES[result.question][0]} when more gangs arrive", f"check-{numbers[result.question]}"
-        yield Action(title, result.summary, (), anchor, None, is_present=False)
+        yield Action(title, cause, evidence, "gangs", problems.get(shown.gang), names, costs.resource, costs.now(names))
 
 
 class _Costs:

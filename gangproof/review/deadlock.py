@@ -36,8 +36,8 @@ class Deadlock:
     def sentences(self) -> list[str]:
         """Say what the gangs share, and how much each has."""
         parts = [f"{each.gang} holds {each.holds}" for each in self.members[:_NAMED]]
-        more = f", and {len(self.members) - _NAMED} more also wait" if self.members[_NAMED:] else ""
-        return [*([f"{self.limit}."] if self.limit else []), f"{'; '.join(parts)}{more}."]
+        more = f"; and so on for {len(self.members) - _NAMED} more" if self.members[_NAMED:] else ""
+        return [f"{self.limit}.", f"{'; '.join(parts)}{more}."]
 
 
 def deadlock_of(violation: Violation) -> Deadlock | None:

@@ -22,12 +22,13 @@ from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
 from gangproof.render.witness import free, reasons, whole_request
+from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.overview import main_resource, pools, queue_bars
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
-from gangproof.review.problems import problems, remedies
+from gangproof.review.problems import Problem, problems, remedies
 from gangproof.review.summary import answers, headline, lasting_summary, placement_summary
 from model.display import environment
 from reference.cluster import Cluster, Placement
@@ -68,6 +69,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
         colours=colours,
         problems=found,
+        costs=_costs(review, found),
         remedies=remedies(found, review.fixes),
         headline=headline(review, len(found)),
         placement_summary=placement_summary(review),
@@ -92,6 +94,12 @@ def render(review: Review, changed: Changes | None = None) -> str:
             for f in (show_resources, whole_request, free, lacking, resource_name)
         },
     )
+
+
+def _costs(review: Review, found: list[Problem]) -> list[str]:
+    """Say what each problem leaves idle, where that is known for just its gangs."""
+    costs = {(each.question, frozenset(each.gangs)): each.cost for each in actions(review)}
+    return [costs.get((next(iter(each.questions), None), frozenset(each.gangs)), "") for each in found]
 
 
 def fragment(review: Review, changed: Changes | None = None) -> str:

@@ -21,7 +21,7 @@ from reference.dynamics.events import listed
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
 _OUTCOMES: Final = {
     Question.DEADLOCK: "can deadlock",
-    Question.NEVER_STARTS: "may not start",
+    Question.NEVER_STARTS: "can be left waiting",
     Question.BELOW_MINIMUM: "can be left running below the minimum",
 }
 
@@ -68,8 +68,7 @@ def problems(review: Review) -> list[Problem]:
 
 def _deadlock(violation: Violation) -> Problem:
     picture = deadlock_of(violation)
-    why = picture.sentences() if picture else []
-    why += [] if picture and picture.limit else _example(violation.reasons)
+    why = picture.sentences() if picture and picture.limit else _example(violation.reasons)
     return Problem(violation.summary, why, tuple(violation.reasons), [Question.DEADLOCK], picture)
 
 
@@ -106,8 +105,9 @@ def _of_check(
 
 
 def _add_result(problem: Problem, question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> None:
+    opening = "Also" if problem.questions[1:] else "As a result"
     problem.questions.append(question)
-    problem.why.append(f"As a result, {_title(question, gangs, violations)}.")
+    problem.why.append(f"{opening}, {_title(question, gangs, violations)}.")
 
 
 def _title(question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> str:
@@ -132,7 +132,9 @@ def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[
     for number, each in enumerate(violations):
         groups.setdefault(each.queues or number, []).append(each)
     for first, *others in groups.values():
-        yield Problem(first.summary, [f"Also, {each.summary}." for each in others], (), [question])
+        yield Problem(
+            first.summary[:1].upper() + first.summary[1:], [f"Also, {each.summary}." for each in others], (), [question]
+        )
 
 
 def _example(reasons: Mapping[str, Reason]) -> list[str]:
@@ -162,7 +164,9 @@ def _failing(review: Review) -> Iterator[Problem]:
 def _in_future(review: Review) -> Iterator[Problem]:
     for each in review.lasting:
         if each.violations:
-            yield Problem(f"'{each.question.title}' holds only for the present gangs", [f"It fails {each.summary}."])
+            yield Problem(
+                f"'{each.question.title}' holds only for the present gangs", [f"It does not last: {each.summary}."]
+            )
 
 
 def remedies(found: Sequence[Problem], fixes: Fixes | None) -> list[Remedy]:

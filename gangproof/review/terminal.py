@@ -8,7 +8,7 @@ from typing import Final
 
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Result, Verdict
-from gangproof.fixes.report import describe, waiting_text, without_fix
+from gangproof.fixes.report import describe, fixes_text
 from gangproof.render.causes import outlook_in_words
 from gangproof.render.placement import caveat_lines
 from gangproof.render.text import counted, paragraph
@@ -78,15 +78,9 @@ def _other_fixes(review: Review, found: Sequence[Problem]) -> Iterator[str]:
     if review.fixes is None:
         return
     covered = {gang for each in found for gang in each.gangs}
-    others = [e for e in review.fixes.problems if not (e.question or e.only_waits or e.name in covered)]
-    for each in others[:_MAX_NOTES]:
-        offered = each.offered or review.fixes.also_resolving(each)
-        text = describe(offered[0]) if offered else without_fix(each)
-        yield _wrapped(f"{'Fix' if offered else 'No fix'} for {each.name}: {text}")
-    if others[_MAX_NOTES:]:
-        yield f"... and {counted(len(others) - _MAX_NOTES, 'more gang')}; --json lists all"
-    if text := waiting_text(review.fixes):
-        yield _wrapped(text)
+    others = [e for e in review.fixes.problems if not (e.question or e.name in covered)]
+    if text := fixes_text(review.fixes, others):
+        yield text
 
 
 def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[str]:

@@ -86,12 +86,17 @@ def _gang(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> Iterator[
         yield _line(f"Will waiting help? {answer.diagnosis.advice}")
     if answer.diagnosis and answer.diagnosis.outlook is Outlook.UNKNOWN:
         yield from map(_line, evidence(answer.diagnosis))
+    yield from _consequences(alike)
+
+
+def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
+    answer, is_one = alike[0], not alike[1:]
     lost = Counter[tuple[str, int]]()
     for victim in (victim for each in alike for victim in each.evicts):
         lost[victim.name, victim.running] += victim.pods
     if lost or answer.nodes:
         victims = [f"{victim} ({pods} of {counted(running, 'pod')})" for (victim, running), pods in lost.items()]
-        yield _line(f"{'It evicts' if s else 'They evict'} {sample(victims, _SHOWN) or 'nobody'}.")
+        yield _line(f"{'It evicts' if is_one else 'They evict'} {sample(victims, _SHOWN) or 'nobody'}.")
     if needed := answer.waits_for:
         names = list(needed.workloads)
         doubt = " Other work may do as well." if needed.is_minimal else " Less may be enough: the time ran out."

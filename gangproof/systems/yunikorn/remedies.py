@@ -57,7 +57,7 @@ _NAMESPACE_QUOTA: Final = DOMAIN + "namespace.quota"
 _NAMESPACE_APPLICATIONS: Final = DOMAIN + "namespace.maxApps"
 _GROUP_NAME: Final = DOMAIN + "task-group-name"
 _CHECK_FOR_LEAKS: Final = (
-    "First check that the queue counts no deleted application (allocatingAcceptedApps in YuniKorn's REST API)."
+    "First check that the queue counts no deleted application (allocatingAcceptedApps in the REST API)."
 )
 _BEFORE_1_9: Final = tuple(f"1.{minor}." for minor in range(9))
 _MAX_SERIALISED: Final = 12

@@ -1,13 +1,22 @@
 """What the page and the terminal put first."""
 
+from dataclasses import replace
 from pathlib import Path
 
+import pytest
 from fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volcano_queue
 
-from gangproof.review import review
+from gangproof.analysis.one_order import POD_LOSS
+from gangproof.analysis.verification import Question, Verdict
+from gangproof.cli import main
+from gangproof.fixes import Fix, Fixes, Problem, describe
+from gangproof.fixes.report import fixes_text
+from gangproof.review import review, with_fixes
 from gangproof.review.actions import actions
 from gangproof.review.overview import pools, queue_bars
+from gangproof.review.problems import problems, remedies
 from gangproof.review.terminal import review_text
+from reference.cluster import Caveat
 from reference.cluster.amounts import exact, show
 
 STUCK = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"
@@ -31,17 +40,53 @@ def test_waiting_in_turn_is_nothing_to_act_on(tmp_path):
     assert (len(found.waiting), list(actions(found))) == (1, [])
 
 
-def test_the_report_of_many_gangs_fits_two_screens(tmp_path):
+def test_the_report_of_many_gangs_fits_one_screen(tmp_path):
     jobs = [volcano_job(f"job-with-a-long-name-{i}", 2 + 3 * (i % 2), cpu=1 + i % 3) for i in range(24)]
     lines = review_text(review(saved(tmp_path, [node(4), volcano_queue("default"), *jobs]))).splitlines()
-    assert (len(lines) <= 64, max(map(len, lines)) <= 80) == (True, True)
+    assert (len(lines) <= 45, max(map(len, lines)) <= 80) == (True, True)
 
 
 def test_a_long_problem_is_wrapped_and_not_cut(tmp_path):
     jobs = [volcano_job(f"job-with-a-{'very-' * 8}long-name-{i}", 5, queue="q" * 60) for i in range(24)]
     found = review(saved(tmp_path, [node(4), volcano_queue("q" * 60), *jobs]))
     first = next(actions(found))
-    assert first.evidence[0] in " ".join(review_text(found).partition("What to act on:")[2].split())
+    assert first.evidence[0] in " ".join(review_text(found).split())
+
+
+def test_a_deadlock_is_one_problem_with_one_fix():
+    found = with_fixes(review(STUCK), quick=True)
+    (problem,) = problems(found)
+    assert problem.questions == [Question.DEADLOCK, Question.NEVER_STARTS]
+    assert [(each.gang, each.pods, each.minimum) for each in problem.deadlock.members] == [
+        ("speech", 2, 3),
+        ("vision", 2, 3),
+    ]
+    (remedy,) = remedies([problem], found.fixes)
+    assert review_text(found).count("Verified") == len(remedy.numbers) == 1
+    assert review_text(found, verbose=True).startswith(review_text(found))
+
+
+def test_the_first_example_fits_30_lines(tmp_path, capsys, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    with pytest.raises(SystemExit):
+        main(["review", str(STUCK.with_name("spark-gangs"))])
+    lines = capsys.readouterr().out.splitlines()
+    assert (10 < len(lines) <= 30, max(map(len, lines)) <= 80) == (True, True)
+
+
+def test_gangs_that_start_and_then_fail_are_one_problem():
+    found = review(STUCK)
+    failing = tuple(Caveat(POD_LOSS, f"job-{i} fails", f"job-{i}") for i in range(11))
+    found = replace(found, caveats=failing)
+    assert (len(problems(found)[-1].gangs), "caveat" in review_text(found)) == (11, False)
+
+
+def test_harm_comes_first_and_a_shared_fix_is_not_denied():
+    verdicts = tuple((q, Verdict.VIOLATED, Verdict.HOLDS) for q in (Question.DEADLOCK, Question.NEVER_STARTS))
+    fix = Fix(("raise the quota",), (), ("loser",), verdicts, "", ())
+    assert describe(fix).index("loser") < describe(fix).index("quota")
+    text = fixes_text(Fixes((Problem(Question.NEVER_STARTS, ("a",)), Problem(Question.DEADLOCK, ("a",), (fix,)))))
+    assert ("No fix" in text, text.count("Fix for")) == (False, 1)
 
 
 def test_long_amounts_are_rounded_for_people_and_not_for_patches():

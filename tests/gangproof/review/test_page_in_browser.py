@@ -55,7 +55,7 @@ def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[V
     file = tmp_path / "report.html"
     noise: list[object] = []
 
-    def opened(name: str, width: int = 1200, **options: bool) -> Page:
+    def opened(name: str, width: int = 1200, unfold: bool = True, **options: bool) -> Page:
         file.write_text(pages[name], encoding="utf-8")
         page = browser.new_page(viewport={"width": width, "height": 800}, offline=True, **options)
         page.set_default_timeout(120_000)
@@ -63,12 +63,21 @@ def visit(browser: Browser, pages: dict[str, str], tmp_path: Path) -> Iterator[V
             page.on(event, lambda what: noise.append(what))
         page.on("request", lambda request: request.url == file.as_uri() or noise.append(request))
         page.goto(file.as_uri())
+        if unfold:
+            page.locator(".fold").evaluate_all("all => all.forEach(each => each.open = true)")
         return page
 
     yield opened
     for context in browser.contexts:
         context.close()
     assert noise == []
+
+
+def test_a_link_opens_its_section(visit: Visit) -> None:
+    page = visit("plain", unfold=False)
+    assert (page.locator(".deadlock .member").count(), page.is_visible("#check-1 .run")) == (2, False)
+    page.click("#problem-1 a[href='#check-1']")
+    assert page.is_visible("#check-1 .run")
 
 
 def test_the_slider_shows_the_difference_of_each_step(visit: Visit, plain: Review) -> None:
@@ -154,7 +163,8 @@ def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
 
 
 def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
-    page = visit("plain", java_script_enabled=False)
+    page = visit("plain", unfold=False, java_script_enabled=False)
+    page.click("#check-1 .fold > summary")
     assert not page.is_visible(".controls")
     assert page.is_visible(".gantt")
     assert page.is_visible("tr[data-step='6']")

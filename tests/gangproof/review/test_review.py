@@ -140,7 +140,7 @@ def test_a_cluster_where_nothing_waits() -> None:
     found = build(Subject(cluster(applications=()), "idle"))
     assert [check.outcome for check in found.checks] == [Outcome.HOLDS] * 4
     assert found.decided
-    assert "finds no violation" in render(found)
+    assert "no problem found" in render(found)
 
 
 def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
@@ -180,4 +180,5 @@ def test_one_deadlock_is_one_thing_to_act_on() -> None:
     violated = [check for check in found.checks if check.outcome is Outcome.VIOLATED]
     assert len(violated) == 2
     assert len(list(actions(found))) == 1
-    assert review_text(found).count(violated[0].result.violations[0].reasons["speech"][:28]) == 2  # once for each gang
+    reason = violated[0].result.violations[0].reasons["speech"][:28]
+    assert review_text(found, verbose=True).count(reason) == 2  # once for each gang
