@@ -22,7 +22,7 @@ _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELO
 _OUTCOMES: Final = {
     Question.DEADLOCK: "can deadlock",
     Question.NEVER_STARTS: "can be left waiting",
-    Question.BELOW_MINIMUM: "can be left running below the minimum",
+    Question.BELOW_MINIMUM: "can run below the minimum",
 }
 
 

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.fixes.report import describe, fixes_text
@@ -106,7 +107,17 @@ def _outlooks(review: Review) -> Iterator[str]:
     pending = [row.diagnosis for row in review.waiting if row.diagnosis]
     if counts := Counter(map(outlook_in_words, pending)):
         yield _wrapped(f"Pending gangs: {'; '.join(f'{words} ({n:,})' for words, n in counts.most_common())}.")
+    yield from _reported(review, pending)
     yield _wrapped(placement_summary(review))
+
+
+def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
+    """Without an answer of ours, the real scheduler's message is the best evidence."""
+    said = [check.result.summary for check in review.checks if check.result.verdict is Verdict.UNKNOWN]
+    unsure = [each for each in pending if each.outlook is Outlook.UNKNOWN and each.message and not each.likely]
+    if unsure and not any(unsure[0].message in text for text in said):
+        more = f" (--json has {len(unsure) - 1:,} more)" if unsure[1:] else ""
+        yield _wrapped(f"The cluster reports for {unsure[0].gang}: {unsure[0].message}{more}")
 
 
 def _notes(review: Review, count: int) -> Iterator[str]:
