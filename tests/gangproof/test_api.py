@@ -32,7 +32,7 @@ CLUSTERS = [
 ]
 FUNCTIONS = {"list": ["list_specs"], "review": ["review_cluster"], "slice": ["check_slice"]}
 FUNCTIONS["simulate"] = ["simulate", "simulate_cluster", "compare_over_time"]
-PRESENTATION = {"as_json", "junit", "sarif", "shown", "form", "trace_file", "show_run", "only_list"}
+PRESENTATION = {"as_json", "verbose", "junit", "sarif", "shown", "form", "trace_file", "show_run", "only_list"}
 
 
 def without_times(value):
