@@ -164,7 +164,8 @@ def test_paper_gets_everything_and_no_controls(visit: Visit) -> None:
 
 def test_without_scripts_the_run_can_be_read(visit: Visit) -> None:
     page = visit("plain", unfold=False, java_script_enabled=False)
-    page.click("#check-1 .fold > summary")
+    for heading in page.locator(".fold > summary").all():
+        heading.click()
     assert not page.is_visible(".controls")
     assert page.is_visible(".gantt")
     assert page.is_visible("tr[data-step='6']")
