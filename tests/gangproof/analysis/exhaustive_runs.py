@@ -198,6 +198,8 @@ class Runs:
             return False
         for job in holders:
             staying = (j for j in state.jobs if j is job or (j.pods and j.name in self.services and not j.is_reserving))
+            if self.is_free:  # the pending pods of a service hold a ResourceQuota, and count as what it holds
+                staying = (j if j is job else j._replace(waiting=(), uncreated=()) for j in staying)
             found, self.found = self.found, Findings()  # nothing that happens without the others is a run
             _, rests = self.closure([State(tuple(staying), is_busy=True)], set())
             self.found = found
@@ -358,6 +360,8 @@ class Runs:
         if reaction in (PodLoss.RESTART, PodLoss.RESTART_POD) and controller.restarts_left is not None:
             reaction = PodLoss.ABORT if job.restarts == controller.restarts_left else reaction
             job = job._replace(restarts=job.restarts + 1)
+        if self.is_free and self.is_short(old):  # it has run below its minimum until now
+            self.found.violated.add(MINIMUM)
         if reaction is PodLoss.ABORT or ("driver" in lost and not old.is_reserving):  # Spark needs its driver
             return self.without(state, job)
         if reaction is PodLoss.RESTART:

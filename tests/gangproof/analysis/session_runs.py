@@ -124,6 +124,8 @@ class Sessions(Runs):
         bound = tuple(Pod(c.application, c.task_group, original[c.node]) for c in cells for _ in range(c.count))
         evicted = frozenset(names[each.victim] for each in result.placement.evictions)
         enqueued = frozenset(step.job for step in result.log if is_volcano and step.kind.name == "ENQUEUE")
+        if is_volcano and "enqueue" not in self.cluster.settings.volcano.actions:  # allocate makes them all Inqueue
+            enqueued = frozenset(app.name for app in cluster.applications)
         staying = [self.running_pod(pod) for pod in (*pods, *bound) if pod.name not in evicted]
         return Decisions(bound, evicted, enqueued, bool(bound) and over_maximum(self.cluster, staying))
 
