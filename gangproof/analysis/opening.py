@@ -30,6 +30,8 @@ class Opening:
         part = Part(set(model.initial.gangs), set(model.initial.members))
         self._region = Region(self._view, part, is_small=is_small(model, model.initial, part.workloads))
         self.ends: list[State] = []
+        self._paused: list[State] = []
+        """The states in which evictions are due, but come only after a delay."""
         self._is_complete: bool | None = None
 
     def is_complete(self, budget: Budget) -> bool:
@@ -38,8 +40,9 @@ class Opening:
             share = budget.share(max(2 * self._region.effort, _MIN_STEPS))
             try:
                 for found in self._region.explore(self, lambda state, action: True, share):
-                    is_paused = self._has_sequel and not (found.state.is_idle or found.state.is_settling)
-                    if is_paused or (found.state.is_idle and not self._view.actions(found.state)):
+                    if not (found.state.is_idle or found.state.is_settling):
+                        (self.ends if self._has_sequel else self._paused).append(found.state)
+                    elif found.state.is_idle and not self._view.actions(found.state):
                         self.ends.append(found.state)
                 self._is_complete = True
             except Exhausted:
@@ -53,6 +56,10 @@ class Opening:
         return {
             n: state for state in reversed(self.ends) for n in names if not starts_in(self._analysis.model, state, n)
         }
+
+    def delayed(self, names: Collection[str]) -> set[str]:
+        """Return those of the gangs that wait for a delayed eviction. Work can end first, and free room for others."""
+        return {n for state in self._paused for n in names if not starts_in(self._analysis.model, state, n)}
 
 
 def starts_in(model: Model, state: State, name: str) -> bool:

@@ -121,7 +121,7 @@ class Outlooks:
         self._overtaken = analysis.opening.overtaken(names) if names else {}
         states = (present, *analysis.opening.ends)
         evicted = {n for n in names for state in states if n in state.gangs and state.gangs[n].losses}  # it may loop
-        return staged | evicted | self._overtaken.keys()
+        return staged | evicted | analysis.opening.delayed(names) | self._overtaken.keys()
 
     def _placement(self, admitted: Collection[str]) -> Placement:
         cells: Counter[tuple[str, str, str]] = Counter()

@@ -276,9 +276,15 @@ class _Minimum(_Invariant):
             return counterexamples.overtaken(self.analysis, state, names)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
             self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {condition(self.analysis.model, state)}"
-        resumed = (state.gangs[name] for name in state.timed_out if name in self.soft and name in state.gangs)
-        gang = next((each for each in resumed if each.is_resumed and each.runs_pods), None)
-        return counterexamples.soft_timeout(self.analysis, found, gang) if gang and state.is_idle else None
+        return self._after_soft_timeout(found) if state.is_idle else None
+
+    def _after_soft_timeout(self, found: Found) -> Violation | None:
+        gangs = (found.state.gangs.get(name) for name in found.state.timed_out if name in self.soft)
+        for gang in (each for each in gangs if each and each.is_resumed):
+            if gang.runs_pods:
+                return counterexamples.soft_timeout(self.analysis, found, gang)
+            self.doubt = f"{gang.name} can reach its Soft timeout, and then runs with any pod that finds room"
+        return None
 
 
 def _with_soft_timeouts(strategy: run.Phase) -> run.Phase:

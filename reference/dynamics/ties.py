@@ -14,12 +14,12 @@ from reference.framework.ties import Nodes
 
 
 def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | None:
-    """Return None if no tie can change which pods find room. Without ``pods_end``, no work ends in the runs."""
+    """Return None if no tie can change which pods find or lose room. Without ``pods_end``, no work ends in the runs."""
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
     apps = [gang.definition for gang in gangs if may_evict or gang.lacks_pods]
     groups = [group for app in apps for group in app.task_groups]
     is_additive = all(map(_is_additive, groups)) and not any(app.all_topology for app in apps)
-    if is_additive and len({(each.min_resource, each.constraints, _rules(each)) for each in groups}) < 2:
+    if is_additive and not may_evict and len({(each.min_resource, each.constraints, _rules(each)) for each in groups}) < 2:
         return None
     has_rules = any(map(_rules, groups)) or any(map(_rules, (*state.pods.values(), *state.base.foreign)))
     has_labels = has_rules or not is_additive or any(each.constraints.preferred_terms for each in groups)

@@ -224,12 +224,13 @@ class _Run:
     def _try(self, gang: _Gang) -> None:
         for plan, waiting in gang.roots:
             allowed, refusal = self._within_quota(gang.app, waiting)
-            if refusal and not gang.is_whole(allowed):
+            if refusal and not (gang.is_whole(allowed) if gang.app.is_gang else allowed):
                 gang.reason = gang.reason or refusal
                 return
             placed = self._cycles(gang, plan.root, allowed) if plan.root else self._one_by_one(gang, allowed)
             waiting[:] = [member for member in waiting if member[0].name not in placed]
             if waiting and not gang.is_whole():
+                gang.reason = gang.reason or refusal or ""
                 return
 
     def _within_quota(self, app: Application, members: Sequence[Member]) -> tuple[list[Member], Reason | None]:

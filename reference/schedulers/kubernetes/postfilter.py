@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.framework.neighbourhood import company, selects
+from reference.framework.ties import Candidate, NodeChoices
 from reference.schedulers.kubernetes.algorithm import Algorithm, Assignment, Code
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.findnode import Filters
@@ -53,7 +54,9 @@ def why_not_eligible(registry: Registry, snapshot: Snapshot, root: str, options:
     return None
 
 
-def post_filter(candidates: Candidates, tree: Group, busy_nodes: Collection[str], options: Options) -> Preemption:
+def post_filter(
+    candidates: Candidates, tree: Group, busy_nodes: Collection[str], options: Options, ties: NodeChoices | None = None
+) -> Preemption:
     """Return the preemption that makes room for ``tree``, or why there is none.
 
     ``busy_nodes`` are those on which a pod may be coming or going. Such a pod's unit is not preempted.
@@ -63,20 +66,22 @@ def post_filter(candidates: Candidates, tree: Group, busy_nodes: Collection[str]
     if len(spared) == len(candidates.pods):
         return Preemption(failure=NO_CANDIDATES)
     if not candidates.registry.is_group(tree.name):
-        return _for_pod(candidates, tree.pods[0], spared)
+        return _for_pod(candidates, tree.pods[0], spared, ties)
     try:
-        return _for_group(candidates, tree, spared, options)
+        return _for_group(candidates, tree, spared, options, ties)
     finally:
         candidates.cleared.rollback(0)
 
 
-def _for_group(candidates: Candidates, tree: Group, spared: set[Unit], options: Options) -> Preemption:
+def _for_group(
+    candidates: Candidates, tree: Group, spared: set[Unit], options: Options, ties: NodeChoices | None
+) -> Preemption:
     """The nodes are chosen once, on the cleared cluster, so the set of victims need not be the smallest."""
     snapshot = candidates.cleared
     snapshot.scheduled = {leaf.name: dict(candidates.source.scheduled_of(leaf.name)) for leaf in tree.leaves()}
     for pod, node in candidates.members(*spared):
         snapshot.assume(pod, node)
-    result = Algorithm(snapshot, candidates.index, options, explains=False).run(tree)
+    result = Algorithm(snapshot, candidates.index, options, explains=False, ties=ties).run(tree)
     if result.code is not Code.SUCCESS:
         return Preemption(failure="it does not fit even without the pods of lower priority")
     # Upstream also keeps the nodes that it found for pods of child groups that then failed.
@@ -138,7 +143,7 @@ def _related(candidates: Candidates, pods: Sequence[Pod]) -> set[Unit]:
     return {unit for unit in candidates.on(nodes) if any(map(is_related, candidates.pods[unit].values()))}
 
 
-def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
+def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit], ties: NodeChoices | None) -> Preemption:
     """Try each node on its own, and take the one whose victims matter least."""
     snapshot = candidates.source
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
@@ -150,7 +155,12 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit]) -> Preemption:
                 break
     if not found:
         return Preemption(failure="it fits on no node even without that node's pods of lower priority")
-    return min(found, key=lambda each: each[0])[1]
+    least = min(cost for cost, _ in found)
+    tied = {each.nominations[0][1]: each for cost, each in found if cost == least}
+    if ties is None:
+        return next(iter(tied.values()))
+    infos = (snapshot.by_name[name] for name in tied)
+    return tied[ties.node(pod.name, pod.name, [Candidate(info.node.name, info.key, info.pods) for info in infos])]
 
 
 def _on_node(candidates: Candidates, target: Assignment, units: set[Unit]) -> tuple[tuple[int, ...], Preemption] | None:

@@ -264,7 +264,7 @@ class Scheduler:
             known = self._candidates = Candidates(registry, self.snapshot, priority, self.options)
         changed = self.snapshot.by_name if self.cache.nodes_changed else self.cache.changed_nodes
         busy = {*changed, *(registry.pods[name].node for name in self._binding | registry.terminating)}
-        return post_filter(known, tree, busy, self.options)
+        return post_filter(known, tree, busy, self.options, self.ties)
 
     def _regroup(self, group: str) -> None:
         """Drop the cached preemption units if the changed group has bound pods."""
