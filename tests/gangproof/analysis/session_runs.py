@@ -210,7 +210,23 @@ class Kubernetes(Sessions):
         yield self.cycle(state, Choice())
         for job in state.jobs:
             if job.waiting and self.cycle(state, Choice(job.name)) != state:
-                yield from self.random_cycles(state, job.name)
+                for after in self.random_cycles(state, job.name):
+                    yield after
+                    yield from self.early_replacements(state, after)
+
+    def early_replacements(self, before: State, after: State) -> Iterator[State]:
+        """Terminating pods keep their room and count for minCount, so the new pods of their gang are bound singly."""
+        during = State((), ending=(*before.pods, *set(after.pods) - set(before.pods)))
+        had = {job.name: set(job.pods) for job in before.jobs if job.pods}
+        for job in (job for job in after.jobs if job.name in had and had[job.name].isdisjoint(job.pods)):
+            for group in dict.fromkeys(job.waiting):
+                for node in self.roomy_nodes(during, job._replace(waiting=(group,))):
+                    pod = Pod(job.name, group, node, f"{job.name}-early-{len(job.pods)}")
+                    more = self.with_job(
+                        after, job._replace(pods=(*job.pods, pod), waiting=minus(job.waiting, [group]))
+                    )
+                    yield more
+                    yield from self.early_replacements(before, more)
 
     def outranks_a_pod(self, state: State, name: str) -> bool:
         return any(self.gangs[pod.gang].priority < self.gangs[name].priority for pod in state.pods)
