@@ -19,7 +19,8 @@ def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | 
     apps = [gang.definition for gang in gangs if may_evict or gang.lacks_pods]
     groups = [group for app in apps for group in app.task_groups]
     is_additive = all(map(_is_additive, groups)) and not any(app.all_topology for app in apps)
-    if is_additive and not may_evict and len({(each.min_resource, each.constraints, _rules(each)) for each in groups}) < 2:
+    shapes = {(each.min_resource, each.constraints, _rules(each)) for each in groups}
+    if is_additive and not may_evict and len(shapes) < 2:
         return None
     has_rules = any(map(_rules, groups)) or any(map(_rules, (*state.pods.values(), *state.base.foreign)))
     has_labels = has_rules or not is_additive or any(each.constraints.preferred_terms for each in groups)

@@ -45,6 +45,7 @@ COVERED_RACES: Final = frozenset(
         "retries",
         "single requests",
         "sleeping workloads",
+        "terminating pods",
         "tied nodes",
         "unseen gangs",
         "waking queues",

@@ -57,8 +57,6 @@ def _against_holding(
         yield from support.about_quotas()
         return
     yield from support.about_evictions() if question is Question.BELOW_MINIMUM else support.about_unread_work()
-    if question is Question.BELOW_MINIMUM:
-        yield from rules.unmodelled_breaks()
     yield from _against_starts(_exposed(question, analysis, rules, holds), analysis, budget)
     if question is not Question.BELOW_MINIMUM:
         yield from _unserved_drivers(analysis, budget)

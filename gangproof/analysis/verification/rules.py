@@ -115,10 +115,6 @@ class Rules:
         """Return what can happen in this cluster that the proof by counting does not cover."""
         return EVICTIONS if self.at_risk else None
 
-    def unmodelled_breaks(self) -> Iterator[str]:
-        """Yield each way in which a gang may get below its minimum, although no run of the model shows it."""
-        return iter(())
-
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         """Yield what a verdict that holds takes for granted about the system."""
         return iter(())

@@ -6,6 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import cache, partial
 
+from gangproof.systems.kubernetes.terminating import early_replacements
 from reference.cluster import Application, Cluster, Constraints, Resources, Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State
@@ -19,7 +20,7 @@ class KubernetesScheduler(Scheduler):
 
     interleaves = draws_nodes = True
     counts_succeeded_pods = False
-    races = frozenset({"retries", "tied nodes"})
+    races = frozenset({"retries", "terminating pods", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """A group that has failed is tried again when its back-off ends, so any waiting gang can get freed room."""
@@ -32,7 +33,13 @@ class KubernetesScheduler(Scheduler):
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """Its memory is whether it has tried the waiting gangs."""
-        return replace(super().cycle(cluster, known, memory), memory=True)
+        cycle = replace(super().cycle(cluster, known, memory), memory=True)
+        if self.choices is None:
+            return cycle
+        placement = cycle.placement
+        early = early_replacements(cluster, placement, lambda each: self.policy.run(each, self.options).placement)
+        bound = (*placement.partial, *self.choices.choose([(), *early]))
+        return replace(cycle, placement=replace(placement, partial=bound))
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         yield replace(state, memory=True)

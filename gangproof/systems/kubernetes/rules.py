@@ -9,10 +9,10 @@ from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.inventory import Inventory, listed
 from gangproof.analysis.verification.results import Question
 from gangproof.analysis.verification.rules import Rules
+from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
 from reference.cluster import Application, Caveat, PodAffinityTerm
 from reference.cluster.edits import leaves, stays
 from reference.cluster.settings.kubernetes import KubernetesSettings
-from reference.cluster.status import Lifetime
 from reference.dynamics.workloads import launchers
 from reference.framework.neighbourhood import selects
 
@@ -64,26 +64,11 @@ class KubernetesRules(Rules):
         is_open = min(staying, default=self._highest) < self._highest or (lasting and min(victims) < max(lasting))
         return super().gap() if is_open else None
 
-    def unmodelled_breaks(self) -> Iterator[str]:
-        """The controller of a service replaces evicted pods at once. That of a Job backs off first.
-
-        For a Job, and for pods whose owner is not in the input, ``assumptions`` states the timing.
-        """
-        gangs = (gang for name, gang in self.inventory.gangs.items() if name in self._together and name in self.at_risk)
-        services = (gang for gang in gangs if gang.lifetime is Lifetime.SERVICE and gang.controller)
-        if names := [gang.name for gang in services if gang.minimum > 1]:
-            yield (
-                f"if {listed(names, 'is', 'are')} evicted, the terminating pods count for minCount, "
-                "so a part of the new pods can be bound"
-            )
-
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)
         if names := [name for name in whole if self.may_evict_priority(min(self.priorities(name)))]:
-            text = (
-                f"if {listed(names, 'is', 'are')} evicted, the new pods are assumed to come after the old ones are gone"
-            )
-            yield Caveat("terminating pods", f"{text}; until then those count for minCount, so a part can be bound")
+            text = f"if {listed(names, 'is', 'are')} evicted, the old pods are assumed to end at the same time"
+            yield Caveat("terminating pods", f"{text}; otherwise a new pod can be bound in the room of the first")
 
     def may_reserve(self, name: str) -> bool:
         """A group stays nominated for a node where only the anti-affinity of a lower-priority pod keeps it out."""
@@ -119,9 +104,10 @@ class KubernetesRules(Rules):
         for name, gang in self.inventory.gangs.items():
             groups = gang.definition.task_groups
             # Terminating pods count towards the minimum, so a further pod can be bound just as the others are evicted.
-            if self._together.get(name) != {group.name for group in groups} or (
-                name in self.inventory.left
-                and 1 < gang.minimum < sum(g.max_pods for g in groups) - len(launchers(gang))
-            ):
+            grows = name in self.inventory.left and gang.minimum < sum(g.max_pods for g in groups) - len(
+                launchers(gang)
+            )
+            is_together = self._together.get(name) == {group.name for group in groups}
+            if not is_together or (gang.minimum > 1 and (grows or replaces_pods_at_once(gang))):
                 found[name] = gang.definition.priority
         return found

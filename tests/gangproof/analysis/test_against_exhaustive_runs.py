@@ -85,6 +85,10 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
     [
         pytest.param("kubernetes", "plain", 101, id="others overtake a gang in the middle of its start"),
         pytest.param("kubernetes", "evictions", 11, id="a late pod is tried before a pod that outranks it"),
+        pytest.param("kubernetes", "evictions", 1378, id="a tie between nodes decides the victims"),
+        pytest.param("kubernetes", "controllers", 1376, id="a single pod takes quota that its peers do not get"),
+        pytest.param("yunikorn", "controllers", 1084, id="work ends before the eviction that would start a gang"),
+        pytest.param("yunikorn", "controllers", 1371, id="a Soft gang times out behind a reservation"),
         pytest.param("volcano", "controllers", 80, id="the controller of a victim backs off"),
         pytest.param("volcano", "controllers", 87, id="a gang that has started ends in an eviction loop"),
         pytest.param("yunikorn", "evictions", 20, id="a victim finishes before the preemption delay"),

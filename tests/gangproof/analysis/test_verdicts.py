@@ -30,9 +30,10 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.controller import Controller, Needs
+from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.cluster.node import Toleration
 from reference.cluster.settings import Settings
+from reference.cluster.settings.kubernetes import DisruptionGroup, DisruptionUnit, KubernetesSettings
 from reference.cluster.settings.volcano import PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime
 from reference.manifests import load
@@ -304,6 +305,21 @@ def test_a_waiting_group_that_is_disrupted_whole_keeps_its_minimum(tmp_path: Pat
         text = file.read_text().replace("\n  schedulingPolicy:", "\n  disruptionMode: {all: {}}\n  schedulingPolicy:")
         (tmp_path / file.name).write_text(text)
     assert [verdicts(load(path).cluster) for path in (EXAMPLES / "podgroup-topology", tmp_path)] == ["HVHH", "HHHH"]
+
+
+@pytest.mark.parametrize(
+    ("spare", "on_pod_loss", "verdict"),
+    [(1, PodLoss.REPLACE, "V"), (0, PodLoss.REPLACE, "H"), (2, PodLoss.REPLACE, "H"), (1, PodLoss.RESTART, "H")],
+)
+def test_terminating_pods_let_a_part_of_an_evicted_group_return(spare, on_pod_loss, verdict):
+    urgent = replace(gang(2, pool="n0"), priority=10)
+    found = with_pods(cluster("kubernetes", [2, spare], gang(2), urgent), {"g0": [0, 0]})
+    statuses = tuple(replace(each, controller=Controller(on_pod_loss=on_pod_loss)) for each in found.statuses)
+    together = KubernetesSettings(
+        disruption_groups=(DisruptionGroup("g0", (found.running[0].task_group,)),),
+        disruption_units=(DisruptionUnit(tuple(pod.name for pod in found.running)),),
+    )
+    assert verdicts(replace(found, statuses=statuses, settings=Settings(kubernetes=together)))[1] == verdict
 
 
 def test_only_results_that_hold_for_any_workload_are_by_design() -> None:
