@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from fractions import Fraction
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from gangproof._notebook import Viewed
 from reference.cluster import (
@@ -292,40 +292,28 @@ class _Linter:
         """Report the worst pair of gangs in different leaves of ``parent`` that fit alone but not together."""
         if parent.is_leaf or not parent.maximum:
             return
+        gangs, left = self._fitting_alone(parent)
+        conflicts = [each for r, free in left.items() if (each := _conflict(gangs, r, free))]
+        if not conflicts:
+            return
+        _, r, pair, _ = max(conflicts, key=lambda each: each.excess)
+        needs = " and ".join(f"{g.name!r} in {g.queue} needs {show(r, g.placeholder_ask.amount(r))}" for g in pair)
+        why = f"{parent.name} has {self._amount(r, left[r])} left; gang {needs}. "
+        why += "Each fits alone, but their partial reservations can deadlock"
+        if len(at_risk := {name for each in conflicts for name in each.at_risk}) > 2:
+            why += f" ({len(at_risk)} gangs are at risk)"
+        places = (self._place(PlaceOf.QUEUE, parent.name), *(self._place(PlaceOf.GANG, g.name) for g in pair))
+        yield Finding(Rule.STARVE, places, why)
+
+    def _fitting_alone(self, parent: Queue) -> tuple[list[Application], dict[str, int]]:
+        """Return the waiting gangs below ``parent`` that fit the room which the running pods leave, and that room."""
         pods = [pod for pod in self._cluster.running if f"{pod.queue}.".startswith(f"{parent.name}.")]
         started = {pod.application for pod in pods if not pod.is_placeholder}
         waiting = (self._gangs[app.name].definition for app in self._cluster.applications if app.name not in started)
         below = {app.name: app for app in waiting if app.queue.startswith(f"{parent.name}.") and app.members > 1}
         usage = total(pod.resources for pod in pods if pod.application not in below)
         left = {r: max(0, most - usage.amount(r)) for r, most in parent.maximum.items()}
-        asks = {name: app.placeholder_ask for name, app in below.items() if self._fits(app, left)}
-        worst: tuple[Fraction, str, list[str]] | None = None
-        concerned: set[str] = set()
-        for r, free in left.items():
-            sizes = {name: ask.amount(r) for name, ask in asks.items()}
-            ranked = sorted(sizes, key=sizes.__getitem__, reverse=True)
-            rival = next((name for name in ranked if below[name].queue != below[ranked[0]].queue), None)
-            if rival is None or sizes[ranked[0]] + sizes[rival] <= free:
-                continue
-            for name in ranked:
-                if sizes[name] + sizes[rival if below[name].queue == below[ranked[0]].queue else ranked[0]] > free:
-                    concerned.add(name)
-            excess = Fraction(sizes[ranked[0]] + sizes[rival], free)
-            if worst is None or excess > worst[0]:
-                worst = excess, r, [name for name in asks if name in (ranked[0], rival)]
-        if worst is not None:
-            _, r, pair = worst
-            needs = " and ".join(
-                f"{name!r} in {below[name].queue} needs {show(r, asks[name].amount(r))}" for name in pair
-            )
-            why = (
-                f"{parent.name} has {self._amount(r, left[r])} left; gang {needs}. Each fits alone, but their partial "
-            )
-            why += "reservations can deadlock" + (
-                f" ({len(concerned)} gangs are at risk)" if len(concerned) > 2 else ""
-            )
-            places = (self._place(PlaceOf.QUEUE, parent.name), *(self._place(PlaceOf.GANG, name) for name in pair))
-            yield Finding(Rule.STARVE, places, why)
+        return [app for app in below.values() if self._fits(app, left)], left
 
     def _fits(self, app: Application, left: Mapping[str, int]) -> bool:
         path = self._cluster.queues.path(app.queue)
@@ -337,3 +325,25 @@ class _Linter:
 
 
 __all__ = ["SOURCES", "Finding", "Linted", "Rule", "cluster_findings", "lint", "ray_findings"]
+
+
+class _Conflict(NamedTuple):
+    """The largest ``pair`` of gangs in different leaves needs ``excess`` times what is free of a resource."""
+
+    excess: Fraction
+    resource: str
+    pair: list[Application]
+    at_risk: list[str]
+
+
+def _conflict(gangs: list[Application], resource: str, free: int) -> _Conflict | None:
+    sizes = {gang.name: gang.placeholder_ask.amount(resource) for gang in gangs}
+    ranked = sorted(gangs, key=lambda gang: sizes[gang.name], reverse=True)
+    rival = next((gang for gang in ranked if gang.queue != ranked[0].queue), None)
+    if rival is None or (need := sizes[ranked[0].name] + sizes[rival.name]) <= free:
+        return None
+    largest = ranked[0]
+    at_risk = [
+        g.name for g in ranked if sizes[g.name] + sizes[(rival if g.queue == largest.queue else largest).name] > free
+    ]
+    return _Conflict(Fraction(need, free), resource, [g for g in gangs if g is largest or g is rival], at_risk)

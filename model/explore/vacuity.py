@@ -10,7 +10,7 @@ from __future__ import annotations
 import hashlib
 import time
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
 import numpy as np
@@ -92,69 +92,94 @@ def vacuity(
     bounds = _Bounds(time_limit, started - verdict.coverage.seconds, stop, max_memory, threads)
     machine = build()
     singles, pairs = generic_mutants(machine), paired_guards(machine)
-    candidates = _candidates(machine, verdict)
-    state_budget = _TIMES * verdict.coverage.distinct_states + _MORE
-    states = _states(bounds.explore(machine, state_budget)) if candidates and bounds.over() is None else None
-    variables = {p.name: _variables(p) for p in machine.properties}
-    variables[_DEADLOCK] = frozenset(v.name for v in machine.variables)
-    left = list(candidates)
-    pending = list(enumerate(singles))
-    mutants = len(singles)
-    taken = Counter[str]()
-    broken: dict[str, Broken] = {}
-    # For each property: how many mutants left it undecided, and the first one's reason.
-    inconclusive: dict[str, tuple[int, str]] = {}
-    unchanged: list[str] = []
-    tried, budget, paired = 0, None, False
-    while left and (pending or pairs):
-        if not pending:
-            pending, pairs = list(enumerate(pairs)), ()
-            mutants += len(pending)
-            paired = True
-        budget = bounds.over()
-        if budget is not None:
-            break
-        relevant = frozenset[str]().union(*(variables[name] for name in left))
-        chosen = min(pending, key=lambda each: _rank(each[0], each[1], relevant, taken))
-        pending.remove(chosen)
-        mutant = chosen[1]
-        taken[mutant.edit.action] += 1
-        exploration = _explored(machine, mutant, left, state_budget, bounds)
-        if exploration is None:
-            continue
-        tried += 1
-        result = exploration.verdict
-        breaks = [name for name in left if _breaks(result, name)]
-        for name in breaks:
-            trace = result[name].trace
-            broken[name] = Broken(name, mutant.edit.what, None if trace is None else len(trace))
-            left.remove(name)
-        for name in left:
-            if result[name].outcome is Outcome.UNKNOWN:
-                times, why = inconclusive.get(name, (0, result.coverage.budget or result[name].how))
-                inconclusive[name] = times + 1, why
-        if not breaks and not paired and _steps(result) == _steps(verdict) and _states(exploration) == states:
-            unchanged.append(mutant.edit.what)
-        if progress is not None:
-            progress(tried, len(left))
-    undecided = left if budget is not None else [name for name in left if name in inconclusive]
-    if budget is None and undecided:
-        # The overall limit may have cut the last mutants short.
-        budget = bounds.over() or _cut_short(max(inconclusive[name] for name in undecided))
-    failing = [p.name for p in verdict.properties if p.name in variables and p.outcome is not Outcome.HOLDS]
+    search, mutants = _MutantSearch(machine, verdict, bounds, progress), len(singles)
+    search.run(singles, notes_unchanged=True)
+    if search.left and search.stopped_by is None:
+        mutants += len(pairs)
+        search.run(pairs, notes_unchanged=False)
+    undecided, budget = search.undecided()
+    failing = [p.name for p in verdict.properties if p.name in search.variables and p.outcome is not Outcome.HOLDS]
     trivial = [p.name for p in verdict.properties if p.how.startswith(CHECKS_NOTHING)]
     return Vacuity(
         mutants,
-        tried,
-        tuple(broken[name] for name in candidates if name in broken),
-        (*trivial, *(name for name in left if name not in undecided)),
+        search.tried,
+        tuple(search.broken[name] for name in search.candidates if name in search.broken),
+        (*trivial, *(name for name in search.left if name not in undecided)),
         tuple(undecided),
         tuple(name for name in failing if name not in trivial),
-        tuple(unchanged),
+        tuple(search.unchanged),
         budget,
         time.perf_counter() - started,
         (_DEADLOCK, *(p.name for p in machine.properties if p.is_intended)),
     )
+
+
+class _MutantSearch:
+    """Tries mutants on the properties that hold in ``verdict``. Those that no mutant has violated yet are ``left``."""
+
+    def __init__(
+        self, machine: Machine, verdict: Verdict, bounds: _Bounds, progress: Callable[[int, int], None] | None
+    ) -> None:
+        self._machine, self._verdict, self._bounds, self._progress = machine, verdict, bounds, progress
+        self.candidates = _candidates(machine, verdict)
+        self._state_budget = _TIMES * verdict.coverage.distinct_states + _MORE
+        has_work = self.candidates and bounds.over() is None
+        self._states = _states(bounds.explore(machine, self._state_budget)) if has_work else None
+        self.variables = {p.name: _variables(p) for p in machine.properties}
+        self.variables[_DEADLOCK] = frozenset(v.name for v in machine.variables)
+        self.left = list(self.candidates)
+        self.broken: dict[str, Broken] = {}
+        self.unchanged: list[str] = []
+        self.tried = 0
+        self.stopped_by: str | None = None
+        self._tried_by_action = Counter[str]()
+        self._inconclusive: dict[str, tuple[int, str]] = {}
+        """For each property: how many mutants left it undecided, and the first one's reason."""
+
+    def run(self, mutants: Sequence[GenericMutant], *, notes_unchanged: bool) -> None:
+        """Try mutants, the most promising first, until no property is left or a limit is reached."""
+        pending = list(enumerate(mutants))
+        while self.left and pending:
+            self.stopped_by = self._bounds.over()
+            if self.stopped_by is not None:
+                return
+            relevant = frozenset[str]().union(*(self.variables[name] for name in self.left))
+            chosen = min(pending, key=lambda each: _rank(each[0], each[1], relevant, self._tried_by_action))
+            pending.remove(chosen)
+            self._try(chosen[1], notes_unchanged)
+
+    def _try(self, mutant: GenericMutant, notes_unchanged: bool) -> None:
+        self._tried_by_action[mutant.edit.action] += 1
+        exploration = _explored(self._machine, mutant, self.left, self._state_budget, self._bounds)
+        if exploration is None:
+            return
+        self.tried += 1
+        result = exploration.verdict
+        breaks = [name for name in self.left if _breaks(result, name)]
+        for name in breaks:
+            trace = result[name].trace
+            self.broken[name] = Broken(name, mutant.edit.what, None if trace is None else len(trace))
+            self.left.remove(name)
+        for name in self.left:
+            if result[name].outcome is Outcome.UNKNOWN:
+                times, why = self._inconclusive.get(name, (0, result.coverage.budget or result[name].how))
+                self._inconclusive[name] = times + 1, why
+        if notes_unchanged and not breaks and self._changes_nothing(exploration):
+            self.unchanged.append(mutant.edit.what)
+        if self._progress is not None:
+            self._progress(self.tried, len(self.left))
+
+    def _changes_nothing(self, exploration: Exploration) -> bool:
+        return _steps(exploration.verdict) == _steps(self._verdict) and _states(exploration) == self._states
+
+    def undecided(self) -> tuple[list[str], str | None]:
+        """Return the properties that an unfinished mutant might have violated, and the limit that was reached."""
+        if self.stopped_by is not None:
+            return self.left, self.stopped_by
+        if not (names := [name for name in self.left if name in self._inconclusive]):
+            return names, None
+        # The overall limit may have cut the last mutants short.
+        return names, self._bounds.over() or _cut_short(max(self._inconclusive[name] for name in names))
 
 
 def _cut_short(inconclusive: tuple[int, str]) -> str:

@@ -13,6 +13,7 @@ from types import FunctionType
 from typing import Any, TypeVar, overload
 
 from model.language import checks, enabling, liveness, partial
+from model.language.components import Action, Cell, SortDeclaration
 from model.language.data.declarations import DataDeclarations
 from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Expr, Symbol
@@ -22,11 +23,10 @@ from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
 from model.language.slips import Audit
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import Block, Guard, Kind, Recording, Stage, Update, closed, record
+from model.language.tracing import Kind, Recording, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
-from model.language.walking import conjunction
 from model.notebook import Displayed
 
 T = TypeVar("T")
@@ -34,64 +34,6 @@ U = TypeVar("U")
 V = TypeVar("V")
 F = TypeVar("F", bound=Callable[..., Any])
 H = TypeVar("H")
-
-
-@dataclass(frozen=True, slots=True)
-class SortDeclaration:
-    """A sort of one machine, with a display name for each element."""
-
-    sort: type[Sort]
-    names: tuple[str, ...]
-    symmetric: bool
-    ordered: bool
-    at: Location
-
-    @property
-    def size(self) -> int:
-        """Number of elements."""
-        return len(self.names)
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class Action:
-    """A guarded step. ``parameters`` and ``choices`` range over their domains; each combination is an instance."""
-
-    name: str
-    doc: str
-    parameters: tuple[Symbol, ...]
-    choices: tuple[Symbol, ...]
-    guards: tuple[Guard, ...]
-    updates: tuple[Update, ...]
-    at: Location
-    blocks: tuple[Block, ...] = ()
-
-    @property
-    def symbols(self) -> tuple[Symbol, ...]:
-        """Parameters, then choices."""
-        return self.parameters + self.choices
-
-    @property
-    def guard(self) -> Expr:
-        """All conjuncts together."""
-        return conjunction(tuple(g.condition for g in self.guards))
-
-    @property
-    def stages(self) -> list[tuple[Stage | None, tuple[Update, ...]]]:
-        """The writes in the order in which they take effect. Without ``in_order``, they are one group."""
-        return [(stage, tuple(group)) for stage, group in itertools.groupby(self.updates, lambda each: each.stage)]
-
-    @property
-    def is_staged(self) -> bool:
-        """Whether it has an ``in_order`` loop."""
-        return any(each.stage is not None for each in self.updates)
-
-
-@dataclass(frozen=True, slots=True, eq=False)
-class Cell:
-    """A variable at concrete element positions."""
-
-    variable: VariableBase
-    indices: tuple[int, ...]
 
 
 @dataclass(eq=False, repr=False)

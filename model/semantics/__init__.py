@@ -16,7 +16,18 @@ from collections import deque
 from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from model.language import Action, Const, Expr, Location, Machine, PropertyKind, SpecError, Update, describe_domain
+from model.language import (
+    Action,
+    Const,
+    Expr,
+    Location,
+    Machine,
+    Property,
+    PropertyKind,
+    SpecError,
+    Update,
+    describe_domain,
+)
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
 from model.trace import NamedState, Step, Trace, named_state
@@ -256,79 +267,100 @@ class Explored:
 
 def explore(machine: Machine, max_states: int = 1_000_000) -> Explored:
     """Breadth-first over every reachable state. OverflowError past ``max_states``: this is for small machines."""
-    s = Semantics(machine)
-    result = Explored(fired={a.name: 0 for a in machine.actions}, idle={a.name: 0 for a in machine.actions})
-    premises_left = {(p.name, i) for p in machine.properties for i in range(len(p.premises))}
-    predecessors: dict[State, set[State]] = {}
-    queue: deque[State] = deque()
+    return _BreadthFirst(machine, max_states).run()
 
-    def violate(name: str, steps: int) -> None:
-        result.violated.setdefault(name, steps)
 
-    def note_premises(kind: PropertyKind, state: State, after: State | None) -> None:
-        for p in machine.properties:
+class _BreadthFirst:
+    """One exploration. It checks each kind of property in the plainest way."""
+
+    def __init__(self, machine: Machine, max_states: int) -> None:
+        self._semantics, self._properties, self._max_states = Semantics(machine), machine.properties, max_states
+        names = [a.name for a in machine.actions]
+        self._result = Explored(fired=dict.fromkeys(names, 0), idle=dict.fromkeys(names, 0))
+        self._premises_left = {(p.name, i) for p in machine.properties for i in range(len(p.premises))}
+        self._predecessors: dict[State, set[State]] = {}
+        self._queue: deque[State] = deque()
+
+    def run(self) -> Explored:
+        result = self._result
+        for state in self._semantics.initial_states():
+            self._visit(state, 0)
+        while self._queue:
+            self._expand(self._queue.popleft())
+        for p in self._properties:
+            if p.kind is PropertyKind.POSSIBLE:
+                self._check_possible(p)
+        if any(p.kind.is_liveness for p in self._properties):
+            result.violated.update(violations(self._semantics, result.distance))
+        result.unreached_premises = {name for name, _ in self._premises_left}
+        return result
+
+    def _violate(self, name: str, steps: int) -> None:
+        self._result.violated.setdefault(name, steps)
+
+    def _note_premises(self, kind: PropertyKind, state: State, after: State | None) -> None:
+        for p in self._properties:
             for i, premise in enumerate(p.premises):
-                if p.kind is kind and (p.name, i) in premises_left and s.evaluate(premise, state, {}, after):
-                    premises_left.discard((p.name, i))
+                is_open = p.kind is kind and (p.name, i) in self._premises_left
+                if is_open and self._semantics.evaluate(premise, state, {}, after):
+                    self._premises_left.discard((p.name, i))
 
-    def visit(state: State, steps: int) -> None:
+    def _visit(self, state: State, steps: int) -> None:
+        """Queue a state if it is new, and check the properties of single states."""
+        s, result = self._semantics, self._result
         if state in result.distance:
             return
-        if len(result.distance) >= max_states:
-            raise OverflowError(f"more than {max_states} states")
+        if len(result.distance) >= self._max_states:
+            raise OverflowError(f"more than {self._max_states} states")
         result.distance[state] = steps
-        queue.append(state)
-        note_premises(PropertyKind.ALWAYS, state, None)
-        note_premises(PropertyKind.LEADS_TO, state, None)
-        for p in machine.properties:
+        self._queue.append(state)
+        self._note_premises(PropertyKind.ALWAYS, state, None)
+        self._note_premises(PropertyKind.LEADS_TO, state, None)
+        for p in self._properties:
             if p.kind is PropertyKind.ALWAYS and not s.evaluate(p.condition, state, {}):
-                violate(p.name, steps)
+                self._violate(p.name, steps)
             if p.kind is PropertyKind.SOMETIMES and p.name not in result.reached and s.evaluate(p.condition, state, {}):
                 result.reached[p.name] = steps
 
-    for state in s.initial_states():
-        visit(state, 0)
-    while queue:
-        state = queue.popleft()
+    def _expand(self, state: State) -> None:
+        """Take every enabled step, and check for deadlock and the properties of steps."""
+        s, result = self._semantics, self._result
         steps = result.distance[state] + 1
         enabled = [i for i in s.instances if s.is_enabled(i, state)]
         if not enabled and not s.is_terminal(state):
-            violate("deadlock_free", steps - 1)
+            self._violate("deadlock_free", steps - 1)
         idle = 0
         for instance in enabled:
             result.transitions += 1
             result.fired[instance.action.name] += 1
             new = s.fire(instance, state)
             if isinstance(new, Fault):
-                violate(new.kind.value, steps)
+                self._violate(new.kind.value, steps)
                 continue
             if new == state:
                 idle += 1
                 result.idle[instance.action.name] += 1
-            note_premises(PropertyKind.STEP, state, new)
-            for p in machine.properties:
+            self._note_premises(PropertyKind.STEP, state, new)
+            for p in self._properties:
                 if p.kind is PropertyKind.STEP and not s.evaluate(p.condition, state, {}, new):
-                    violate(p.name, steps)
-            predecessors.setdefault(new, set()).add(state)
-            visit(new, steps)
+                    self._violate(p.name, steps)
+            self._predecessors.setdefault(new, set()).add(state)
+            self._visit(new, steps)
         if enabled and idle == len(enabled) and not s.is_terminal(state):
             result.stuck.append(steps - 1)
-    for p in machine.properties:
-        if p.kind is PropertyKind.POSSIBLE:
-            goal = [x for x in result.distance if s.evaluate(p.condition, x, {})]
-            can_reach = set(goal)
-            while goal:
-                for before in predecessors.get(goal.pop(), ()):
-                    if before not in can_reach:
-                        can_reach.add(before)
-                        goal.append(before)
-            stuck = [steps for state, steps in result.distance.items() if state not in can_reach]
-            if stuck:
-                violate(p.name, min(stuck))
-    if any(p.kind.is_liveness for p in machine.properties):
-        result.violated.update(violations(s, result.distance))
-    result.unreached_premises = {name for name, _ in premises_left}
-    return result
+
+    def _check_possible(self, p: Property) -> None:
+        """Search backwards from the states in which the property holds. It is violated in those that remain."""
+        distance = self._result.distance
+        goal = [state for state in distance if self._semantics.evaluate(p.condition, state, {})]
+        can_reach = set(goal)
+        while goal:
+            for before in self._predecessors.get(goal.pop(), ()):
+                if before not in can_reach:
+                    can_reach.add(before)
+                    goal.append(before)
+        if stuck := [steps for state, steps in distance.items() if state not in can_reach]:
+            self._violate(p.name, min(stuck))
 
 
 __all__ = ["Environment", "Explored", "Fault", "FaultKind", "Instance", "NamedState", "Semantics", "State", "explore"]

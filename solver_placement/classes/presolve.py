@@ -25,45 +25,51 @@ def find_hopeless(
     cluster: Cluster, kinds: Sequence[NodeKind], accounts: Accounts, weightless: bool = False
 ) -> dict[str, str]:
     """Return the reason for each gang that cannot be admitted. ``weightless`` allows gangs of weight 0."""
-    rooms: dict[tuple[Constraints, Resources], int] = {}
-    whys: dict[tuple[Constraints, Resources], str] = {}
-    allowed = functools.cache(lambda constraints: [kind for kind in kinds if kind.node.admits(constraints)])
+    nodes = _NodeRoom(kinds)
     usage = {
         q.name: sum((accounts.usage[each.name] for each in q.walk()), Counter[str]())
         for q in cluster.queues
         if q.maximum
     }
-    free: Counter[str] = Counter()
-    for kind in kinds:
-        free.update({r: (UNLIMITED if n is None else n) * len(kind.names) for r, n in kind.free.items()})
     found: dict[str, str] = {}
     for app in cluster.applications:
-        wanted = app.weight > 0 or (weightless and not app.weight) or app.queue == NO_QUEUE
-        reason = None if wanted else f"weight {app.weight}: admitting it is worth nothing"
-        # A composite may need only some of its children, so their sum proves nothing.
-        needed = () if app.composites else tuple(g for g in app.task_groups if g.min_member)
-        if reason is None and not app.composites:
-            ask = total(accounts.charge(group.pod_resource) * group.min_member for group in needed)
-            reason = _larger_than_queue(ask, cluster.queues.path(app.queue), usage) or _over_account(app, accounts)
-        for group in sorted(needed, key=lambda g: g.name):
-            if reason is not None:
-                break
-            key = group.constraints, group.pod_resource
-            if key not in rooms:
-                rooms[key] = sum(_fit(group, kind) * len(kind.names) for kind in allowed(group.constraints))
-            room = rooms[key]
-            if room == 0:
-                whys[key] = whys.get(key) or _why_no_node(group, kinds)
-                reason = f"no node admits task group {group.name}: {whys[key]}"
-            elif room < group.min_member:
-                reason = f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
-        if reason is None and len(needed) > 1:
-            reason = _larger_than_cluster(app, free)
-        if reason is not None:
-            found[app.name] = (
-                reason if isinstance(reason, Reason) or not wanted else Reason(reason, ReasonCode.NO_NODE_FITS)
-            )
+        if not (app.weight > 0 or (weightless and not app.weight) or app.queue == NO_QUEUE):
+            found[app.name] = f"weight {app.weight}: admitting it is worth nothing"
+        elif not app.composites:  # a composite may need only some of its children, so their sum proves nothing
+            ask = total(accounts.charge(g.pod_resource) * g.min_member for g in app.task_groups if g.min_member)
+            over_limit = _larger_than_queue(ask, cluster.queues.path(app.queue), usage) or _over_account(app, accounts)
+            if over_limit:
+                found[app.name] = over_limit
+            elif shortage := nodes.shortage(app):
+                found[app.name] = Reason(shortage, ReasonCode.NO_NODE_FITS)
     return found
+
+
+class _NodeRoom:
+    """The free resources of the nodes. Pods of one shape are counted once."""
+
+    def __init__(self, kinds: Sequence[NodeKind]) -> None:
+        self._kinds = kinds
+        self._allowed = functools.cache(lambda constraints: [kind for kind in kinds if kind.node.admits(constraints)])
+        self._rooms: dict[tuple[Constraints, Resources], int] = {}
+        self._refusals: dict[tuple[Constraints, Resources], str] = {}
+        self._free: Counter[str] = Counter()
+        for kind in kinds:
+            self._free.update({r: (UNLIMITED if n is None else n) * len(kind.names) for r, n in kind.free.items()})
+
+    def shortage(self, app: Application) -> str | None:
+        """Return why the nodes cannot hold one of the gang's task groups, or their sum."""
+        needed = [group for group in app.task_groups if group.min_member]
+        for group in sorted(needed, key=lambda g: g.name):
+            key = group.constraints, group.pod_resource
+            if key not in self._rooms:
+                self._rooms[key] = sum(_fit(group, kind) * len(kind.names) for kind in self._allowed(group.constraints))
+            if (room := self._rooms[key]) == 0:
+                self._refusals[key] = self._refusals.get(key) or _why_no_node(group, self._kinds)
+                return f"no node admits task group {group.name}: {self._refusals[key]}"
+            if room < group.min_member:
+                return f"task group {group.name}: all nodes have room for {room} of {group.min_member} members"
+        return _larger_than_cluster(app, self._free) if len(needed) > 1 else None
 
 
 def why_no_way(app: Application) -> str:

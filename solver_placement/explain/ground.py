@@ -158,6 +158,25 @@ class Ground:
 
         ``rules`` replace the inter-pod rules that remain.
         """
+        free, devices = self._room(lifted)
+        admits = self._admitting_nodes(lifted)
+        if rules is None:
+            rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
+        # Pods with affinity only to each other join the running ones, or else all share one domain.
+        closed = [rule for rule in rules if isinstance(rule, Together) and rule.selected <= rule.carriers]
+        begun = [rule for rule in closed if any(level.running.any() for level in rule.levels)]
+        near = self._domain_rules(lifted, [rule for rule in closed if rule not in begun])
+        ask = np.array([self._allowed(r, lifted) for r in range(len(self.resources))], np.int64)
+        kept = [c for i, c in enumerate(self.constraints) if c.kind is Kind.MAX_APPLICATIONS and i not in lifted]
+        applications = all(self._more_applications(c.where, lifted) for c in kept)
+        # Rules that the gang's own pods cannot help to satisfy depend only on the running pods.
+        settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected or rule in begun]
+        for g in range(len(admits)):
+            admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
+        return Question(self.app, self.requests, free, admits, near, ask, applications, rules, devices)
+
+    def _room(self, lifted: frozenset[int]) -> tuple[Amounts, dict[int, dict[int, Devices]]]:
+        """Return the free resources of each node, and its shared devices."""
         free = self._available.copy()
         for i, held in self._held.items():
             if i not in lifted:
@@ -168,28 +187,22 @@ class Ground:
             if self.constraints[i].kind is Kind.NODE_CAPACITY:
                 r = self.resources.index(self.constraints[i].what)
                 free[:, r] = self.most[r]
+        return free, devices
+
+    def _admitting_nodes(self, lifted: frozenset[int]) -> Mask:
+        """Return, for each task group, the nodes that no remaining constraint forbids."""
         admits = np.ones((len(self.app.task_groups), len(self.cluster.nodes)), np.bool_)
         for i, mask in enumerate(self._forbidden):
             if mask is not None and i not in lifted:
                 admits &= ~mask
-        if rules is None:
-            rules = self._rules(frozenset(i for i in lifted if self.constraints[i].kind in CHANGING_RULES))
-        # Pods with affinity only to each other join the running ones, or else all share one domain.
-        closed = [rule for rule in rules if isinstance(rule, Together) and rule.selected <= rule.carriers]
-        begun = [rule for rule in closed if any(level.running.any() for level in rule.levels)]
+        return admits
+
+    def _domain_rules(self, lifted: frozenset[int], together: Sequence[Together]) -> tuple[Near, ...]:
+        """Return the sets of task groups that must share a domain, by topology or affinity, the largest first."""
         nears = [near for i, near in self._near.items() if i not in lifted]
-        for rule in closed:
-            for level in () if rule in begun else rule.levels:
-                nears.append(Near(tuple(sorted(rule.carriers)), level.domain, len(level.running) - 1))
-        near = tuple(sorted(nears, key=lambda n: (-len(n.groups), n.domains)))
-        ask = np.array([self._allowed(r, lifted) for r in range(len(self.resources))], np.int64)
-        kept = [c for i, c in enumerate(self.constraints) if c.kind is Kind.MAX_APPLICATIONS and i not in lifted]
-        applications = all(self._more_applications(c.where, lifted) for c in kept)
-        # Rules that the gang's own pods cannot help to satisfy depend only on the running pods.
-        settled = [rule for rule in rules if isinstance(rule, Apart) or not rule.selected or rule in begun]
-        for g in range(len(admits)):
-            admits[g] &= allowed(settled, g, np.zeros(admits.shape, np.int64))
-        return Question(self.app, self.requests, free, admits, near, ask, applications, rules, devices)
+        for rule in together:
+            nears += [Near(tuple(sorted(rule.carriers)), level.domain, len(level.running) - 1) for level in rule.levels]
+        return tuple(sorted(nears, key=lambda n: (-len(n.groups), n.domains)))
 
     def _devices(self, free: Amounts, lifted: frozenset[int]) -> dict[int, dict[int, Devices]]:
         """Return the devices that are not held whole, but no more than the gang could use."""

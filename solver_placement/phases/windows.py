@@ -5,7 +5,7 @@ from __future__ import annotations
 
 import random
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 import numpy as np
 
@@ -28,33 +28,17 @@ MAX_NEAR = 120
 MAX_KINDS = 200
 """The most pod classes for which a node class's patterns are listed."""
 
+_Slot = tuple[int, int]
+"""A node: its class, and its position in the class."""
+
 
 def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: random.Random) -> Window:
-    """Choose about ``size`` nodes: some where ``goal`` can improve, some with much room, and some at random."""
+    """Choose about ``size`` nodes, and the gangs and pods that may change on them."""
     problem = question.problem
     held = {(c, i): pattern for c, patterns in enumerate(packing.nodes) for i, pattern in enumerate(patterns)}
-    empty = [(c, i) for c, n in enumerate(problem.nodes) for i in range(len(packing.nodes[c]), n.count)[:size]]
-    slots = [*held, *empty]
-
-    def some(items: Sequence[tuple[int, int]], count: int) -> list[tuple[int, int]]:
-        return chance.sample(items, max(min(count, len(items)), 0))
-
-    def fullness(slot: tuple[int, int]) -> float:
-        used = sum(question.requests[t] * k for t, k in held.get(slot, ()))
-        return float((used / np.maximum(question.free[slot[0]], 1)).max())
-
     newcomers = _to_gain(question, packing)
     chance.shuffle(newcomers)
-    if isinstance(goal, Moves):
-        promising = [slot for slot in slots if dict(held.get(slot, ())) != question.home[slot[0]]]
-    elif isinstance(goal, OverNodes):
-        costly = [slot for slot in slots if goal.of_node(slot[0], held.get(slot, ()))]
-        promising = costly if goal.needs_patterns else sorted(some(costly, 6 * size), key=fullness)[:size]
-    else:
-        fitting = question.fits[:, [t for g in newcomers[:1] for t, _ in problem.gangs[g].pods]].sum(axis=1)
-        promising = [slot for slot in slots if fitting[slot[0]]]
-    chosen = {*some(promising, size // 2), *sorted(some(slots, 6 * size), key=fullness)[: size // 4]}
-    chosen |= {*some([slot for slot in slots if slot not in chosen], size - len(chosen))}
+    chosen = _choose_nodes(question, packing, held, goal, newcomers[:1], size, chance)
     nodes: dict[int, list[int]] = {}
     for c, i in sorted(chosen):
         nodes.setdefault(c, []).append(i)
@@ -62,12 +46,52 @@ def choose(question: Question, packing: Packing, goal: Goal, size: int, chance: 
     newcomers = [g for g in newcomers if all(fits[t] for t, _ in problem.gangs[g].pods)][:NEWCOMERS]
     pods = {t for slot in chosen for t, _ in held.get(slot, ())}
     pods |= {t for g in newcomers for t, _ in problem.gangs[g].pods}
-    near = [g for g, gang in enumerate(problem.gangs) if any(t in pods for t, _ in gang.pods)]
+    return Window(packing, nodes, _choose_gangs(question, packing, pods, newcomers, chance), sorted(pods))
+
+
+def _choose_nodes(
+    question: Question,
+    packing: Packing,
+    held: Mapping[_Slot, Pattern],
+    goal: Goal,
+    to_admit: Sequence[int],
+    size: int,
+    chance: random.Random,
+) -> set[_Slot]:
+    """Choose some nodes where ``goal`` can improve, some with much room, and some at random."""
+    problem = question.problem
+    empty = [(c, i) for c, n in enumerate(problem.nodes) for i in range(len(packing.nodes[c]), n.count)[:size]]
+    slots = [*held, *empty]
+
+    def some(items: Sequence[_Slot], count: int) -> list[_Slot]:
+        return chance.sample(items, max(min(count, len(items)), 0))
+
+    def fullness(slot: _Slot) -> float:
+        used = sum(question.requests[t] * k for t, k in held.get(slot, ()))
+        return float((used / np.maximum(question.free[slot[0]], 1)).max())
+
+    if isinstance(goal, Moves):
+        promising = [slot for slot in slots if dict(held.get(slot, ())) != question.home[slot[0]]]
+    elif isinstance(goal, OverNodes):
+        costly = [slot for slot in slots if goal.of_node(slot[0], held.get(slot, ()))]
+        promising = costly if goal.needs_patterns else sorted(some(costly, 6 * size), key=fullness)[:size]
+    else:
+        fitting = question.fits[:, [t for g in to_admit for t, _ in problem.gangs[g].pods]].sum(axis=1)
+        promising = [slot for slot in slots if fitting[slot[0]]]
+    chosen = {*some(promising, size // 2), *sorted(some(slots, 6 * size), key=fullness)[: size // 4]}
+    return chosen | {*some([slot for slot in slots if slot not in chosen], size - len(chosen))}
+
+
+def _choose_gangs(
+    question: Question, packing: Packing, pods: set[int], newcomers: Sequence[int], chance: random.Random
+) -> list[int]:
+    """Choose the newcomers, and a sample of the gang classes that have one of these pod classes."""
+    classes = question.problem.gangs
+    near = [g for g, gang in enumerate(classes) if any(t in pods for t, _ in gang.pods)]
     gangs = {*newcomers, *chance.sample(near, min(len(near), MAX_GANGS))}
     # A gang can switch ways only if its current way is in the window.
-    families = {problem.gangs[g].family for g in gangs}
-    gangs |= {g for g, gang in enumerate(problem.gangs) if packing.gangs[g] and gang.family in families}
-    return Window(packing, nodes, sorted(gangs), sorted(pods))
+    families = {classes[g].family for g in gangs}
+    return sorted(gangs | {g for g, gang in enumerate(classes) if packing.gangs[g] and gang.family in families})
 
 
 def _to_gain(question: Question, packing: Packing) -> list[int]:

@@ -182,23 +182,30 @@ class World:
                 was[event.instance] = Status[event.status.value]
 
     def _note_orders(self, before: Rows) -> None:
-        """Record the loop's orders, and drop errors that were read and orders for earlier states.
-
-        If a row received another row's instance, that other row inherits the outstanding launch.
-        """
+        """Record the loop's orders, and drop errors that were read and orders for earlier states."""
         moved = [e for e in self.autoscaler.instances if e.id not in before or e.history != before[e.id].history]
         failed = {i: request for i, (order, request) in self.orders.items() if order is Order.FAILED}
-        to_come = [
+        outstanding = [
             (e.type, self.orders[e.id]) for e in moved if e.id in self.orders and _was_allocated(e, before[e.id])
         ]
         self.orders = {i: order for i, order in self.orders.items() if i not in {e.id for e in moved} | failed.keys()}
-        waits = [e for e in self.instances.values() if e.status is Ray.REQUESTED and e.id not in self.orders]
-        heirs: dict[str, tuple[Order, str]] = {}
-        for kind in self.config.node_types:
-            heirs |= zip((e.id for e in waits if e.type == kind), (o for of, o in to_come if of == kind), strict=False)
+        heirs = self._heirs(outstanding)
         self.orders |= heirs
         inherited = {instance for instance, (order, _) in heirs.items() if order is Order.FAILED}
         self.unheard = inherited | {i for i, r in failed.items() if r and r != self.managed(i).launch_request}
+        self._note_new_orders(moved)
+
+    def _heirs(self, outstanding: list[tuple[str, tuple[Order, str]]]) -> dict[str, tuple[Order, str]]:
+        """If a row received another row's instance, that other row inherits its outstanding launch."""
+        waits = [e for e in self.instances.values() if e.status is Ray.REQUESTED and e.id not in self.orders]
+        heirs: dict[str, tuple[Order, str]] = {}
+        for kind in self.config.node_types:
+            orders = (order for of, order in outstanding if of == kind)
+            heirs |= zip((e.id for e in waits if e.type == kind), orders, strict=False)
+        return heirs
+
+    def _note_new_orders(self, moved: list[ManagedInstance]) -> None:
+        """Record what this loop has asked of the cloud, of Ray and of the installer."""
         for request, kind, count in self.cloud.launches:
             asked = [e for e in moved if e.status is Ray.REQUESTED and (e.launch_request, e.type) == (request, kind)]
             self.orders |= {e.id: (Order.ASKED, request) for e in asked[:count]}

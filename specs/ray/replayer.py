@@ -164,6 +164,13 @@ def _excuse_of_abort(made: Sequence[Way], differing: Sequence[str]) -> str:
     return "errors_lost" if all(each.endswith("spec FAILED, Ray NONE") for each in differing) else ""
 
 
+def _excuse_of_next_phase(ways: Ways, before: NamedState) -> str:
+    if before["loop"] == Loop.STUCK.name and any(way.is_late() for way in ways):
+        return "older_first"
+    absent = [cell[7:-1] for cell, value in before.items() if value == Status.ABSENT.name]
+    return "no_row" if any(way.lacks_a_row(absent) for way in ways) else ""
+
+
 Ways = tuple[Way, ...]
 
 
@@ -221,29 +228,30 @@ class RayReplayer:
 
     def _excuse(self, ways: Ways, call: Call, before: NamedState) -> str:
         """Return the reason why no way takes this step, or an empty string."""
-        absent = [cell[7:-1] for cell, value in before.items() if value == Status.ABSENT.name]
-        action = call[0]
+        action, arguments = call
         for reason, alike in _CHOSEN.items():
-            if action in alike and any(way.has_other(alike, call[1][0]) for way in ways):
+            if action in alike and any(way.has_other(alike, arguments[0]) for way in ways):
                 return reason
-        if action.endswith("timed_out") and any(way.is_new(call[1][0]) for way in ways):
-            return "at_once"
-        if action == "launch_failed" and any(way.is_unheard(call[1][0]) for way in ways):
-            return "unheard_error"
-        if action == "queue_instance" and all(way.goes_on_in_another_group(call[1][0]) for way in ways):
-            return "one_group_first"
-        if action == "launch_failed" and not scope_of(self._machine).current:
-            if any(way.fails_in_another_group(call[1][0]) for way in ways):
-                return "last_error_only"
-        if action == "terminate_idle" and _may_pack(before, call[1][0]):
-            return "packing"
-        if action == "next_phase" and before["loop"] == Loop.STUCK.name and any(way.is_late() for way in ways):
-            return "older_first"
-        if action == "next_phase" and any(way.lacks_a_row(absent) for way in ways):
-            return "no_row"
-        if before["loop"] != _REST and any(way.has_ended(*call[1]) for way in ways):
+        if action == "next_phase":
+            reason = _excuse_of_next_phase(ways, before)
+        else:
+            reason = self._excuse_of_row(ways, call, before)
+        if not reason and before["loop"] != _REST and any(way.has_ended(*arguments) for way in ways):
             return "ends_early"
-        return ""
+        return reason
+
+    def _excuse_of_row(self, ways: Ways, call: Call, before: NamedState) -> str:
+        action, arguments = call
+        if action.endswith("timed_out") and any(way.is_new(arguments[0]) for way in ways):
+            return "at_once"
+        if action == "launch_failed":
+            if any(way.is_unheard(arguments[0]) for way in ways):
+                return "unheard_error"
+            if not scope_of(self._machine).current and any(way.fails_in_another_group(arguments[0]) for way in ways):
+                return "last_error_only"
+        if action == "queue_instance" and all(way.goes_on_in_another_group(arguments[0]) for way in ways):
+            return "one_group_first"
+        return "packing" if action == "terminate_idle" and _may_pack(before, arguments[0]) else ""
 
     def _made(self, ways: Ways, call: Call, before: NamedState, after: NamedState) -> tuple[list[Way], list[str]]:
         action, arguments = call

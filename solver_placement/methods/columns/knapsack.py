@@ -11,7 +11,7 @@ from __future__ import annotations
 import numpy as np
 
 from solver_placement.methods.arrays import Floats, Ints
-from solver_placement.methods.compiled import compiled
+from solver_placement.methods.compiled import compiled, compiled_part
 
 MARGIN = 1e-9
 """Relative widening of a bound. It exceeds the error in a sum of a million doubles."""
@@ -24,6 +24,26 @@ MAX_WORK = 50_000_000
 
 THOROUGH = 100
 """From this budget on, subtrees that can only tighten the bound are searched too."""
+
+
+@compiled_part
+def _read_solution(
+    table: Floats, basic: Ints, outside: Ints, most: Ints, n: int, free: Ints, x: Floats, dual: Floats
+) -> None:
+    """Write the nonzero values of the final tableau to ``x`` and ``dual``."""
+    m = len(free)
+    for j in range(n):
+        v = outside[j]
+        if v < 0:
+            x[~v] = most[~v]
+        elif v >= n and table[m, j] < 0:
+            dual[v - n] = -table[m, j] / max(free[v - n], 1)
+    for r in range(m):
+        v = basic[r]
+        if v < 0:
+            x[~v] = most[~v] - table[r, n]
+        elif v < n:
+            x[v] = table[r, n]
 
 
 @compiled("void(i8[:,::1], f8[::1], i8[::1], i8[::1], i8, i8[::1], f8[:,::1], i8[::1], i8[::1], f8[::1], f8[::1])")
@@ -90,18 +110,7 @@ def _simplex(
                 for j in range(n + 1):
                     table[r, j] -= a * table[p, j]
         basic[p], outside[q] = outside[q], basic[p]
-    for j in range(n):
-        v = outside[j]
-        if v < 0:
-            x[~v] = most[~v]
-        elif v >= n and table[m, j] < 0:
-            dual[v - n] = -table[m, j] / max(free[v - n], 1)
-    for r in range(m):
-        v = basic[r]
-        if v < 0:
-            x[~v] = most[~v] - table[r, n]
-        elif v < n:
-            x[v] = table[r, n]
+    _read_solution(table, basic, outside, most, n, free, x, dual)
 
 
 @compiled("i8(i8[:,::1], i8, i8, i8[::1])")
@@ -160,6 +169,15 @@ def _on_devices(shares: Ints, devices: Ints, path: Ints, length: int) -> bool:
             if tightest < 0:
                 return False
             free[tightest] -= share
+
+
+@compiled_part
+def _write_filling(path: Ints, length: int, found: Ints, row: int) -> None:
+    """Sum the first ``length`` (item, count) of ``path`` by item, into a row of ``found``."""
+    for j in range(found.shape[1]):
+        found[row, j] = 0
+    for level in range(length):
+        found[row, path[level, 0]] += path[level, 1]
 
 
 @compiled("Tuple((f8, i8, i8))(i8[:,::1], i8[::1], i8[:,::1], i8[::1], f8[::1], i8[::1], f8, i8, i8[:,::1])")
@@ -252,10 +270,7 @@ def knapsack(
         bound = max(bound, worth[d + 1])
         if arranged and worth[d + 1] > best:
             best = worth[d + 1]
-            for j in range(total):
-                found[filled, j] = 0
-            for level in range(d + 1):
-                found[filled, path[level, 0]] += path[level, 1]
+            _write_filling(path, d + 1, found, filled)
         solve = top > best
         # The first descent is free, so every branch yields a full node on any budget.
         spent += spent > 0 or not solve

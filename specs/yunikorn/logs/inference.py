@@ -19,6 +19,7 @@ Amounts = Mapping[str, int]
 _MAX_APPS, _MAX_SIZE, _MAX_DUMPED_SIZE = 2, 4, 2
 """Above these, following the whole spec takes minutes."""
 _RACES: Final = {"timers": "free", "async_asks": "true", "reordered": "true", "split_timeout": "true"}
+_ENDED: Final = frozenset({"COMPLETED", "FAILED", "REJECTED"})
 _UNSEEN_IN_DUMPS: Final = {"deletions": 2, "preemptions": 1, "node_removals": 1}
 
 
@@ -49,14 +50,18 @@ def of_events(
     refuse(plain and any(gang.size == 1 for gang in gangs), "gangs of one beside plain applications", given, "size")
     keys = {event.key for own in by_app.values() for event in own}
     nodes = {e.subject for e in events if e.type == Subject.NODE and e.detail == Detail.ON_NODE and e.key in keys}
+    faults["node_removals"] = _node_removals(events, nodes)
+    refuse(faults["node_removals"] and _returns(events, nodes), "a node that is removed and added again")
+    found = _sizes(gangs, len(nodes), given) | +faults
+    return [found, found | _RACES]
+
+
+def _node_removals(events: Sequence[Event], nodes: Collection[str]) -> int:
     removals = [
         e for e in events if (e.subject in nodes and e.detail == Detail.DECOMMISSION) or e.detail == Detail.NODE_REMOVED
     ]
     # A node's own record follows those of its pods, so the log may end without it.
-    faults["node_removals"] = sum(e.detail == Detail.DECOMMISSION or e is removals[-1] for e in removals)
-    refuse(faults["node_removals"] and _returns(events, nodes), "a node that is removed and added again")
-    found = _sizes(gangs, len(nodes), given) | +faults
-    return [found, found | _RACES]
+    return sum(e.detail == Detail.DECOMMISSION or e is removals[-1] for e in removals)
 
 
 def _returns(events: Iterable[Event], nodes: Collection[str]) -> bool:
@@ -74,46 +79,76 @@ def _gang_of_events(events: Sequence[Event], faults: Counter[str], given: Mappin
     opening = {e.detail for e in takewhile(lambda e: e.detail in (Detail.ASK, Detail.ACCEPTED), events)}
     refuse(not news and len(opening) < 2, "an application whose first records are missing")
     states = [STATES[event.detail] for event in events if event.detail in STATES]
-    is_reused = "EXPIRED" in states and not {"COMPLETED", "FAILED", "REJECTED"} & {*states[: states.index("EXPIRED")]}
+    is_reused = "EXPIRED" in states and _ENDED.isdisjoint(states[: states.index("EXPIRED")])
     refuse(is_reused or news not in ([], [0]), "an application ID that is used twice")
-    gang, is_replacing, is_removed = _Gang(), False, False
-    asks: dict[str, bool] = {}  # whether the ask is a placeholder
-    pending: set[str] = set()
-    placeholders: set[str] = set()
-    most_allocated = 0
-    for event in events:
-        key, is_reserving = event.key, not {"RUNNING", "RESUMING", "FAILING"} & {*gang.states}
-        if event.change == Change.SET and event.detail in STATES:
-            gang.states.append(STATES[event.detail])
-        elif event.detail == Detail.ASK:
-            asks[key] = is_reserving and gang.size != _number(given, "size", -1)
-            gang.size, gang.reals = gang.size + asks[key], gang.reals + (not asks[key])
-            (gang.placeholder_sizes if asks[key] else gang.real_sizes).append(event.resources)
-            pending.add(key)
-        elif event.detail == Detail.ALLOCATION:
-            refuse(key not in asks, "recovered pods", given, "restarts")
-            refuse(asks.get(key) and is_replacing, "real pods that were requested before the gang was reserved")
-            refuse(not asks.get(key) and placeholders and not is_replacing, "pods outside the task groups")
-            pending.discard(key)
-            placeholders |= {key} if asks.get(key) else set()
-            most_allocated, is_replacing = max(most_allocated, len(placeholders)), False
-        elif event.change == Change.REMOVE and event.detail == Detail.NONE:
-            is_removed = not {"COMPLETED", "FAILED", "REJECTED"} & {*gang.states}
-            faults["app_removals"] += is_removed
-        elif event.change == Change.REMOVE and not is_removed:
-            is_replacing = event.detail == Detail.REPLACED
-            is_placeholder = key in placeholders and event.detail in ALLOCATION_REMOVALS
-            is_cancelled = key in pending and event.detail == Detail.ASK_CANCELLED and not _leaves(events, event)
-            refuse(is_cancelled and not asks[key], "real pods that were deleted while pending")
-            is_unproven = is_cancelled and not most_allocated
-            refuse(is_unproven, "pods that were deleted before any allocation", given, "size", "deletions")
-            faults["deletions"] += is_cancelled or (is_placeholder and event.detail == Detail.CANCELLED)
-            faults["preemptions"] += is_placeholder and event.detail == Detail.PREEMPTED
-            placeholders -= {key} if is_placeholder else set()
-            pending -= {key} if event.detail in ASK_REMOVALS else set()
-    # An application runs once all its placeholders are allocated, so one is still to be asked for.
-    gang.size += most_allocated == gang.size and "RUNNING" not in gang.states
-    return gang
+    return _GangHistory(events, faults, given).replay()
+
+
+class _GangHistory:
+    """Follows the events of one application to learn its size. It adds the faults that it sees to ``faults``."""
+
+    def __init__(self, events: Sequence[Event], faults: Counter[str], given: Mapping[str, str]) -> None:
+        self._events, self._faults, self._given, self._gang = events, faults, given, _Gang()
+        self._is_placeholder: dict[str, bool] = {}
+        """By the key of each ask so far."""
+        self._pending: set[str] = set()
+        self._allocated_placeholders: set[str] = set()
+        self._most_allocated, self._is_replacing = 0, False
+
+    def replay(self) -> _Gang:
+        gang, is_removed = self._gang, False
+        for event in self._events:
+            if event.change == Change.SET and event.detail in STATES:
+                gang.states.append(STATES[event.detail])
+            elif event.detail == Detail.ASK:
+                self._ask(event)
+            elif event.detail == Detail.ALLOCATION:
+                self._allocate(event.key)
+            elif event.change == Change.REMOVE and event.detail == Detail.NONE:
+                is_removed = _ENDED.isdisjoint(gang.states)
+                self._faults["app_removals"] += is_removed
+            elif event.change == Change.REMOVE and not is_removed:
+                self._remove(event)
+        # An application runs once all its placeholders are allocated, so one is still to be asked for.
+        gang.size += self._most_allocated == gang.size and "RUNNING" not in gang.states
+        return gang
+
+    def _ask(self, event: Event) -> None:
+        gang = self._gang
+        is_reserving = {"RUNNING", "RESUMING", "FAILING"}.isdisjoint(gang.states)
+        self._is_placeholder[event.key] = is_reserving and gang.size != _number(self._given, "size", -1)
+        if self._is_placeholder[event.key]:
+            gang.size += 1
+            gang.placeholder_sizes.append(event.resources)
+        else:
+            gang.reals += 1
+            gang.real_sizes.append(event.resources)
+        self._pending.add(event.key)
+
+    def _allocate(self, key: str) -> None:
+        refuse(key not in self._is_placeholder, "recovered pods", self._given, "restarts")
+        if self._is_placeholder.get(key):
+            refuse(self._is_replacing, "real pods that were requested before the gang was reserved")
+            self._allocated_placeholders.add(key)
+        else:
+            refuse(self._allocated_placeholders and not self._is_replacing, "pods outside the task groups")
+        self._pending.discard(key)
+        self._most_allocated, self._is_replacing = max(self._most_allocated, len(self._allocated_placeholders)), False
+
+    def _remove(self, event: Event) -> None:
+        key, detail, faults = event.key, event.detail, self._faults
+        self._is_replacing = detail == Detail.REPLACED
+        is_placeholder = key in self._allocated_placeholders and detail in ALLOCATION_REMOVALS
+        is_cancelled = key in self._pending and detail == Detail.ASK_CANCELLED and not _leaves(self._events, event)
+        refuse(is_cancelled and not self._is_placeholder[key], "real pods that were deleted while pending")
+        is_unproven = is_cancelled and not self._most_allocated
+        refuse(is_unproven, "pods that were deleted before any allocation", self._given, "size", "deletions")
+        faults["deletions"] += is_cancelled or (is_placeholder and detail == Detail.CANCELLED)
+        faults["preemptions"] += is_placeholder and detail == Detail.PREEMPTED
+        if is_placeholder:
+            self._allocated_placeholders.discard(key)
+        if detail in ASK_REMOVALS:
+            self._pending.discard(key)
 
 
 def _leaves(events: Sequence[Event], cancelled: Event) -> bool:
