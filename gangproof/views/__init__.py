@@ -36,7 +36,7 @@ VIEWS: Final = {
     "gangproof.api.specs.Catalogue": "specs:catalogue",
     "gangproof.linting.Linted": "clusters:lint",
     "gangproof.sweeps.run.Sweep": "specs:sweep",
-    "gangproof.whatif.api.WhatIf": "clusters:what_if",
+    "gangproof.whatif.results.WhatIf": "clusters:what_if",
     "model.prove.certificate.check.Checked": "specs:certificate",
     "model.simulation.Simulation": "specs:walks",
     "reference.cluster.cluster.Cluster": "clusters:cluster",

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from gangproof.api.simulate import Simulated
     from gangproof.api.snapshot.collect import Snapshot
     from gangproof.linting import Linted
-    from gangproof.whatif.api import WhatIf
+    from gangproof.whatif.results import WhatIf
     from reference.cluster import Cluster
     from reference.manifests import LoadResult
 

@@ -9,7 +9,7 @@ from gangproof.analysis.diagnosis import Diagnosis
 from gangproof.render.answers.solver import MOVE
 from gangproof.render.answers.views import At, View, each
 from gangproof.render.change import Change
-from gangproof.whatif.api import GangAnswer, WhatIf
+from gangproof.whatif.results import GangAnswer, WhatIf
 from gangproof.whatif.timing import StartTime
 from reference.cluster import ReasonCode
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import re
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -16,24 +14,28 @@ from gangproof.errors import UsageError
 from gangproof.fixes.forecast import Forecast, as_changed, remedies_of
 from gangproof.remedies.nodes import added_nodes
 from gangproof.remedies.scope import Scope
-from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.coverage import unanswered, unread_kind
+from gangproof.whatif.drains import Drain, drain_nodes
+from gangproof.whatif.manifests import (
+    objects_in,
+    objects_like,
+    objects_named,
+    read_manifests,
+    read_submitted,
+    refuse_existing,
+)
 from gangproof.whatif.patches import blamed, patched, refuse_directives
 from gangproof.whatif.scaling import follow_patches
 from reference.cluster import Cluster, Node
-from reference.dynamics import Action, Event, Model, State
 from reference.errors import InputError, sample
 from reference.manifests import PlaceOf, System
 from reference.manifests.core.nodes import read_node
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import text_at
 from reference.parsing.document import Field
-from reference.parsing.files import find_files, read_bytes
-from reference.parsing.reading import read_documents
 
 MAX_NEW_NODES = 10_000
 _PRESENT_SECONDS = 10
-_DIFF = re.compile(rb"^(diff --git |--- \S.*\n\+\+\+ |@@ -\d)", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,56 +70,113 @@ def changed(
     named: System | None,
 ) -> Changed:
     """Apply all changes at once. All but ``submit`` need a ``Source``. Raises InputError and UsageError."""
-    edits, additions, more, texts = list[Edit](), list[Addition](), list[Field](), list[str]()
-    targets = list[tuple[Field, Field]]()
+    changes = _Changes(source)
     for each in patches:
-        texts += _patch(source, each, edits, more, targets)
+        changes.patch(each)
     for like, count in add_nodes.items():
-        assert isinstance(source, Source)
-        scope = Scope(source, None, {})
-        if not 1 <= count <= MAX_NEW_NODES:
-            raise UsageError(f"`add_nodes` takes 1 to {MAX_NEW_NODES:,} nodes like {like}, not {count}")
-        model, manifest = _model_node(source, like)
-        change = added_nodes(scope, model, remedies_of(source.cluster)(scope).join, count, manifest)
-        edits, additions, texts = [*edits, *change.edits], [*additions, *change.additions], [*texts, change.text]
-    is_reconfigured = bool(edits or additions or more or drain)
-    manifests = _submitted(submit)
-    _refuse_existing(source, manifests)
-
-    def applied(system: System | None) -> Source:
-        with _blaming(targets):
-            result = source.edited(edits, additions, [*more, *manifests]).assembled(system)
-        _refuse_skipped(source, result, targets)
-        return result
-
-    if not isinstance(source, Source):
-        after = applied(named)
-    else:
-        after = applied(source.system) if is_reconfigured or manifests else source
-    if edits and isinstance(source, Source):
-        removed, doubts = follow_patches(source, after)
-        edits += removed
-        after = applied(source.system) if removed else after
-        after = replace(after, cluster=replace(after.cluster, caveats=(*after.cluster.caveats, *doubts)))
-    submitted = _gangs_of(after, manifests)
-    for system in System if manifests and not submitted and named is None else ():
-        with contextlib.suppress(InputError):  # the cluster runs several schedulers, and the manifest is for another
-            if system is not System.RAY and (submitted := _gangs_of(found := applied(system), manifests)):
-                source, after = source.edited(()).assembled(system), found
-                break
-    if manifests and not submitted:
-        raise InputError(
-            f"there is no workload for {after.cluster.system or 'a known scheduler'} to submit", "", submit[0]
-        )
-    texts += [f"submit {sample(submitted)}"] * bool(submitted)
-    left_out = tuple(unanswered(after, [each for root in (*more, *manifests) for each in _objects(root)]))
-    if is_reconfigured:
+        changes.add_nodes(like, count)
+    changes.submit(submit)
+    source, after, submitted = changes.applied(named)
+    if submit and not submitted:
+        system = after.cluster.system or "a known scheduler"
+        raise InputError(f"there is no workload for {system} to submit", "", submit[0])
+    left_out = tuple(unanswered(after, changes.new_objects()))
+    if changes.is_reconfiguring or drain:
         assert isinstance(source, Source)
         after = replace(after, cluster=remedies_of(source.cluster).remembering(source, as_changed(after.cluster), ()))
         after = Forecast(source, _PRESENT_SECONDS).with_doubts(after)
-    result = Changed(source, after, after.cluster, tuple(texts), tuple(submitted), left_out)
-    names = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
-    return _drained(result, names) if names else result
+    nodes = list(dict.fromkeys(node.name for each in drain for node in _nodes(after.cluster, each)))
+    drained = drain_nodes(after, nodes, submitted) if nodes else Drain(after.cluster, (), ())
+    steps = {"drain": nodes, "submit": submitted}
+    texts = (*changes.texts, *(f"{verb} {sample(names)}" for verb, names in steps.items() if names))
+    return Changed(source, after, drained.cluster, texts, tuple(submitted), left_out, drained.requeued, drained.lost)
+
+
+class _Changes:
+    """Collects the edits of a snapshot's documents, and the documents to add to it."""
+
+    def __init__(self, source: Documents) -> None:
+        self._source = source
+        self.texts: list[str] = []
+        self._edits: list[Edit] = []
+        self._additions: list[Addition] = []
+        self._created: list[Field] = []
+        """The patches that match no object."""
+        self._submitted: list[Field] = []
+        self._targets: list[tuple[Field, Field]] = []
+        """Each changed object with its patch."""
+
+    @property
+    def is_reconfiguring(self) -> bool:
+        return bool(self._edits or self._additions or self._created)
+
+    def new_objects(self) -> list[Field]:
+        return [each for root in (*self._created, *self._submitted) for each in objects_in(root)]
+
+    def patch(self, argument: str) -> None:
+        """``argument`` is ``[KIND/NAME=]FILE``."""
+        named, _, file = ("", "", argument) if Path(argument).exists() else argument.partition("=")
+        file = file or named
+        for patch in (each for root in read_manifests([file], are_patches=True) for each in objects_in(root)):
+            if target := _target(self._source, patch, named if named != file else ""):
+                self._edit(target, patch)
+            elif isinstance(patch.value, list):
+                raise patch.invalid(f"a JSON patch does not name its object: write KIND/NAME={file}")
+            else:
+                self._created.append(patch)
+                what = f"{text_at(patch, 'kind')} {text_at(patch, 'metadata', 'name')}" if patch.get("kind") else file
+                self.texts.append(f"apply {what}")
+
+    def _edit(self, target: Object, patch: Field) -> None:
+        old = _value_in(edited(self._source.collection.documents, self._edits), self._source, target)
+        new = patched(old, patch)
+        if not isinstance(new, dict) or _type_of(new, target) != _type_of(old, target):
+            raise patch.invalid(f"a patch cannot change the kind of {target.kind} {target.display_name}")
+        self._edits.append(assign(target.field, (), new))
+        self._targets.append((target.field, patch))
+        self.texts.append(f"patch {target.kind} {target.display_name}")
+
+    def add_nodes(self, like: str, count: int) -> None:
+        source = self._source
+        assert isinstance(source, Source)
+        if not 1 <= count <= MAX_NEW_NODES:
+            raise UsageError(f"`add_nodes` takes 1 to {MAX_NEW_NODES:,} nodes like {like}, not {count}")
+        scope, (model, manifest) = Scope(source, None, {}), _model_node(source, like)
+        change = added_nodes(scope, model, remedies_of(source.cluster)(scope).join, count, manifest)
+        self._edits += change.edits
+        self._additions += change.additions
+        self.texts.append(change.text)
+
+    def submit(self, paths: Sequence[str]) -> None:
+        self._submitted = read_submitted(paths)
+        refuse_existing(self._source, self._submitted)
+
+    def applied(self, named: System | None) -> tuple[Documents, Source, list[str]]:
+        """Return the input and the result, both for the scheduler of the submitted gangs, and those gangs."""
+        after = self._with_reactions(self._source) if isinstance(self._source, Source) else self._assembled(named)
+        gangs = _gangs_of(after, self._submitted)
+        for system in System if self._submitted and not gangs and named is None else ():
+            with contextlib.suppress(InputError):  # the manifest may be for another of the cluster's schedulers
+                if system is not System.RAY and (gangs := _gangs_of(other := self._assembled(system), self._submitted)):
+                    return self._source.edited(()).assembled(system), other, gangs
+        return self._source, after, gangs
+
+    def _with_reactions(self, before: Source) -> Source:
+        """Return the result after the controllers have deleted the pods that a patch makes surplus."""
+        after = self._assembled(before.system) if self.is_reconfiguring or self._submitted else before
+        if not self._edits:
+            return after
+        removed, doubts = follow_patches(before, after)
+        self._edits += removed
+        after = self._assembled(before.system) if removed else after
+        return replace(after, cluster=replace(after.cluster, caveats=(*after.cluster.caveats, *doubts)))
+
+    def _assembled(self, system: System | None) -> Source:
+        with _blaming(self._targets):
+            documents = self._source.edited(self._edits, self._additions, [*self._created, *self._submitted])
+            result = documents.assembled(system)
+        _refuse_skipped(self._source, result, self._targets)
+        return result
 
 
 @contextlib.contextmanager
@@ -136,70 +195,6 @@ def _refuse_skipped(before: Documents, after: Source, targets: Sequence[tuple[Fi
             raise own
 
 
-def _documents(paths: Sequence[str], *, are_patches: bool = False) -> list[Field]:
-    found = []
-    for path, _ in find_files(paths) if paths else ():
-        data = read_bytes(path)
-        if are_patches and _DIFF.search(data):
-            raise UsageError(
-                f"`patches` takes no diff: apply {path} to a copy, and run `gangproof review BEFORE AFTER`"
-            )
-        found += read_documents(path, data)
-    if paths and not any(map(_objects, found)):
-        raise InputError("there is no manifest or patch in it", "", paths[0])
-    return found
-
-
-def _submitted(paths: Sequence[str]) -> list[Field]:
-    """A file that is given again creates another copy of each object with a ``generateName``, and of no other."""
-    found, seen = _documents(paths), set[Path]()
-    for path in (path for each in paths for path, _ in find_files([each])):
-        if path.resolve() in seen:
-            again = (each for root in read_documents(path, read_bytes(path)) for each in _objects(root))
-            found += filter(_is_generated, again)
-        seen.add(path.resolve())
-    return found
-
-
-def _is_generated(manifest: Field) -> bool:
-    is_object = isinstance(manifest.value, dict) and not text_at(manifest, "metadata", "name")
-    return is_object and bool(text_at(manifest, "metadata", "generateName"))
-
-
-def _objects(root: Field) -> list[Field]:
-    is_list = isinstance(root.value, dict) and str(root.value.get("kind")).endswith("List")
-    return [each for item in root.list_of("items") for each in _objects(item)] if is_list else [root]
-
-
-def _existing(source: Documents, kind: str, name: str, namespace: str | None) -> list[Object]:
-    """``kind`` is written as for kubectl, such as ``job``, ``jobs`` or ``queue.scheduling.volcano.sh``."""
-    own = (o for o in source.objects() if o.name == name and kind.lower() in _spellings(o))
-    return [each for each in own if namespace is None or each.namespace == namespace or each.display_name == each.name]
-
-
-def _spellings(obj: Object) -> list[str]:
-    kind = obj.kind.lower()
-    plural = f"{kind}es" if kind.endswith("s") else f"{kind[:-1]}ies" if kind.endswith("y") else f"{kind}s"
-    return [each + group for each in (kind, plural) for group in ("", f".{obj.group}")]
-
-
-def _named(source: Documents, manifest: Field, namespace: str | None) -> list[Object]:
-    if not isinstance(manifest.value, dict) or "kind" not in manifest.value:
-        return []
-    group = text_at(manifest, "apiVersion").rpartition("/")[0]
-    kind = text_at(manifest, "kind") + f".{group}" * bool(group)
-    return _existing(
-        source, kind, text_at(manifest, "metadata", "name"), text_at(manifest, "metadata", "namespace") or namespace
-    )
-
-
-def _refuse_existing(source: Documents, manifests: Sequence[Field]) -> None:
-    for manifest in (each for root in manifests for each in _objects(root)):
-        for each in _named(source, manifest, "default"):
-            if each.kind not in ("Namespace", "PriorityClass", "ConfigMap"):
-                raise manifest.invalid(f"{each.kind} {each.display_name} already exists: rename it, or use --patch")
-
-
 def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
     documents, collection = {root.document for root in manifests}, source.collection
 
@@ -213,43 +208,19 @@ def _gangs_of(source: Source, manifests: Sequence[Field]) -> list[str]:
     return list(filter(is_new, source.cluster.gangs())) if manifests else []
 
 
-def _patch(
-    source: Documents, argument: str, edits: list[Edit], more: list[Field], targets: list[tuple[Field, Field]]
-) -> Iterator[str]:
-    """Add what ``[KIND/NAME=]FILE`` changes to ``edits``, and the objects that it creates to ``more``.
-
-    ``targets`` gets each changed object with its patch.
-    """
-    named, _, file = ("", "", argument) if Path(argument).exists() else argument.partition("=")
-    file = file or named
-    for patch in (each for root in _documents([file], are_patches=True) for each in _objects(root)):
-        refuse_directives(patch)
-        if unread := unread_kind(patch):
-            raise patch.need("kind", "a kind").invalid(f"the kind {unread} is not read, so its effect is unknown")
-        found = _named(source, patch, None)
-        if named and named != file:
-            kind, *namespace, name = named.split("/") if "/" in named else ("", named)
-            if not (found := _existing(source, kind, name, namespace[0] if namespace else None)):
-                raise InputError(f"the input has no object {named}; write it as KIND/NAME or KIND/NAMESPACE/NAME", "")
-        if found[1:]:
-            raise patch.invalid(f"the patch matches {sample([each.full_name for each in found])}: name the namespace")
-        if found:
-            old = edited(source.collection.documents, edits)
-            new = patched(value := _value_in(old, source, found[0]), patch)
-            if not isinstance(new, dict) or _type_of(new, found[0]) != _type_of(value, found[0]):
-                raise patch.invalid(f"a patch cannot change the kind of {found[0].kind} {found[0].display_name}")
-            edits.append(assign(found[0].field, (), new))
-            targets.append((found[0].field, patch))
-            yield f"patch {found[0].kind} {found[0].display_name}"
-        elif isinstance(patch.value, list):
-            raise patch.invalid(f"a JSON patch does not name its object: write KIND/NAME={file}")
-        else:
-            more.append(patch)
-            yield (
-                f"apply {text_at(patch, 'kind')} {text_at(patch, 'metadata', 'name')}"
-                if patch.get("kind")
-                else f"apply {file}"
-            )
+def _target(source: Documents, patch: Field, named: str) -> Object | None:
+    """Return the object that a patch changes. ``named`` is ``KIND/[NAMESPACE/]NAME``, or "" if the patch names it."""
+    refuse_directives(patch)
+    if unread := unread_kind(patch):
+        raise patch.need("kind", "a kind").invalid(f"the kind {unread} is not read, so its effect is unknown")
+    found = objects_like(source, patch, None)
+    if named:
+        kind, *namespace, name = named.split("/") if "/" in named else ("", named)
+        if not (found := objects_named(source, kind, name, namespace[0] if namespace else None)):
+            raise InputError(f"the input has no object {named}; write it as KIND/NAME or KIND/NAMESPACE/NAME", "")
+    if found[1:]:
+        raise patch.invalid(f"the patch matches {sample([each.full_name for each in found])}: name the namespace")
+    return found[0] if found else None
 
 
 def _type_of(value: Mapping[str, Any], obj: Object) -> tuple[object, str]:
@@ -269,7 +240,7 @@ def _model_node(source: Source, like: str) -> tuple[Node, Field | None]:
     """Return a node of the input, or the one in a file together with its manifest."""
     if like in source.collection.nodes or not (like == "-" or Path(like).exists()):
         return _nodes(source.cluster, like)[0], None
-    first, *others = (each for root in _documents([like]) for each in _objects(root))
+    first, *others = (each for root in read_manifests([like]) for each in objects_in(root))
     if others:
         raise others[0].invalid("the file must have one Node and nothing else")
     if (kind := first.need("kind", "the kind Node")).value != "Node":
@@ -284,41 +255,4 @@ def _nodes(cluster: Cluster, name: str) -> list[Node]:
         return found
     raise InputError(
         f"no node is named or labelled {name!r}; choose one of {sample([n.name for n in cluster.nodes])}", ""
-    )
-
-
-def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:
-    """The drain comes first: its replacement pods take the room that they find, and the new gangs are the youngest."""
-    hit = (gang for gang in state.gangs.values() if gang.losses and gang.left and model.scheduler.places_singly(gang))
-    if workloads := tuple(dict.fromkeys(gang.workload for gang in hit)):
-        state = model.controllers.create(model.next_state(state, Action(Event.BIND, workloads, sys.maxsize)))
-    new = sorted((state.gangs[name] for name in submitted if name in state.gangs), key=lambda g: g.definition.submitted)
-    return state.with_gangs(gang.submitted_as(number) for number, gang in enumerate(new, state.next_submitted))
-
-
-def _drained(result: Changed, nodes: Sequence[str]) -> Changed:
-    """Let the controllers react to the loss of the nodes. DaemonSet pods go with their node."""
-    cluster = result.cluster
-    daemons = result.after.daemons | {pod.full_name for pod in result.after.collection.daemon_pods}
-    model = Model(cluster, scheduler_of(default_policy(cluster), None))
-    state = model.snapshot
-    for name in nodes:
-        state = model.leave(state, name)
-    gone = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in nodes and not pod.is_terminating]
-    state = state.without_workloads({f"pod {name}" for name in daemons}.intersection(state.members))
-    state, gangs = model.controllers.create(state), cluster.gangs()
-    waiting = {name for name, gang in state.gangs.items() if gang.left} | {pod.name for pod in state.base.foreign}
-    owners = {pod.application if pod.application in gangs else pod.name for pod in gone if pod.name not in daemons}
-    requeued = {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
-    if result.submitted:
-        state = _before_submission(model, state, result.submitted)
-    replaced = {pod.name for pod in gone}
-    expected = tuple(each for each in cluster.expected if each.application_id not in replaced)
-    caveats = tuple(each for each in cluster.caveats if expected or each.subject != "expected pods")
-    caveats += tuple(each for each in model.caveats if each not in caveats)
-    after = replace(model.cluster_of(state), caveats=caveats, expected=expected)
-    first = len(result.texts) - bool(result.submitted)
-    texts = (*result.texts[:first], f"drain {sample(list(nodes))}", *result.texts[first:])
-    return replace(
-        result, cluster=after, texts=texts, requeued=tuple(sorted(requeued)), lost=tuple(sorted(owners - requeued))
     )

@@ -51,26 +51,30 @@ def _surplus(owner: Object, pods: Sequence[Pod], workloads: dict[str, Workload])
     for pod in pods:
         sets.setdefault((pod.workload.name if pod.workload else "", pod.role), []).append(pod)
     for (name, role), own in sets.items():
-        was, now = own[0].workload, workloads.get(name)
-        old, new = (next((s for s in w.pod_sets if s.name == role), None) if w else None for w in (was, now))
-        if was is None or old is None:
-            continue
-        count = new.count if now and new and (was.suspended or not now.suspended) else 0
-        if count < min(old.count, len(own)):
-            if count and owner.kind != "StatefulSet":
-                doubt = "delete some of its pods"
-            else:
-                gone += sorted(own, key=lambda pod: (len(pod.name), pod.name))[count:]
-        elif count > old.count and owner.kind not in _GROWS:
-            doubt = "create more pods"
-        elif new and new.template.value != old.template.value and owner.kind in _ROLLS_OUT:
-            doubt = "replace its pods"
+        surplus, other = _resized(owner.kind, own, role, workloads.get(name))
+        gone, doubt = [*gone, *surplus], other or doubt
     roles = {each.name for pod in pods if pod.workload for each in pod.workload.pod_sets}
     if any(each.name not in roles for workload in workloads.values() for each in workload.pod_sets):
         doubt = "add a group of pods"
     if gone and QUEUE_NAME in owner.labels():
         return [], "change its Workload in Kueue"
     return gone, doubt
+
+
+def _resized(kind: str, pods: Sequence[Pod], role: str, now: Workload | None) -> tuple[list[Pod], str]:
+    """Return the same for the pods of one role. ``now`` is their workload after the patch."""
+    was = pods[0].workload
+    old, new = (next((each for each in w.pod_sets if each.name == role), None) if w else None for w in (was, now))
+    if was is None or old is None:
+        return [], ""
+    count = new.count if now and new and (was.suspended or not now.suspended) else 0
+    if count < min(old.count, len(pods)):
+        if count and kind != "StatefulSet":
+            return [], "delete some of its pods"
+        return sorted(pods, key=lambda pod: (len(pod.name), pod.name))[count:], ""
+    if count > old.count and kind not in _GROWS:
+        return [], "create more pods"
+    return [], "replace its pods" if new and new.template.value != old.template.value and kind in _ROLLS_OUT else ""
 
 
 def _deletion(source: Source, owner: Object, pods: Sequence[Pod], *, is_whole: bool) -> list[Edit]:

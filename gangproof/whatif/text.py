@@ -12,7 +12,7 @@ from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph
-from gangproof.whatif.api import GangAnswer, Moves, WhatIf
+from gangproof.whatif.results import GangAnswer, Moves, WhatIf
 from gangproof.whatif.timing import StartTime
 from reference.cluster import ReasonCode
 from reference.errors import one_line, sample

@@ -36,7 +36,7 @@ WRITERS: Final = {
     "gangproof.sweeps.run.Sweep": ("sweep", "sweep:SWEEP"),
     "model.difference.result.Difference": ("diff", "diff:diff_answer"),
     "model.explain.listing.Listing": ("show", "diff:show_answer"),
-    "gangproof.whatif.api.WhatIf": ("what-if", "gangproof.whatif.answer:WHAT_IF"),
+    "gangproof.whatif.results.WhatIf": ("what-if", "gangproof.whatif.answer:WHAT_IF"),
     "model.prove.certificate.check.Checked": ("verify-certificate", "specs:certificate_answer"),
     "model.simulation.Simulation": ("simulate", "specs:walks_answer"),
 }

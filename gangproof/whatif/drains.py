@@ -1,0 +1,62 @@
+"""What the controllers do when nodes are drained."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from gangproof.editing.source import Source
+from gangproof.systems import default_policy, scheduler_of
+from reference.cluster import Cluster, RunningPod
+from reference.dynamics import Action, Event, Model, State
+
+
+@dataclass(frozen=True, slots=True)
+class Drain:
+    """The cluster without the nodes. The work in ``requeued`` gets its pods back, and that in ``lost`` does not."""
+
+    cluster: Cluster
+    requeued: tuple[str, ...]
+    lost: tuple[str, ...]
+
+
+def drain_nodes(source: Source, nodes: Sequence[str], submitted: Sequence[str]) -> Drain:
+    """Remove nodes before the ``submitted`` gangs arrive. DaemonSet pods go with their node."""
+    cluster = source.cluster
+    daemons = source.daemons | {pod.full_name for pod in source.collection.daemon_pods}
+    model = Model(cluster, scheduler_of(default_policy(cluster), None))
+    state = model.snapshot
+    for name in nodes:
+        state = model.leave(state, name)
+    state = state.without_workloads({f"pod {name}" for name in daemons}.intersection(state.members))
+    state, gangs = model.controllers.create(state), cluster.gangs()
+    gone = [pod for pod in (*cluster.running, *cluster.foreign) if pod.node in nodes and not pod.is_terminating]
+    owners = {pod.application if pod.application in gangs else pod.name for pod in gone if pod.name not in daemons}
+    requeued = _returning(state, owners)
+    if submitted:
+        state = _before_submission(model, state, submitted)
+    return Drain(_cluster_after(model, state, gone), tuple(sorted(requeued)), tuple(sorted(owners - requeued)))
+
+
+def _returning(state: State, owners: set[str]) -> set[str]:
+    waiting = {name for name, gang in state.gangs.items() if gang.left} | {pod.name for pod in state.base.foreign}
+    return {name for name in owners if not waiting.isdisjoint((name, f"{name} (recreated)"))}
+
+
+def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cluster:
+    """A driver that is drained creates none of the pods that were expected of it."""
+    names = {pod.name for pod in gone}
+    expected = tuple(each for each in model.cluster.expected if each.application_id not in names)
+    caveats = tuple(each for each in model.cluster.caveats if expected or each.subject != "expected pods")
+    caveats += tuple(each for each in model.caveats if each not in caveats)
+    return replace(model.cluster_of(state), caveats=caveats, expected=expected)
+
+
+def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:
+    """The drain comes first: its replacement pods take the room that they find, and the new gangs are the youngest."""
+    hit = (gang for gang in state.gangs.values() if gang.losses and gang.left and model.scheduler.places_singly(gang))
+    if workloads := tuple(dict.fromkeys(gang.workload for gang in hit)):
+        state = model.controllers.create(model.next_state(state, Action(Event.BIND, workloads, sys.maxsize)))
+    new = sorted((state.gangs[name] for name in submitted if name in state.gangs), key=lambda g: g.definition.submitted)
+    return state.with_gangs(gang.submitted_as(number) for number, gang in enumerate(new, state.next_submitted))

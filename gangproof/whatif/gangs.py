@@ -1,0 +1,140 @@
+"""The part of a what-if answer that is about single gangs."""
+
+from __future__ import annotations
+
+import sys
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+
+from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.opening import starts_in
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
+from gangproof.fixes.forecast import Forecast
+from gangproof.systems import default_policy
+from gangproof.whatif.changes import Changed
+from gangproof.whatif.durations import Durations
+from gangproof.whatif.losses import losses, with_fragile_pods_pinned
+from gangproof.whatif.results import GangAnswer, Moves, Victim, may_start_now
+from gangproof.whatif.timing import Timing
+from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
+from reference.dynamics import Model
+from reference.errors import sample
+
+
+def answers_now(
+    forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool, is_rolled_out: bool
+) -> tuple[list[GangAnswer], tuple[Caveat, ...]]:
+    """Say whether each gang starts now. A change of the cluster, and its rollout, open further races."""
+    cluster, analysis = forecast.cluster, forecast.analysis
+    now = prospects(cluster, default_policy(cluster), gangs=names, time_limit=seconds, analysis=analysis)
+    pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
+    pending |= {name: race for name in now.placement.admitted if is_rolled_out and (race := _raced(forecast, name))}
+    return [_answer(cluster, name, pending.get(name), now.placement) for name in names], now.caveats
+
+
+def with_moves(answer: GangAnswer, analysis: Analysis, seconds: float) -> GangAnswer:
+    """Add the fewest pods to move for a gang that does not start now."""
+    if answer.starts:
+        return answer
+    plan = _moves(analysis.model, answer.gang, seconds)
+    is_doubted = plan.fits and not plan.moves and analysis.support.against_start(answer.gang)
+    return answer if is_doubted else replace(answer, moves=plan)
+
+
+def _raced(after: Forecast, gang: str) -> Diagnosis | None:
+    """Return the doubt about a gang that is proved to start, and does so at once in the likeliest order."""
+    if (rivals := after.rivals(gang)) == set():
+        return None
+    text = f"{sample(sorted(rivals))} can get the room first" if rivals else "not every order could be tried"
+    advice = "It starts at the latest when the other work has finished."
+    return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice)
+
+
+def _overtaking(after: Forecast, found: Diagnosis) -> Diagnosis:
+    """A gang that waits in the likeliest order may start at once in another."""
+    if found.outlook not in (Outlook.WAIT, Outlook.UNKNOWN) or found.reason.code is ReasonCode.UNSUPPORTED:
+        return found
+    (likeliest, *others), model = after.openings()[0], after.analysis.model
+    if starts_in(model, likeliest, found.gang) or not any(starts_in(model, each, found.gang) for each in others):
+        return found
+    text = f"it can get the room before other gangs, and otherwise {found.reason}"
+    return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
+
+
+def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement) -> GangAnswer:
+    pods = {pod.name: pod.application or pod.name for pod in (*cluster.running, *cluster.foreign)}
+    lost = Counter(pods[each.victim] for each in placement.evictions if each.preemptor == name and each.victim in pods)
+    running = Counter(pods.values())
+    nodes = dict.fromkeys(each.node for each in placement.assignments if each.application == name)
+    victims = tuple(Victim(each, lost[each], running[each]) for each in sorted(lost))
+    placed = sum(each.count for each in placement.assignments if each.application == name)
+    size = sum(group.max_pods for app in cluster.applications if app.name == name for group in app.task_groups)
+    charges = (each for quota in cluster.resource_quotas for each in quota.charges if each.gang == name)
+    size = max(size, sum({each.task_group: each.uncreated + each.pending for each in charges}.values()))
+    return GangAnswer(
+        name,
+        diagnosis,
+        () if diagnosis else tuple(nodes),
+        victims,
+        owner=cluster.owners().get(name),
+        pods=(placed, size),
+    )
+
+
+def delayed_gangs(found: Changed, after: Analysis, seconds: float) -> tuple[str, ...]:
+    """A new gang that takes no room and no quota delays nobody now, which saves a run of the scheduler."""
+    state = after.present(Budget(seconds, sys.maxsize))
+    new = (state.gangs[name] for name in found.submitted if name in state.gangs)
+    if not any(each.pods or each.status.holds_quota for each in new):
+        return ()
+    if state.evictions and not state.is_idle:  # in a preemption loop, which a caveat reports, any gang may be next
+        return ()
+    cluster = found.before.cluster
+    before = Analysis(cluster, after.policy).present(Budget(seconds, sys.maxsize))
+    waiting = (app.name for app in cluster.applications if app.name in state.gangs)
+    return tuple(sorted(name for name in waiting if before.has_started(name) and not state.has_started(name)))
+
+
+def with_timing(answer: GangAnswer, analysis: Analysis, durations: Durations, seconds: float) -> GangAnswer:
+    """Only a gang that starts in every order gets a time. One that may start gets the work that would let it."""
+    found = answer.diagnosis
+    if found is None or (found.outlook is not Outlook.WAIT and not found.depends_on_order) or may_start_now(found):
+        return answer
+    likely = [each.workload for each in found.holders]
+    answer = replace(
+        answer, waits_for=Timing(analysis, Budget(seconds / 2, sys.maxsize)).prerequisites(answer.gang, likely)
+    )
+    if found.outlook is not Outlook.WAIT:
+        return answer
+    when = Timing(analysis, Budget(seconds, sys.maxsize)).start_time(answer.gang, durations)
+    return replace(answer, why_no_time=when) if isinstance(when, str) else replace(answer, start_time=when)
+
+
+def lost_victims(analysis: Analysis, answers: Sequence[GangAnswer]) -> list[str]:
+    """Return the victims that fail, or whose evicted pods nothing creates again."""
+    names, model = {each.gang for each in answers}, analysis.model
+    evictions = analysis.present().evictions if any(each.evicts for each in answers) else ()
+    victims = {each.victim for each in evictions if each.preemptor in names}
+    return list(losses(model, victims, is_drain=False).lost)
+
+
+def _moves(model: Model, gang: str, seconds: float) -> Moves:
+    """A move that restarts or fails a workload costs all its pods, so a plan without one may be the better one."""
+    from gangproof.api.place import place
+
+    def plan(cluster: Cluster) -> tuple[Moves, int]:
+        found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
+        moves, is_proved = found.placement.moves, all(each.proven for each in found.phases)
+        cost = losses(model, {each.pod for each in moves}, is_drain=True)
+        return Moves(gang in found.placement.admitted, moves, is_proved, cost.restarts, cost.lost), cost.pods
+
+    if all(app.name != gang for app in model.cluster.applications):
+        return Moves(False, (), True)  # on hold, wherever the other pods are
+    first, cost = plan(model.cluster)
+    if cost == len(first.moves):
+        return first
+    second, other = plan(with_fragile_pods_pinned(model.cluster))
+    best, cost = (second, other) if second.fits and other <= cost else (first, cost)
+    return replace(best, is_proved=first.is_proved and cost == len(first.moves))
