@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.analysis.regions import Found
 from gangproof.analysis.timeouts import past_timeouts
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, prefixed, violation
 from gangproof.analysis.verification.results import Holding, Violation
@@ -16,9 +17,6 @@ from reference.cluster import GangState, Reason, ReasonCode, total
 from reference.dynamics import Event, Gang, Model, State, variants
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.workloads import SPARK
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 _FOREVER: Final = "can wait forever, even after all other work has finished"
 

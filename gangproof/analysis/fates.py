@@ -4,16 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
+from gangproof.analysis.facts import Facts
+from gangproof.analysis.impasse import Impasse
 from gangproof.analysis.inquiry import Inquiry
 from gangproof.analysis.regions import Found, Region, before_timeouts
 from gangproof.analysis.search import Node
 from gangproof.analysis.verification.budget import Budget
 from reference.dynamics import Action, State
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 
 class Fates(Inquiry):
@@ -21,11 +19,11 @@ class Fates(Inquiry):
 
     def __init__(
         self,
-        analysis: Analysis,
+        facts: Facts,
         regions: Sequence[Region],
         has_started: Callable[[State, str], bool] = State.has_started,
     ) -> None:
-        super().__init__(analysis, regions)
+        super().__init__(facts, regions)
         self._has_started = has_started
         self.good: dict[str, State] = {}
         """It has started."""
@@ -92,8 +90,9 @@ class Fates(Inquiry):
 class Starts(Fates):
     """The fates of the snapshot's gangs, which a proof can decide too."""
 
-    def __init__(self, analysis: Analysis, regions: Sequence[Region]) -> None:
-        super().__init__(analysis, regions)
+    def __init__(self, facts: Facts, regions: Sequence[Region], impasse: Impasse) -> None:
+        super().__init__(facts, regions)
+        self._impasse = impasse
         self.hopeless: set[str] = set()
         """The gangs that start in no run that was tried, and not on their own either."""
         self.blocked: set[str] = set()
@@ -101,25 +100,25 @@ class Starts(Fates):
         self._examined: set[str] = set()
 
     def prove(self, budget: Budget, *, with_solver: bool) -> None:
-        analysis, names = self.analysis, [name for region in self.regions for name in self.open_gangs(region)]
+        facts, names = self.facts, [name for region in self.regions for name in self.open_gangs(region)]
         hopeful = [name for name in names if name not in self.bad and name not in self.doubtful]
-        self.decided |= set(hopeful) - analysis.may_wait(budget, solve=hopeful if with_solver else ()).keys()
+        self.decided |= set(hopeful) - facts.may_wait(budget, solve=hopeful if with_solver else ()).keys()
         self.rule_out(budget)
-        for name in names if analysis.cluster.release else ():
+        for name in names if facts.cluster.release else ():
             if (good := self.good.get(name)) and any(each.preemptor == name for each in good.evictions):
-                analysis.alone(name, budget)  # adds the caveats of the release, if the gang needs those evictions
+                facts.alone(name, budget)  # adds the caveats of the release, if the gang needs those evictions
 
     def rule_out(self, budget: Budget) -> None:
         """Try to prove that the gangs which have started in no run so far cannot. Raises Exhausted."""
         regions = (region for region in self.regions if not region.transitions.any_arrival)
         names = [name for region in regions for name in self.open_gangs(region)]
         for name in (name for name in names if name not in self.good and name not in self._examined):
-            if name not in self.bad and (name in self.doubtful or self.analysis.impasse.fits_alone(name)):
+            if name not in self.bad and (name in self.doubtful or self._impasse.fits_alone(name)):
                 continue
-            if not self.analysis.alone(name, budget).has_started(name):
+            if not self.facts.alone(name, budget).has_started(name):
                 self.hopeless.add(name)
             final = self.bad[name].state if name in self.bad else None
-            if blocked := self.analysis.impasse.blocks(name, final, budget):
+            if blocked := self._impasse.blocks(name, final, budget):
                 self.bad.setdefault(name, Node(replace(blocked, steps=()), None, 0))
                 self.blocked.add(name)
                 self.decided.add(name)

@@ -8,9 +8,9 @@ beside them then waits for a timeout, or for ever. A workload that a third one m
 from __future__ import annotations
 
 from functools import cached_property
-from typing import TYPE_CHECKING
 
 from gangproof.analysis.deadlocks import holders
+from gangproof.analysis.facts import Facts
 from gangproof.analysis.opening import Opening
 from gangproof.analysis.packing import may_fit_otherwise
 from gangproof.analysis.verification.bounds import Room
@@ -18,15 +18,12 @@ from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
 from reference.dynamics import State, variants
 
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
-
 
 class Impasse:
     """The proof for one snapshot."""
 
-    def __init__(self, analysis: Analysis) -> None:
-        self._analysis, self._model = analysis, analysis.model
+    def __init__(self, facts: Facts) -> None:
+        self._facts, self._model = facts, facts.model
         self._stalled: dict[tuple[int, frozenset[str]], frozenset[str]] = {}
         self._best_alone: dict[tuple[int, str], bool] = {}
         self._finishes: dict[tuple[int, str, frozenset[str]], tuple[State, State]] = {}
@@ -38,23 +35,23 @@ class Impasse:
 
     @cached_property
     def _room(self) -> Room | None:
-        return Room(self._analysis.rules.inventory) if self._analysis.rules else None
+        return Room(self._facts.rules.inventory) if self._facts.rules else None
 
     @cached_property
     def _opening(self) -> Opening:
-        return Opening(self._analysis, has_sequel=True)
+        return Opening(self._facts, has_sequel=True)
 
     def blocks(self, gang: str, final: State | None, budget: Budget) -> State | None:
         """If the gang cannot start, return the state in which it has had its best chance. Raises Exhausted.
 
         ``final`` ends a run in which it has not started, and suggests the blockers.
         """
-        if not self._analysis.has_known_races:
+        if not self._facts.has_known_races:
             return None
         runs, opening = DefaultRuns(self._model, budget), self._opening
         if blocked := self._blocks_in(self._model.initial, gang, final, runs):
             return blocked
-        if final and self._analysis.present().is_idle and self._blocks_in(self._analysis.present(), gang, final, runs):
+        if final and self._facts.present().is_idle and self._blocks_in(self._facts.present(), gang, final, runs):
             if opening.is_complete(budget) and all(self._blocks_in(each, gang, final, runs) for each in opening.ends):
                 return final
         return None
@@ -77,7 +74,7 @@ class Impasse:
         """Return whether the workload keeps its pods, unless the gang itself evicts them."""
         if not self._model.may_evict or (self._preemptors <= {gang} and self._is_best_alone(state, gang)):
             return True
-        evictable = self._analysis.evictable
+        evictable = self._facts.evictable
         known = {pod.name for pod in self._model.snapshot.pods_of(workload)}
         return all(pod.name in known and pod.name not in evictable for pod in state.pods_of(workload))
 

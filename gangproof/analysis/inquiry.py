@@ -7,16 +7,14 @@ import enum
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Generator, Iterable, Sequence
 from functools import partial
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.analysis import suggestions
+from gangproof.analysis.facts import Facts
 from gangproof.analysis.regions import TOO_LARGE, Found, Region
 from gangproof.analysis.strategies import Phase
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.dynamics import Action, State
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 _BRIEF_STEPS: Final = 300
 """A search that takes no more is quicker than loading the solver."""
@@ -42,8 +40,10 @@ _LIKELY: Final = (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS)
 class Inquiry(ABC):
     """A question about the states of some regions. Its findings last across calls."""
 
-    def __init__(self, analysis: Analysis, regions: Sequence[Region]) -> None:
-        self.analysis, self.regions = analysis, regions
+    def __init__(self, facts: Facts, regions: Sequence[Region]) -> None:
+        self.facts, self.regions = facts, regions
+        self.blockers: Collection[str] = ()
+        """The gangs that get stuck in the snapshot's own runs. Some runs let them arrive first."""
         self._tried: dict[tuple[Region, Attempt], set[str]] = {}
 
     @abstractmethod
@@ -71,10 +71,10 @@ class Inquiry(ABC):
         if attempt is Attempt.FIRST_RUN:
             return [suggestions.first_run(gangs)]
         if attempt is Attempt.LIKELY_RUNS:
-            return suggestions.likely_runs(self.analysis, region, gangs)
+            return suggestions.likely_runs(self.facts, region, gangs, self.blockers)
         if attempt is Attempt.SOLVER:
-            return suggestions.guided_runs(self.analysis, region)
-        return suggestions.random_runs(self.analysis, region, gangs)
+            return suggestions.guided_runs(self.facts, region)
+        return suggestions.random_runs(self.facts, region, gangs)
 
     def attempt(self, attempt: Attempt, budget: Budget, is_answered: Callable[[], bool]) -> None:
         """Make one attempt in each open region. Raises Exhausted at the limits of ``budget``."""

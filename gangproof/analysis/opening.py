@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from gangproof.analysis.facts import Facts
 from gangproof.analysis.reductions import Immediate, is_small
 from gangproof.analysis.regions import Region
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.parts import Part
 from reference.dynamics import Model, State, Transitions
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 _MIN_STEPS: Final = 12
 
@@ -24,8 +22,8 @@ class Opening:
     would differ only after that.
     """
 
-    def __init__(self, analysis: Analysis, *, has_sequel: bool = False) -> None:
-        model, self._analysis, self._has_sequel = analysis.model, analysis, has_sequel
+    def __init__(self, facts: Facts, *, has_sequel: bool = False) -> None:
+        model, self._facts, self._has_sequel = facts.model, facts, has_sequel
         self._view = Immediate(Transitions(model, staying=() if has_sequel else model.workloads.keys()))
         part = Part(set(model.initial.gangs), set(model.initial.members))
         self._region = Region(self._view, part, is_small=is_small(model, model.initial, part.workloads))
@@ -36,7 +34,7 @@ class Opening:
 
     def is_complete(self, budget: Budget) -> bool:
         """Search as far as the size allows, and return whether ``ends`` has all. Raises Exhausted."""
-        if self._is_complete is None and self._analysis.present().is_idle:
+        if self._is_complete is None and self._facts.present().is_idle:
             share = budget.share(max(2 * self._region.effort, _MIN_STEPS))
             try:
                 for found in self._region.explore(self, lambda state, action: True, share):
@@ -53,13 +51,11 @@ class Opening:
 
     def overtaken(self, names: Collection[str]) -> dict[str, State]:
         """Return those of the gangs that have not started in one of ``ends``, each with that state."""
-        return {
-            n: state for state in reversed(self.ends) for n in names if not starts_in(self._analysis.model, state, n)
-        }
+        return {n: state for state in reversed(self.ends) for n in names if not starts_in(self._facts.model, state, n)}
 
     def delayed(self, names: Collection[str]) -> set[str]:
         """Return those of the gangs that wait for a delayed eviction. Work can end first, and free room for others."""
-        return {n for state in self._paused for n in names if not starts_in(self._analysis.model, state, n)}
+        return {n for state in self._paused for n in names if not starts_in(self._facts.model, state, n)}
 
 
 def starts_in(model: Model, state: State, name: str) -> bool:

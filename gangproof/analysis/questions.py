@@ -6,7 +6,7 @@ import itertools
 from abc import abstractmethod
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING, ClassVar, Final
+from typing import ClassVar, Final
 
 from gangproof.analysis import counterexamples
 from gangproof.analysis import strategies as run
@@ -15,6 +15,7 @@ from gangproof.analysis.deadlocks import behind_reservation, deadlocked, holders
 from gangproof.analysis.inquiry import Attempt, Inquiry, investigate
 from gangproof.analysis.regions import Found, Region, before_timeouts
 from gangproof.analysis.timeouts import timing_out
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed
 from gangproof.analysis.verification.quotas import exceeded, impossible_guarantees
@@ -23,9 +24,6 @@ from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns
 from reference.cluster import GangStyle, ReasonCode
 from reference.dynamics import Action, Event, State
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 EVERY_ORDER: Final = "every order of arrival and completion was tried"
 MAX_THREATS: Final = 12
@@ -70,6 +68,7 @@ class _Invariant(Inquiry):
 
     def __init__(self, analysis: Analysis, suspects: Collection[str]) -> None:
         super().__init__(analysis, (*analysis.starts.regions, *analysis.starts_in_any_order.regions))
+        self.analysis, self.blockers = analysis, analysis.starts.bad
         self.suspects, self.doubt = set(suspects), ""
         self._violations: list[Violation] = []
         self._closed: set[Region] = set()

@@ -5,18 +5,16 @@ from __future__ import annotations
 import itertools
 from collections.abc import Collection, Iterator, Sequence
 from random import Random
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.analysis import strategies as run
+from gangproof.analysis.facts import Facts
 from gangproof.analysis.reductions import MAX_EXPLORED_GANGS
 from gangproof.analysis.regions import Region
 from gangproof.analysis.strategies import Phase
 from gangproof.analysis.verification.bounds import Claim, Room
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang
-
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
 
 _RANDOM_RUNS: Final = 12
 Counts = dict[tuple[str, str], int]
@@ -27,19 +25,19 @@ def first_run(gangs: Sequence[str]) -> Phase:
     return run.in_turn(run.drain(), run.waves(gangs), run.finish(run.together))
 
 
-def likely_runs(analysis: Analysis, region: Region, gangs: Sequence[str]) -> Iterator[Phase]:
+def likely_runs(facts: Facts, region: Region, gangs: Sequence[str], blockers: Collection[str]) -> Iterator[Phase]:
     """Yield runs in which room becomes free bit by bit, or in which several gangs get all but one of their pods."""
-    known, rounds = analysis.model.initial.gangs, run.finish(run.together)
+    known, rounds = facts.model.initial.gangs, run.finish(run.together)
     if not region.transitions.any_arrival:
         yield run.finish(run.oldest_first, is_gradual=True)
         yield run.finish(run.newest_first)
         yield run.in_turn(run.place(_all_but_one([known[name] for name in gangs if name in known])), rounds)
         return
-    workloads = analysis.model.workloads
+    workloads = facts.model.workloads
     services = [n for n in sorted(region.gangs) if workloads[known[n].workload].lifetime is Lifetime.SERVICE]
-    for first in filter(None, (services, sorted(region.gangs & analysis.starts.bad.keys()))):
+    for first in filter(None, (services, sorted(region.gangs.intersection(blockers)))):
         yield run.in_turn(run.drain(), run.waves(first, gangs), rounds)
-    for names in _rivals(analysis, gangs):
+    for names in _rivals(facts, gangs):
         for takes_turns, largest_first in itertools.product((True, False), (False, True)):
             counts = _all_but_one([known[name] for name in names], largest_first)
             placed = run.place(counts, takes_turns=takes_turns)
@@ -48,10 +46,10 @@ def likely_runs(analysis: Analysis, region: Region, gangs: Sequence[str]) -> Ite
         yield run.in_turn(run.drain(), run.waves([name], gangs), rounds)
 
 
-def guided_runs(analysis: Analysis, region: Region) -> Iterator[Phase]:
+def guided_runs(facts: Facts, region: Region) -> Iterator[Phase]:
     """Yield runs towards the states that the solver could not rule out."""
-    known = analysis.model.initial.gangs
-    for hint in (each for each in analysis.hints if not region.workloads.isdisjoint(each.lacking)):
+    known = facts.model.initial.gangs
+    for hint in (each for each in facts.hints if not region.workloads.isdisjoint(each.lacking)):
         names = [name for name, gang in known.items() if gang.workload in hint.lacking]
         for variant in (0, 1):
             if region.transitions.any_arrival:
@@ -61,9 +59,9 @@ def guided_runs(analysis: Analysis, region: Region) -> Iterator[Phase]:
                 yield run.finish(run.shuffled(variant, last=hint.lacking))
 
 
-def random_runs(analysis: Analysis, region: Region, gangs: Sequence[str]) -> Iterator[Phase]:
+def random_runs(facts: Facts, region: Region, gangs: Sequence[str]) -> Iterator[Phase]:
     """Yield seeded random orders of arrival, of single pods and of endings."""
-    known = analysis.model.initial.gangs
+    known = facts.model.initial.gangs
     for seed in range(_RANDOM_RUNS):
         random = Random(seed)
         names = random.sample(own := [name for name in gangs if name in known], len(own))
@@ -85,11 +83,11 @@ def _all_but_one(gangs: Sequence[Gang], largest_first: bool = False) -> Counts:
     return counts
 
 
-def _rivals(analysis: Analysis, gangs: Collection[str]) -> Iterator[tuple[str, ...]]:
+def _rivals(facts: Facts, gangs: Collection[str]) -> Iterator[tuple[str, ...]]:
     """Yield ever more of the gangs that oversubscribe one resource, largest first, and at last all of them."""
-    if len(gangs) < 2 or analysis.rules is None:
+    if len(gangs) < 2 or facts.rules is None:
         return
-    room = Room(analysis.rules.inventory)
+    room = Room(facts.rules.inventory)
     claims = [room.claim(name) for name in gangs if name in room.inventory.left]
     lines = [list(_growing(sizes, limit)) for sizes, limit in _oversubscribed(room, claims)]
     rounds = itertools.chain.from_iterable(itertools.zip_longest(*lines))

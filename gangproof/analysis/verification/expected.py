@@ -10,23 +10,40 @@ import pkgutil
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
-from typing import TYPE_CHECKING
+from typing import Protocol
 
 from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
-from reference.cluster import NOTHING, PODS, Application, Caveat, Effect, GangState, GangStatus, Resources, TaskGroup
+from gangproof.systems.profile import Profile
+from reference.cluster import (
+    NOTHING,
+    PODS,
+    Application,
+    Caveat,
+    Cluster,
+    Effect,
+    GangState,
+    GangStatus,
+    Resources,
+    TaskGroup,
+)
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.framework.neighbourhood import selects
 
-if TYPE_CHECKING:
-    from gangproof.analysis.verification.analysis import Analysis
+
+class _Facts(Protocol):
+    cluster: Cluster
+    model: Model
+    profile: Profile | None
+
+    def rules_for(self, cluster: Cluster) -> Rules: ...
 
 
-def expected_caveats(analysis: Analysis) -> Iterator[Caveat]:
+def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     """Name the gangs whose room the expected pods may take, and one whose pods they may evict."""
     cluster, profile = analysis.cluster, analysis.profile
     if profile is None or not profile.rules:

@@ -1,0 +1,316 @@
+"""What is known about one snapshot under one scheduler without a search: its model, caveats, proofs and first run."""
+
+# float: seconds only
+from __future__ import annotations
+
+import contextlib
+import functools
+import math
+import pkgutil
+import sys
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from functools import cached_property
+from typing import Final
+
+from gangproof._aliases import ignores_released_argument, renamed_attribute
+from gangproof.analysis.proofs.prover import Hint, Prover
+from gangproof.analysis.regions import effort
+from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.expected import expected_caveats
+from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
+from gangproof.analysis.verification.parts import Part, split
+from gangproof.analysis.verification.rules import Rules
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
+from gangproof.systems import installation_caveats, profile_of, scheduler_of, stand_in_caveats
+from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
+from reference.cluster.cards import has_shares
+from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.status import Lifetime
+from reference.dynamics import Action, Event, Model, State, variants
+from reference.dynamics.pods import is_held
+from reference.dynamics.stranded import mark_stranded
+from reference.framework import PolicyRun
+
+COVERED_RACES: Final = frozenset(
+    {
+        "delayed evictions",
+        "outdated phases",
+        "random victims",
+        "reservations",
+        "retries",
+        "single requests",
+        "sleeping workloads",
+        "terminating pods",
+        "tied nodes",
+        "unseen gangs",
+        "waking queues",
+    }
+)
+"""The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
+_MIN_ROUNDS: Final = 2
+_SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
+_UNSETTLED: Final = Caveat(
+    "preemption loop",
+    "evicted pods were still returning and evicting others when the search stopped following them",
+    effects=Effect.NONE,
+)
+
+
+class Facts:
+    """``known`` is the policy's result on the cluster, if the caller has it."""
+
+    def __init__(
+        self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
+    ) -> None:
+        self.cluster, self.policy, self._known = cluster, policy, known
+        self.profile = None if options else profile_of(policy)
+        self.model = Model(cluster, scheduler_of(policy, options), known)
+        mark_stranded(self.model)
+        self.has_known_races = self.model.scheduler.races <= COVERED_RACES
+        self.admits_in_order = True
+        """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""
+        self._alone: dict[str, State] = {}
+        self._present: State | None = None
+        self._contradictions: tuple[Caveat, ...] | None = None
+        self.budget = Budget(0, 0)
+        """That of the question which is being answered."""
+        self.first_cycle = Placement((), ())
+        """The decisions that led towards ``present``, once that has been asked for."""
+
+    @cached_property
+    def _reduced(self) -> tuple[Cluster, tuple[Caveat, ...]]:
+        scheduler = self.model.scheduler
+        return reduce_with_caveats(self.cluster, scheduler.policy.supported(scheduler.options), self.policy)
+
+    @property
+    def caveats(self) -> tuple[Caveat, ...]:
+        """The caveats of the input, and of all runs so far."""
+        own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats)
+        own += (_SHARED_CARDS,) * self._has_shares
+        return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
+
+    @cached_property
+    def _has_shares(self) -> bool:
+        return has_shares(self.cluster)
+
+    @cached_property
+    def _installation_caveats(self) -> tuple[Caveat, ...]:
+        def schedule() -> Placement:
+            if self._present is not None:
+                return self.first_cycle
+            return self.model.scheduler.cycle(self.cluster, self._known).placement
+
+        return installation_caveats(self.cluster, self.policy, schedule)
+
+    @property
+    def support(self) -> Support:
+        """Whether answers are supported, given the caveats so far."""
+        return Support(self.cluster, (*self.caveats, *self._expected, *(self._contradictions or ())))
+
+    @cached_property
+    def _expected(self) -> tuple[Caveat, ...]:
+        return tuple(expected_caveats(self)) if self.cluster.expected else ()
+
+    def contradictions(self, budget: Budget) -> tuple[Caveat, ...]:
+        """Return the starts and evictions that the snapshot contradicts. From now on, ``support`` allows for them."""
+
+        def starting() -> set[str]:
+            present = self.present()
+            return {name for name, gang in present.gangs.items() if gang.was_admitted} - present.looping
+
+        if self._contradictions is None:
+            self._contradictions = (*self.support.contradictions(starting), *self._overdue_evictions(budget))
+        return self._contradictions
+
+    def _overdue_evictions(self, budget: Budget) -> Iterator[Caveat]:
+        """Name the gangs that evict at once in the model, although the scheduler has had the time and has not."""
+        cluster, delay = self.cluster, self.model.scheduler.eviction_delay
+        refused = [gang for gang in cluster.statuses if gang.message and gang.definition.created and cluster.taken_at]
+        ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
+        if not ages or (self.rules and not self.rules.evicts()):
+            return
+        self.present()
+        old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
+        overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
+        for name in self._relying_on(overdue, old, budget) if overdue else ():
+            late = name if name in overdue else overdue[0]
+            text = f"the evictions that would make room for {late} have not happened in {ages[late]} s"
+            yield Caveat(
+                OVERDUE_EVICTION, text, name, effects=Effect.BLOCKS | Effect.FREES_ROOM | Effect.SKIPS_EVICTION
+            )
+
+    def _relying_on(self, preemptors: list[str], old: list[str], budget: Budget) -> list[str]:
+        """Return the gangs whose answers may change if these do not evict, nor any ``old`` gang in their place."""
+        present, start = self.present(), self.model.initial
+        others = [n for n, g in start.gangs.items() if g.left and n not in preemptors and present.has_started(n)]
+        with contextlib.suppress(Exhausted):
+            if others:
+                without = DefaultRuns(self.model, budget).settle(variants.without_requests(start, old))
+                others = [name for name in others if not without.has_started(name)]
+            may_wait = (prover := self.prover(budget)) is None or prover.may_wait_without_evictions()
+            if not (others or present.failed or may_wait):  # the rest starts when the victims end
+                return [name for name in preemptors if present.has_started(name) or self.alone(name, budget).evictions]
+        return [*preemptors, *others]
+
+    def rules_for(self, cluster: Cluster) -> Rules:
+        """Return the rules of the profile for a variant of the snapshot."""
+        assert self.profile is not None
+        scheduler = self.model.scheduler
+        reduced, _ = reduce_with_caveats(cluster, scheduler.policy.supported(), self.policy)
+        rules: Rules = pkgutil.resolve_name(self.profile.rules)(Inventory(reduced))
+        return rules
+
+    @cached_property
+    def rules(self) -> Rules | None:
+        """What proofs may assume if all work stays that is not sure to end. None for a policy without rules."""
+        return self.rules_for(at_worst(self.model)) if self.profile and self.profile.rules else None
+
+    @cached_property
+    def rules_at_best(self) -> Rules:
+        """The same if all work ends that may."""
+        assert self.rules is not None
+        is_sure = not self._unsure and all(each.is_certain for each in self.model.endings(self.model.snapshot))
+        return self.rules if is_sure else self.rules_for(at_best(self.model))
+
+    @cached_property
+    def _unsure(self) -> list[str]:
+        model = self.model
+        batch = (name for name in model.snapshot.members if model.workloads[name].lifetime is not Lifetime.SERVICE)
+        return [name for name in batch if may_stay(model, name)]
+
+    # Proofs. They raise Exhausted when the time is up.
+
+    @cached_property
+    def _prover(self) -> Prover | None:
+        @functools.cache
+        def starts_alone(name: str) -> bool:
+            if self._unsure or self.model.workloads[self.model.initial.gangs[name].workload].has_stages:
+                return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
+            return self.alone(name, self.budget).has_started(name)
+
+        return (
+            Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules and self.profile else None
+        )
+
+    def prover(self, budget: Budget) -> Prover | None:
+        """Return the proofs, if there are any that cover this scheduler."""
+        self.budget = budget
+        return self._prover if self.has_known_races else None
+
+    def may_wait(
+        self, budget: Budget, *, blocked: Collection[str] = (), solve: Collection[str] = ()
+    ) -> Mapping[str, str]:
+        """Return the gangs that are not proved to start, each with the reason. The ``blocked`` ones may never start."""
+        if prover := self.prover(budget):
+            return prover.may_wait(budget, blocked=blocked, solve=solve)
+        gangs = self.model.snapshot.gangs.values()
+        return {gang.name: "no proof covers this scheduler" for gang in gangs if not gang.has_started}
+
+    def may_hold(self, budget: Budget, *, solve: bool = False) -> Sequence[str]:
+        """Return the workloads that are not proved to have all their pods or none in a state at rest."""
+        prover = self.prover(budget)
+        return list(prover.may_hold(budget, solve=solve) if prover else self.model.snapshot.members)
+
+    def may_deadlock(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
+        """Return the workloads that are not proved to stay out of deadlocks."""
+        prover = self.prover(budget)
+        return prover.may_deadlock(budget, solve=solve) if prover else self.model.snapshot.members.keys()
+
+    def is_uncontended(self, gang: str) -> bool:
+        """Return whether a gang that starts at once in the likeliest run is proved to do so in every run."""
+        if not (self.rules and self.has_known_races) or self.cluster.resource_quotas or gang in self.rules.contended:
+            return False
+        if self.admits_in_order or not self.model.scheduler.has_admission:
+            return True
+        return self.model.snapshot.gangs[gang].status.holds_quota or all(
+            each.status.holds_quota or not each.left for each in self.present().gangs.values()
+        )
+
+    @property
+    def hints(self) -> Sequence[Hint]:
+        """The states that the solver could not rule out."""
+        return self._prover.hints if self._prover else ()
+
+    @cached_property
+    def evictable(self) -> Collection[str]:
+        """The bound pods that may be evicted."""
+        if not self.model.may_evict:
+            return frozenset()
+        cluster, kueue = self.cluster, self.cluster.settings.kueue
+        if self._prover is None:
+            return {pod.name for pod in (*cluster.running, *cluster.foreign)}
+        managed = {each.name for each in kueue.workloads} if kueue and kueue.preempts else ()
+        return {*self._prover.victims.evictable, *(pod.name for pod in cluster.running if pod.application in managed)}
+
+    # Parts and single runs
+
+    def parts(self, state: State, *, with_copies: bool = False) -> list[Part]:
+        """Return the independent parts of a state."""
+        return split(self.model, state, self.evictable, with_copies=with_copies)
+
+    @cached_property
+    def effort(self) -> int:
+        """How many cycles an attempt may take whose failure costs no more than a detail."""
+        return effort(self.model, self.model.snapshot)
+
+    def present(self, budget: Budget | None = None) -> State:
+        """Return the likeliest state after all that happens with no timeout and no work ending.
+
+        Every answer builds on it, so ``budget`` has no effect. On a busy cluster, evicted pods can return and evict
+        others for a long time. Those rounds are limited, and the state is then not idle.
+        """
+        if self._present is None:
+            model, unlimited = self.model, Budget(math.inf, sys.maxsize)
+            state, model.before_cycle = model.initial, unlimited.spend
+            while names := model.controllers.competing(state):
+                state = model.next_state(state, Action(Event.CREATE, (names[0],)))
+            self.first_cycle = model.cycle(model.controllers.create(state)).placement
+            rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
+            try:
+                for state in model.cycles(state):  # noqa: B020  # the last one counts
+                    model.before_cycle = rounds.spend if state.evictions else unlimited.spend
+                state = DefaultRuns(model, unlimited).settle(state)
+            except Exhausted:
+                model.caveats[_UNSETTLED] = None
+            dict(state.causes)  # after the next cycle, reading them would run the last one again
+            self._present = state
+        return self._present
+
+    def alone(self, gang: str, budget: Budget) -> State:
+        """Return the state after a gang's workload has been scheduled beside nothing but the services."""
+        workload = self.model.initial.gangs[gang].workload
+        if workload not in self._alone:
+            self._alone[workload] = self._run_alone(gang, budget)
+        return self._alone[workload]
+
+    def _run_alone(
+        self, gang: str, budget: Budget, staying: Collection[str] = (), *, only_certain: bool = False
+    ) -> State:
+        """A gang that must evict even then depends on how the running release evicts, which the first cycle hides."""
+        model, runs = self.model, DefaultRuns(self.model, budget)
+        workload = model.initial.gangs[gang].workload
+        before = runs.beside_services(model.initial, workload, staying)
+        after = runs.past_stages(before, workload, only_certain=only_certain)
+        if self.cluster.release and after.evictions:
+            state = model.controllers.create(before)
+            found = installation_caveats(model.cluster_of(state), self.policy, lambda: model.cycle(state).placement)
+            model.caveats.update(dict.fromkeys(each for each in found if each.gang))
+        return after
+
+    @ignores_released_argument("budget", 1)
+    def waiting(self) -> list[str]:
+        """Return the gangs that have yet to start and that the model can start, oldest first."""
+        gangs = [gang for gang in self.model.snapshot.gangs.values() if not gang.has_started]
+        names = [gang.name for gang in gangs if gang.left or (gang.uncreated and not is_held(gang))]
+        # A gang whose pods are unknown waits only for admission, and only if the scheduler has refused that.
+        unknown = [gang for gang in gangs if self.model.workloads[gang.workload].awaits_admission]
+        present = self.present() if unknown else self.model.snapshot
+        names += [
+            gang.name
+            for gang in unknown
+            if cause_of(present, gang.name).code is not ReasonCode.SHORT_OF_PODS and not present.has_started(gang.name)
+        ]
+        return sorted(names, key=lambda name: (self.model.snapshot.gangs[name].definition.submitted, name))
+
+    spare_cycles = renamed_attribute("spare_cycles", "effort")
