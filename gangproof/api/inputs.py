@@ -28,7 +28,10 @@ RAY = "ray"
 _RAY_KEY = re.compile(
     r"^available_node_types:|^=+ (List|Autoscaler status): |^-\s+(placement_group|actor|task|node)_id: "
     r'|"(node_types|node_?[sS]tates|placement_group_id|actor_id|is_head_node)"\s*:'
-    r'|"(gangs|requests|instances|constraints)"\s*:\s*\[',  # as mappings, they are common in Helm values
+    # Dashboards and Terraform's state have such lists too, so the file must also begin like a request.
+    r'|\A(?=\s*\{\s*"(gangs|requests|instances|constraints|max_num_nodes|conserve_gpu_nodes'
+    r'|\w*idle_timeout_s|disable_launch_config_check|\w+_resource_availabilities)")'
+    r'(?s:.*?)"(gangs|requests|instances|constraints)"\s*:\s*\[',
     re.MULTILINE,
 )
 _OTHER_KEY = re.compile(

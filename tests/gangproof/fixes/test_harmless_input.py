@@ -58,7 +58,15 @@ def test_a_knative_service_is_reported(tmp_path):
     assert load(saved(tmp_path, [*NODES, service])).cluster.unread_work == ("Service",)
 
 
-@pytest.mark.parametrize("content", [{"properties": {"requests": {"type": "object"}}}, {"$schema": "", "requests": []}])
+@pytest.mark.parametrize(
+    "content",
+    [
+        {"properties": {"requests": {"type": "object"}}},
+        {"$schema": "", "requests": []},
+        {"title": "GPUs", "widgets": [{"requests": [{"q": "avg:gpu"}]}]},
+        {"version": 4, "resources": [{"instances": [{}]}]},
+    ],
+)
 def test_a_schema_is_not_ray_input(content, tmp_path):
     (tmp_path / "values.schema.json").write_text(json.dumps(content))
     assert not is_ray_input([str(tmp_path)])
