@@ -15,6 +15,23 @@ from reference.parsing.document import Field
 from reference.parsing.files import find_files, read_bytes
 from reference.parsing.reading import read_documents
 
+_SHORT_NAMES = {
+    "configmap": ("cm",),
+    "namespace": ("ns",),
+    "node": ("no",),
+    "pod": ("po",),
+    "resourcequota": ("quota",),
+    "persistentvolumeclaim": ("pvc",),
+    "deployment.apps": ("deploy",),
+    "statefulset.apps": ("sts",),
+    "priorityclass.scheduling.k8s.io": ("pc",),
+    "job.batch.volcano.sh": ("vcjob", "vj"),
+    "queue.scheduling.volcano.sh": ("q",),
+    "podgroup.scheduling.volcano.sh": ("pg",),
+    "clusterqueue.kueue.x-k8s.io": ("cq",),
+    "localqueue.kueue.x-k8s.io": ("lq",),
+    "resourceflavor.kueue.x-k8s.io": ("rf",),
+}
 _DIFF = re.compile(rb"^(diff --git |--- \S.*\n\+\+\+ |@@ -\d)", re.MULTILINE)
 
 
@@ -64,7 +81,8 @@ def objects_named(source: Documents, kind: str, name: str, namespace: str | None
 def _spellings(obj: Object) -> list[str]:
     kind = obj.kind.lower()
     plural = f"{kind}es" if kind.endswith("s") else f"{kind[:-1]}ies" if kind.endswith("y") else f"{kind}s"
-    return [each + group for each in (kind, plural) for group in ("", f".{obj.group}")]
+    names = (kind, plural, *_SHORT_NAMES.get(f"{kind}.{obj.group}".removesuffix("."), ()))
+    return [each + group for each in names for group in ("", f".{obj.group}")]
 
 
 def objects_like(source: Documents, manifest: Field, namespace: str | None) -> list[Object]:

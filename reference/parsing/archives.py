@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 import io
 import stat
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 from typing import IO, TYPE_CHECKING, Final
 
@@ -14,7 +14,19 @@ from reference.parsing.document import ManifestError
 
 MAX_ENTRIES: Final = 200_000
 _ZIP: Final = (b"PK\x03\x04", b"PK\x05\x06")
-_SUFFIXES: Final = (".zip", ".tar", ".tgz", ".tar.gz", ".tar.bz2", ".tar.xz")
+_SUFFIXES: Final = (
+    ".zip",
+    ".7z",
+    ".rar",
+    ".tar",
+    ".tgz",
+    ".tbz2",
+    ".txz",
+    ".tar.gz",
+    ".tar.bz2",
+    ".tar.xz",
+    ".tar.zst",
+)
 _MAX_LINKS: Final = 40  # as in Linux
 _MAX_DEPTH: Final = 200
 _MAX_PATH: Final = 4096
@@ -52,14 +64,17 @@ def is_archive(path: Path) -> bool:
 def members(archive: Path, is_wanted: _Wanted) -> list[Member]:
     """Return the files whose names are wanted, sorted by path. Hidden ones are skipped. Raise ManifestError."""
     inner: dict[str, None] = {}
+    entries: set[_Parts] = set()
 
     def is_input(name: str) -> bool:
+        entries.add(_parts(name))
         if _is_visible(name) and name.lower().endswith(_SUFFIXES):
             inner["/".join(_parts(name))] = None
         return _is_visible(name) and is_wanted(name)
 
     files, links = _read(archive, is_input)
-    targets = {link: _resolved(link, links) for link in sorted(links) if is_input("/".join(link))}
+    aliases = [*links, *_behind_links({*entries, *links}, links)]
+    targets = {link: _resolved(link, links) for link in sorted(aliases) if is_input("/".join(link))}
     # As in a directory, a file with several names is read once.
     names = {target: link for link, target in targets.items() if target not in files}
     if names:
@@ -101,6 +116,14 @@ def _read(archive: Path, is_wanted: _Wanted) -> tuple[dict[_Parts, bytes], dict[
     except (*ERRORS, zipfile.BadZipFile, tarfile.TarError, NotImplementedError, ValueError, RecursionError) as error:
         raise ManifestError(f"the archive cannot be read ({error})", "", str(archive)) from None
     return files, links
+
+
+def _behind_links(entries: Iterable[_Parts], links: Mapping[_Parts, str]) -> Iterator[_Parts]:
+    """Yield the names that hidden entries have through a link to their directory, as in a mounted ConfigMap."""
+    folders = {_resolved(link, links): link for link in links if _is_visible("/".join(link))}
+    for parts in (each for each in entries if not _is_visible("/".join(each))):
+        lengths = range(1, min(len(parts), _MAX_DEPTH))
+        yield from ((*folders[parts[:n]], *parts[n:]) for n in lengths if parts[:n] in folders)
 
 
 def _resolved(link: _Parts, links: Mapping[_Parts, str]) -> _Parts:

@@ -29,6 +29,7 @@ _ENCODINGS: Final = (
 )
 _BINARY_STARTS: Final = tuple(mark for marks, _ in _ENCODINGS for mark in marks)
 _JSON: Final = re.compile(r'\s*(\[\s*)?\{\s*["}]')
+_YAML_KEY: Final = re.compile(r"(apiVersion|kind|metadata|spec|status|data):")
 _KUBECTL_NOISE: Final = re.compile(rb"(?:(?:Warning: |[IW]\d{4} [\d:.]+ |E\d{4} [\d:. ]+memcache\.go).*\n)+")
 _APPENDED_LIST: Final = re.compile(rb'\n  (?:resourceVersion|selfLink): ""(?=\r?\napiVersion: )')
 """The last line of a List in YAML, if another object follows without a separator."""
@@ -75,8 +76,19 @@ def _walk(directory: Path) -> list[Path]:
     def refuse(error: OSError) -> None:
         raise error
 
-    for parent, folders, files in os.walk(directory, onerror=refuse):
-        folders[:] = [folder for folder in folders if not folder.startswith(".")]
+    root, followed = directory.resolve(), set[Path]()
+
+    def is_entered(folder: Path) -> bool:
+        """A link is followed only to a hidden directory inside the input, as in a mounted ConfigMap."""
+        if not folder.is_symlink():
+            return True
+        if (target := folder.resolve()) in followed or not target.is_relative_to(root):
+            return False
+        followed.add(target)
+        return any(part.startswith(".") for part in target.relative_to(root).parts)
+
+    for parent, folders, files in os.walk(directory, onerror=refuse, followlinks=True):
+        folders[:] = [each for each in sorted(folders) if not each.startswith(".") and is_entered(Path(parent, each))]
         found += [Path(parent, f) for f in files if not f.startswith(".") and _is_input(f)]
     return found
 
@@ -90,7 +102,7 @@ def format_of(path: Path, text: str) -> str:
     suffix = Path(path.name.lower().removesuffix(".gz")).suffix
     known = {".json": "json", ".yaml": "yaml", ".yml": "yaml", ".csv": "csv"}
     head = text[:1024]
-    if suffix == ".json" and head.startswith("apiVersion:"):
+    if suffix == ".json" and _YAML_KEY.match(head):
         return "yaml"
     return known.get(suffix) or ("json" if _JSON.match(head) else "csv" if _CSV_HEADER.search(head) else "yaml")
 

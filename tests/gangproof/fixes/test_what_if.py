@@ -54,7 +54,7 @@ NODES = [node(2), node(2, "n2"), volcano_queue("default")]
 def ask(tmp_path, capsys):
     def ask(objects, *arguments, **files):
         for name, content in files.items():
-            (tmp_path / f"{name}.json").write_text(json.dumps(content))
+            (tmp_path / f"{name}.json").write_text(content if isinstance(content, str) else json.dumps(content))
         words = [each.replace("@", f"{tmp_path}/") for each in arguments]
         status = run(["what-if", str(saved(tmp_path, objects)), *words, "--json"])
         out, err = capsys.readouterr()
@@ -176,6 +176,8 @@ def test_new_nodes_start_a_gang_and_the_page_compares_both(ask, tmp_path):
     [
         ("queue/team=@patch.json", [{"op": "add", "path": "/spec/capability/cpu", "value": "3"}]),
         ("queue/team=@patch.json", {"spec": {"capability": None}}),
+        ("q/team=@patch.json", {"spec": {"capability": None}}),
+        ("queues/team=@patch.json", "spec:\n  capability: null\n"),
         ("@patch.json", volcano_queue("team", capability={"cpu": "3"})),
     ],
 )

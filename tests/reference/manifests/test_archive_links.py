@@ -41,11 +41,19 @@ def archive(folder, form, files, links):
     [
         ("old/monday", {"new/nodes.json": "../old/monday"}),
         ("..2027/nodes.json", {"nodes.json": "..data/nodes.json", "..data": "..2027"}),
+        ("..2027/all/nodes.json", {"all": "..data/all", "..data": "..2027"}),
+        ("v2/nodes.json", {"latest": "v2", "v2/loop": ".."}),
         ("nodes.json", {"latest.json": "nodes.json", "log": "/nowhere"}),
     ],
 )
 def test_a_linked_file_is_read_once(form, file, links, tmp_path):
     assert len(load(archive(tmp_path, form, {file: NODE}, links)).cluster.nodes) == 1
+    (extracted := tmp_path / "extracted" / file).parent.mkdir(parents=True)
+    extracted.write_bytes(NODE)
+    for name, target in links.items():
+        (link := tmp_path / "extracted" / name).parent.mkdir(exist_ok=True)
+        link.symlink_to(target)
+    assert len(load(tmp_path / "extracted").cluster.nodes) == 1
 
 
 def test_a_hard_link(tmp_path):
