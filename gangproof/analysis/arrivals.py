@@ -176,6 +176,23 @@ class Arrivals:
                     model.add(pods[gang.name, group] < gangs[gang.name] * group.max_pods).only_enforce_if(is_blocked)
                     causes.append(is_blocked)
             model.add_bool_or(causes)
+        self._add_queue_limits(model, shapes, gangs, pods)
+        model.add(sum(gangs.values()) >= least)
+        model.minimize(sum(gangs.values()))
+        solver = cp_model.CpSolver()
+        solver.parameters.num_workers, solver.parameters.max_deterministic_time = 1, _WORK_LIMIT
+        status = solver.solve(model)
+        if status in (cp_model.OPTIMAL, cp_model.FEASIBLE):
+            return {name: count for name, each in gangs.items() if (count := solver.value(each))}
+        return {} if status == cp_model.INFEASIBLE else None
+
+    def _add_queue_limits(
+        self,
+        model: CpModel,
+        shapes: Sequence[Application],
+        gangs: Mapping[str, IntVar],
+        pods: Mapping[tuple[str, TaskGroup], IntVar],
+    ) -> None:
         for queue in self.idle.queues:
             below = [g for g in shapes if f"{g.queue}.".startswith(f"{queue.name}.")]
             if below and queue.max_applications:
@@ -189,14 +206,6 @@ class Arrivals:
                     for own in g.task_groups
                 )
                 model.add(sum(charged) <= max(left, 0) // unit)
-        model.add(sum(gangs.values()) >= least)
-        model.minimize(sum(gangs.values()))
-        solver = cp_model.CpSolver()
-        solver.parameters.num_workers, solver.parameters.max_deterministic_time = 1, _WORK_LIMIT
-        status = solver.solve(model)
-        if status in (cp_model.OPTIMAL, cp_model.FEASIBLE):
-            return {name: count for name, each in gangs.items() if (count := solver.value(each))}
-        return {} if status == cp_model.INFEASIBLE else None
 
     def _causes(
         self,

@@ -12,7 +12,7 @@ from functools import cached_property
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.opening import Opening
-from gangproof.analysis.packing import may_fit_otherwise
+from gangproof.analysis.packing import may_fit_on_other_nodes
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
@@ -67,7 +67,9 @@ class Impasse:
         if (key := (id(first), candidates)) not in self._stalled:
             self._stalled[key] = self._never_finishing(first, candidates, gang, runs)
         before, after = self._served_first(first, workload.name, self._stalled[key], gang, runs)
-        is_free = after.has_started(gang) or may_fit_otherwise(runs, before, after, workload.name, workload.may_need)
+        is_free = after.has_started(gang) or may_fit_on_other_nodes(
+            runs, before, after, workload.name, workload.may_need
+        )
         return None if is_free else after
 
     def _stays(self, state: State, workload: str, gang: str) -> bool:
@@ -107,7 +109,7 @@ class Impasse:
                 or after.evictions != first.evictions
             ):
                 return True
-            return may_fit_otherwise(runs, before, after, name, self._model.workloads[name].needs)
+            return may_fit_on_other_nodes(runs, before, after, name, self._model.workloads[name].needs)
 
         while free := set(filter(may_finish, sorted(names))):
             names -= free

@@ -57,19 +57,10 @@ class Outlooks:
         names = sorted(name for name in lacking if only is None or name in only)
         waiting = [name for name in analysis.waiting() if name in names]
         starting = {name for name in names if self._starts_now(name)}
-        racing = self._racing_gangs = self._examine(waiting, starting)
+        self._racing_gangs = self._examine(waiting, starting)
         self._support = analysis.support  # the runs add caveats
-        pending = []
-        for name in names:
-            answer = self._answer(name, name in waiting) if name not in starting or name in racing else None
-            is_delayed = name in self._overtaken and analysis.cluster.taken_at
-            if answer and (name not in starting or answer.outlook is not Outlook.WAIT or is_delayed):
-                pending.append(self._diagnosis(name, self._cause(name), answer))
-            elif doubt := self._support.against_starting_now(name):
-                answer = Answer(
-                    Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported."
-                )
-                pending.append(self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer))
+        found = (self._pending(name, is_waiting=name in waiting, starts=name in starting) for name in names)
+        pending = list(filter(None, found))
         admitted = starting - {each.gang for each in pending}
         owners = analysis.cluster.owners()
         pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
@@ -85,6 +76,17 @@ class Outlooks:
         placement = self._placement(admitted)
         caveats = (*analysis.caveats, *doomed, *failing_starts(self._model, present, admitted))
         return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._budget.timed_out)
+
+    def _pending(self, name: str, *, is_waiting: bool, starts: bool) -> Diagnosis | None:
+        """Return None for a gang that is sure to start, and ``starts`` at once in the likeliest run."""
+        answer = self._answer(name, is_waiting) if not starts or name in self._racing_gangs else None
+        is_delayed = name in self._overtaken and self._analysis.cluster.taken_at
+        if answer and (not starts or answer.outlook is not Outlook.WAIT or is_delayed):
+            return self._diagnosis(name, self._cause(name), answer)
+        if doubt := self._support.against_starting_now(name):
+            answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
+            return self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer)
+        return None
 
     def _starts_now(self, name: str) -> bool:
         gang = self._present.gangs.get(name)

@@ -23,7 +23,7 @@ _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
 _SOLVER_SECONDS: Final = 2.0  # float: seconds
 
 
-def may_fit_otherwise(runs: DefaultRuns, before: State, after: State, workload: str, needs: Needs) -> bool:
+def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workload: str, needs: Needs) -> bool:
     """Return whether other nodes might give a workload the pods that it ``needs``. Raises Exhausted.
 
     The scheduler has run from ``before`` to ``after``, and has not placed them.
@@ -76,3 +76,6 @@ def _missing_pods(model: Model, before: State, after: State, name: str, needs: N
     first = replace(apps[0], composites=(), topology=(), min_members=None) if apps[1:] else apps[0]
     minimum = first.min_members or (None if any(group.min_member for group in groups) else 1)
     return replace(first, task_groups=tuple(groups), min_members=minimum, weight=1)
+
+
+may_fit_otherwise = may_fit_on_other_nodes  # the released name

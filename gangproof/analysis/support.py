@@ -10,6 +10,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from functools import cached_property
 from typing import Final
 
+from gangproof._aliases import renamed_attribute
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.node import NODE_LOSS
 from reference.cluster.status import Lifetime
@@ -51,7 +52,7 @@ class Support:
         for each in caveats:
             self._caveats.setdefault(each.gang, []).append(each)
 
-    def _about(self, gang: str) -> list[Caveat]:
+    def _caveats_of(self, gang: str) -> list[Caveat]:
         return [*self._caveats.get(gang, ()), *self._caveats.get("", ())]
 
     @cached_property
@@ -67,11 +68,11 @@ class Support:
     def against_start(self, gang: str, *, at_once: bool = False) -> str:
         """Return why we cannot say that the gang starts, which it does in the model either ``at_once`` or later."""
         ignored = Effect.BLOCKS_LATER if at_once else Effect.NONE
-        return next((each.text for each in self._about(gang) if self._blocks(each.effects & ~ignored, gang)), "")
+        return next((each.text for each in self._caveats_of(gang) if self._blocks(each.effects & ~ignored, gang)), "")
 
     def may_stay_pending(self, gang: str) -> bool:
         """Return whether something may block the gang without ending it. A terminated Job gives up what it holds."""
-        return any(self._blocks(each.effects & ~Effect.TERMINATES, gang) for each in self._about(gang))
+        return any(self._blocks(each.effects & ~Effect.TERMINATES, gang) for each in self._caveats_of(gang))
 
     def may_block(self, caveat: Caveat, name: str) -> bool:
         """Return whether what a caveat describes could keep the gang from starting."""
@@ -128,7 +129,7 @@ class Support:
             and self._has_waited(name)
         ):
             return f"{name} fits in the model, but the cluster has left it pending for {minutes} minutes{report}"
-        for each in self._about(name):
+        for each in self._caveats_of(name):
             explains_refusal = each.effects & (_DEFAULTED if each.gang else Effect.HIDES_USAGE)
             if Effect.STALE in each.effects or (gang.message and explains_refusal):
                 return f"{name} fits in the model, but the cluster has left it pending{report} ({each.text})"
@@ -166,7 +167,7 @@ class Support:
             may_not_evict = Effect.SKIPS_EVICTION in each.effects and reason.code is ReasonCode.PREEMPTED
             if may_not_evict or (Effect.FREES_ROOM in each.effects and (each.gang == name or not is_hopeless)):
                 return each.text
-        for each in self._about(name):
+        for each in self._caveats_of(name):
             is_unfiltered = Effect.SKIPS_FILTERS in each.effects and reason.code is ReasonCode.NO_NODE_FITS
             may_pass = Effect.SKIPS_ADMISSION in each.effects and reason.code in _NOT_ENQUEUED
             is_misplaced = Effect.MOVES_PODS in each.effects and not is_hopeless
@@ -183,17 +184,17 @@ class Support:
         is_selected = any(selects(selector, other) for selector in selectors for other in others)
         return f"{name} has pod affinity to other work, so the answer depends on timing" if is_selected else ""
 
-    def about_evictions(self) -> Iterator[str]:
+    def eviction_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every gang keeps its minimum."""
         yield from (each.text for own in self._caveats.values() for each in own if Effect.EVICTS in each.effects)
         volcano = self._cluster.settings.volcano
         has_gangs = any(each.definition.is_gang and each.minimum > 1 for each in self._gangs.values())
         if has_gangs and self._waiting and (volcano is None or {"preempt", "reclaim"} & {*volcano.actions}):
-            choosing = (each for each in self._about("") if Effect.CHOOSES_VICTIMS in each.effects)
+            choosing = (each for each in self._caveats_of("") if Effect.CHOOSES_VICTIMS in each.effects)
             yield from (f"{each.text}, and may choose victims" for each in choosing)
-        yield from self._about_lost_nodes()
+        yield from self._lost_node_doubts()
 
-    def _about_lost_nodes(self) -> Iterator[str]:
+    def _lost_node_doubts(self) -> Iterator[str]:
         """Pods tolerate an unreachable node for five minutes by default."""
         nodes = self._cluster.nodes
         lost = {n.name: t for n in nodes for t in n.taints if t.effect is TaintEffect.NO_EXECUTE and t.key in NODE_LOSS}
@@ -202,13 +203,17 @@ class Support:
             if pod.node in lost and gang and gang.definition.is_gang and gang.minimum > 1 and not pod.is_terminating:
                 yield f"{gang.name} has a pod on {pod.node}, whose taint {lost[pod.node].key} may evict it"
 
-    def about_unread_work(self) -> Iterator[str]:
+    def unread_work_doubts(self) -> Iterator[str]:
         """Yield why there may be waiting gangs that the model does not have."""
         return (each.text for each in self._caveats.get("", ()) if each.subject in self._cluster.unread_work)
 
-    def about_quotas(self) -> Iterator[str]:
+    def quota_doubts(self) -> Iterator[str]:
         """Yield why we cannot say that every quota is honoured."""
         return (each.text for each in self._caveats.get("", ()) if Effect.EXCEEDS_QUOTA in each.effects)
+
+    about_evictions = renamed_attribute("about_evictions", "eviction_doubts")
+    about_quotas = renamed_attribute("about_quotas", "quota_doubts")
+    about_unread_work = renamed_attribute("about_unread_work", "unread_work_doubts")
 
 
 def _are_jobs_of_one_set(*gangs: GangStatus) -> bool:

@@ -22,7 +22,7 @@ from gangproof.files import check_file, write_text
 from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
-from reference.cluster.edits import leaves
+from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.cluster.flavors import Flavors
 from reference.cluster.status import Lifetime
@@ -298,7 +298,7 @@ def _has_live_work(cluster: Cluster, *, replays: bool) -> bool:
     if any(pod.lifetime is not Lifetime.SERVICE for pod in cluster.running):
         if cluster.system or cluster.statuses or replays:  # otherwise they are the background load of a trace
             return True
-    return any(map(leaves, cluster.foreign)) or bool(cluster.resource_quotas)
+    return any(map(is_expected_to_finish, cluster.foreign)) or bool(cluster.resource_quotas)
 
 
 def _adapter_differs(

@@ -10,12 +10,12 @@ from reference.cluster.resources import Resources, total
 from reference.cluster.status import Lifetime
 
 
-def stays(pod: RunningPod) -> bool:
+def is_long_running(pod: RunningPod) -> bool:
     """Return whether the pod is known never to finish."""
     return pod.lifetime is Lifetime.SERVICE and not pod.is_terminating
 
 
-def leaves(pod: RunningPod) -> bool:
+def is_expected_to_finish(pod: RunningPod) -> bool:
     """Return whether there is a reason to expect the pod to finish."""
     return pod.lifetime in (Lifetime.BATCH, Lifetime.UNCERTAIN) or pod.is_terminating
 
@@ -49,3 +49,6 @@ def without_foreign(cluster: Cluster, names: Container[str]) -> Cluster:
 def without_pods(cluster: Cluster, names: Container[str]) -> Cluster:
     """Remove these bound pods, inside or outside the queues."""
     return replace(without_foreign(cluster, names), running=tuple(p for p in cluster.running if p.name not in names))
+
+
+stays, leaves = is_long_running, is_expected_to_finish  # the released names

@@ -88,9 +88,8 @@ class Controllers:
         if workload.kind == SPARK:
             is_reserved = all(g.definition.is_gang and g.status.minimum > 1 and g.has_minimum for g in gangs)
             return is_reserved or {True, False} <= set(map(workload.is_essential, real))
-        if workload.kind and not any(map(workload.is_essential, real)):
-            if any(workload.is_essential(group) for gang in short for group in _missing_groups(gang)):
-                return False
+        if workload.kind and _awaits_essential_pod(workload, real, short):
+            return False
         if real and all(_only_evaluators(gang) for gang in short):
             return True
         if needs is Needs.ANY_POD:
@@ -289,14 +288,7 @@ class Controllers:
         return _without_end(after, loss.incomplete) if loss.incomplete else after
 
     def _reaction(self, state: State, workload: Workload, victims: Collection[str], is_drain: bool) -> Reaction:
-        gangs, others = state.members[workload.name]
-        shared = next((gang.status.controller for gang in gangs if gang.status.controller), Controller())
-        own = ((pod, gang.status.controller) for gang in gangs for pod in gang.pods)
-        lost = [
-            (pod, controller or shared)
-            for pod, controller in (*own, *((pod, pod.controller) for pod in others))
-            if pod.name in victims and not pod.is_placeholder
-        ]
+        gangs, lost = state.members[workload.name][0], _with_controllers(state, workload.name, victims)
         peers = [name for name in self._of_one_job(state, workload) if name != workload.name]
         losses = len(lost) + sum(pod.name in victims for name in peers for pod in state.pods_of(name))
         losses += sum(gang.losses for name in (workload.name, *peers) for gang in state.members[name][0])
@@ -412,6 +404,17 @@ class Controllers:
         return gang
 
 
+def _with_controllers(state: State, workload: str, names: Collection[str]) -> list[tuple[RunningPod, Controller]]:
+    """Return those of a workload's real pods that have these names, each with its controller."""
+    gangs, others = state.members[workload]
+    shared = next((gang.status.controller for gang in gangs if gang.status.controller), Controller())
+    pods = (
+        *((pod, gang.status.controller) for gang in gangs for pod in gang.pods),
+        *((p, p.controller) for p in others),
+    )
+    return [(pod, controller or shared) for pod, controller in pods if pod.name in names and not pod.is_placeholder]
+
+
 def _loose_pods(state: State, names: Collection[str]) -> dict[str, tuple[str, RunningPod]]:
     outside = {pod.name: ("", pod) for pod in state.base.foreign if pod.name in names}
     return outside | {name: state.others[name] for name in names if name in state.others}
@@ -436,6 +439,11 @@ def _is_replaced(pod: RunningPod) -> bool:
 def _missing_groups(gang: Gang) -> list[TaskGroup]:
     groups = gang.definition.task_groups
     return [group for group in groups if group.name in gang.waiting or group.name in gang.uncreated]
+
+
+def _awaits_essential_pod(workload: Workload, bound: Iterable[RunningPod], short: Iterable[Gang]) -> bool:
+    missing = (group for gang in short for group in _missing_groups(gang))
+    return not any(map(workload.is_essential, bound)) and any(map(workload.is_essential, missing))
 
 
 def _only_evaluators(gang: Gang) -> bool:

@@ -79,14 +79,17 @@ def refreshed(gang: Gang, labels: Labels, why: Reason | None = None) -> Gang:
         whole = replace(whole, is_gang=False) if gang.is_resumed else whole
         done = {name: size - gang.waiting.get(name, 0) for name, size in sizes.items()}
         left = remainder(whole, done, {pod.task_group: labels[pod.node] for pod in gang.pods}) if gang.waiting else None
-    if gang.pods or gang.status.succeeded:
-        state = GangState.PARTLY_PLACED if left or hold else GangState.RUNNING
-    else:
-        state = GangState.WAITING if left or hold else GangState.FINISHED
+    state = _gang_state(gang, lacks_pods=bool(left or hold))
     minimum = max(minimum, required_pods(whole))
     return replace(
         gang, status=replace(gang.status, definition=whole, state=state, minimum=minimum, hold=hold), left=left
     )
+
+
+def _gang_state(gang: Gang, *, lacks_pods: bool) -> GangState:
+    if gang.pods or gang.status.succeeded:
+        return GangState.PARTLY_PLACED if lacks_pods else GangState.RUNNING
+    return GangState.WAITING if lacks_pods else GangState.FINISHED
 
 
 def is_held(gang: Gang) -> bool:

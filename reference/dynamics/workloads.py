@@ -12,7 +12,7 @@ from typing import Final
 
 from reference.cluster import Cluster, GangState, GangStatus, InterPodConstraints, ReasonCode, RunningPod, TaskGroup
 from reference.cluster.controller import COPY_LABEL, DRIVER_LABEL, JOB_LABELS, SUBMITTERS, Controller, Needs
-from reference.cluster.edits import leaves
+from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.status import Lifetime, submitters
 
 SPARK: Final = "Spark driver"
@@ -186,7 +186,7 @@ class _Grouping:
 
     def _add_pod(self, pod: RunningPod, *, is_alike: bool) -> None:
         key = None if pod.is_terminating else self.clients.get(pod.name) or _job_of(pod.neighbours, pod.namespace)
-        if pod.name in self.outside and not leaves(pod) and key not in self.jobs:
+        if pod.name in self.outside and not is_expected_to_finish(pod) and key not in self.jobs:
             return
         if is_spare(pod):
             key = self._homes.get(pod.application)
@@ -242,7 +242,7 @@ def _workload(name: str, members: _Members, bound: Mapping[str, Sequence[Running
     pods = [*members.pods, *(pod for gang in members.gangs for pod in bound.get(gang.name, ()))]
     lifetimes = {gang.lifetime for gang in members.gangs}
     for pod in (pod for pod in pods if not is_spare(pod)):
-        if pod.name in outside and not leaves(pod) and not members.gangs:
+        if pod.name in outside and not is_expected_to_finish(pod) and not members.gangs:
             lifetimes.add(Lifetime.SERVICE)
         elif not pod.is_terminating or pod.lifetime is Lifetime.UNCERTAIN:
             lifetimes.add(pod.lifetime)

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from reference.cluster import PODS, Application, Cluster, Queue, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.amounts import resource_name, show
 from reference.cluster.cards import device_resources, has_shares
-from reference.cluster.edits import stays
+from reference.cluster.edits import is_long_running
 from reference.cluster.node import taint_text
 from reference.cluster.topology import TopologyConstraint
 from reference.errors import sample
@@ -299,7 +299,7 @@ def _cordon(cluster: Cluster) -> Iterator[Constraint]:
 def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
     owner = owners(cluster, app)
     gangs = cluster.gangs()
-    ending = {owner(pod) for pod in cluster.running if not stays(pod)}
+    ending = {owner(pod) for pod in cluster.running if not is_long_running(pod)}
     for key, count in sorted(Counter(map(owner, cluster.running)).items()):
         if key == COMPANY:
             continue

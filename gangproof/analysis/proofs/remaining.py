@@ -63,11 +63,9 @@ class Remaining:
     ) -> None:
         self._model, self._state, self._now, self._victims = model, model.snapshot, rules.inventory, victims
         self.rules, state, now = rules, model.snapshot, rules.inventory
-        moves = rules.evictions_end()
-        self._moved = victims.workloads if moves else set()
+        self._moved = victims.workloads if rules.evictions_end() else set()
         names = {pod.name for name in self._moved for pod in state.pods_of(name)}
-        outside = [name for name in sorted(rules.displaced) if moves and name in now.outside]
-        loose = [n for n in outside if not any(p.is_pinned or p.name in names for p in now.outside[n])]
+        loose = _displaced_outside(rules, names) if rules.evictions_end() else []
         owners = [n for n, pods in (*now.pods.items(), *now.outside.items()) if any(p.name in names for p in pods)]
         self.room = Room(now, moving=[*owners, *loose])
         self._fixed = {pod.name for pod in (*self.room.fixed, *now.cluster.foreign)} - names
@@ -162,3 +160,10 @@ class Remaining:
     def _pods(self, app: Application, group: TaskGroup, *counts: int) -> Pods:
         limits = self.rules.limits(app.queue, app.user)
         return Pods(app.name, group.name, self.room.shape(group), limits, app.counts_as, *counts)
+
+
+def _displaced_outside(rules: Rules, counted: Collection[str]) -> list[str]:
+    """Return the owners of the pods outside the queues that may move to another node, and are not ``counted``."""
+    outside = rules.inventory.outside
+    owners = (name for name in sorted(rules.displaced) if name in outside)
+    return [name for name in owners if not any(pod.is_pinned or pod.name in counted for pod in outside[name])]

@@ -23,12 +23,13 @@ from reference.cluster import (
     PODS,
     Constraints,
     InterPodConstraints,
+    PodAffinityTerm,
     Resources,
     RunningPod,
     TaskGroup,
     total,
 )
-from reference.cluster.edits import stays, without_foreign
+from reference.cluster.edits import is_long_running, without_foreign
 from reference.framework.neighbourhood import Neighbourhood, selects
 
 UNLIMITED: Final = 2**40
@@ -100,12 +101,6 @@ class Room:
         fixed = without_foreign(cluster, {each.name for each in self._moving}) if moving else cluster
         free = replace(fixed, running=self.fixed).free_by_node()
         self.free = {name: dict(amounts.items()) for name, amounts in free.items()}
-        unfinished = (name for name in inventory.pods if name in inventory.left or name not in inventory.gangs)
-        competing = [group.neighbours for app in cluster.applications for group in app.task_groups]
-        competing += [pod.neighbours for name in unfinished for pod in inventory.pods[name] if not stays(pod)]
-        competing += [pod.neighbours for name in inventory.holders for pod in inventory.pods[name]]
-        competing += [each.neighbours for each in self._moving]
-        self._competing_terms = {term for each in competing for term in each.anti_affinity}
         self._shapes: dict[tuple[Resources, Constraints, InterPodConstraints | None], Shape] = {}
         self._eligible: dict[Constraints, frozenset[str]] = {}
         self._slots: dict[Shape, tuple[dict[str, int], int, int]] = {}
@@ -116,6 +111,17 @@ class Room:
         self._shared_by = cache(lambda shape: cache(partial(self._share_taken, shape)))
         self._shares_of, self._sizes = cache(self._shares), cache(self._sizes_near)
         self._crowded = cache(self._crowded_nodes)
+
+    @cached_property
+    def _competing_terms(self) -> set[PodAffinityTerm]:
+        """The anti-affinity of the pods that may be bound, on nodes that are not known, in a state at rest."""
+        now = self.inventory
+        unfinished = (name for name in now.pods if name in now.left or name not in now.gangs)
+        pods = [group.neighbours for app in now.cluster.applications for group in app.task_groups]
+        pods += [pod.neighbours for name in unfinished for pod in now.pods[name] if not is_long_running(pod)]
+        pods += [pod.neighbours for name in now.holders for pod in now.pods[name]]
+        pods += [each.neighbours for each in self._moving]
+        return {term for each in pods for term in each.anti_affinity}
 
     @cached_property
     def _around(self) -> Neighbourhood:

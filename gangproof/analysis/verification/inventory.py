@@ -10,7 +10,7 @@ from functools import cached_property
 from gangproof.analysis.verification.results import Violation
 from reference.cluster import Application, Cluster, GangState, GangStatus, Reason, ReasonCode, RunningPod, TaskGroup
 from reference.cluster.controller import Needs
-from reference.cluster.edits import leaves, stays, without_foreign
+from reference.cluster.edits import is_expected_to_finish, is_long_running, without_foreign
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model, state
 from reference.dynamics.events import Step, arriving, binding, finishing, listed
@@ -68,14 +68,16 @@ def _for_proofs(model: Model, staying: Collection[str]) -> Cluster:
     def adjusted(pod: RunningPod) -> RunningPod:
         if is_spare(pod):  # it ends at its timeout
             return replace(pod, is_terminating=True, lifetime=Lifetime.BATCH)
-        if pod.name not in pods or stays(pod):
+        if pod.name not in pods or is_long_running(pod):
             return pod
         if pod.is_terminating:  # it stays, but not as a member of its gang
             pod = replace(pod, is_terminating=False, application="", task_group="")
         return replace(pod, lifetime=Lifetime.SERVICE)
 
     leaving = {
-        p.name: replace(p, queue="", application="") for p in cluster.foreign if leaves(p) and p.name not in pods
+        p.name: replace(p, queue="", application="")
+        for p in cluster.foreign
+        if is_expected_to_finish(p) and p.name not in pods
     }
     return replace(
         without_foreign(cluster, leaving),
@@ -105,7 +107,7 @@ class Inventory:
         """The gangs that still need their minimum, oldest first."""
         self.holders = [name for name in self.waiting if name in self.pods]
         """The waiting gangs that hold a part."""
-        self.services = {name for name, pods in self.pods.items() if any(map(stays, pods))}
+        self.services = {name for name, pods in self.pods.items() if any(map(is_long_running, pods))}
         """The owners that never finish, whether they run or wait."""
         self.services.update(name for name in self.left if self.gangs[name].lifetime is Lifetime.SERVICE)
         self.running = [name for name in self.pods if name not in self.waiting and name not in self.services]
@@ -114,19 +116,24 @@ class Inventory:
         """The services that have started."""
         self.coming = [name for name in self.left if name in self.services]
         """The services that ask for pods."""
-        self.uncreated = {
+
+    @cached_property
+    def uncreated(self) -> set[str]:
+        """The gangs whose controller may create the pods after admission. In a run they would hold quota forever."""
+        return {
             name
-            for name, hold in cluster.on_hold().items()
+            for name, hold in self.cluster.on_hold().items()
             if hold.code in (ReasonCode.SHORT_OF_PODS, ReasonCode.QUOTA)
             if name not in self.pods and not (self.gangs[name].holds_quota or self.gangs[name].is_left_over)
         }
-        """Gangs whose controller may create the pods after admission. In a run they would hold quota forever."""
 
     def owner(self, pod: RunningPod) -> str:
         """Return the name of the work that the pod ends with. A terminating pod ends on its own."""
         gang = self.gangs.get(pod.application)
         is_member = pod.application and not pod.is_terminating and not (gang and gang.state is GangState.WAITING)
-        if pod.application in self._serving and not stays(pod):  # YuniKorn puts unrelated pods into one application
+        if pod.application in self._serving and not is_long_running(
+            pod
+        ):  # YuniKorn puts unrelated pods into one application
             is_member = is_member and gang is not None
         return pod.application if is_member else f"pod {pod.name}"
 

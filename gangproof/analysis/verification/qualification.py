@@ -28,9 +28,7 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     """Return the result with the gangs on hold, the unmodelled parts of the input and all caveats accounted for."""
     question, rules = result.question, analysis.rules
     assert rules is not None
-    gangs = analysis.model.snapshot.gangs
-    holds = {n: hold for n, hold in analysis.cluster.on_hold().items() if n in gangs and not gangs[n].has_started}
-    holds = {name: hold for name, hold in holds.items() if not (gangs[name].uncreated and is_transient(hold))}
+    holds = _lasting_holds(analysis)
     refused = {name: hold for name, hold in holds.items() if is_permanent(hold)}
     holds = {name: hold for name, hold in holds.items() if name not in refused}
     if Verdict.HOLDS in (result.verdict, result.likely):
@@ -49,14 +47,21 @@ def qualified(result: Result, analysis: Analysis, budget: Budget) -> Result:
     return replace(result, caveats=tuple(dict.fromkeys(every)))
 
 
+def _lasting_holds(analysis: Analysis) -> dict[str, Reason]:
+    """Return the holds of the gangs that have not started, apart from those that a run can lift."""
+    gangs = analysis.model.snapshot.gangs
+    holds = {n: hold for n, hold in analysis.cluster.on_hold().items() if n in gangs and not gangs[n].has_started}
+    return {name: hold for name, hold in holds.items() if not (gangs[name].uncreated and is_transient(hold))}
+
+
 def _against_holding(
     question: Question, analysis: Analysis, rules: Rules, holds: dict[str, Reason], budget: Budget
 ) -> Iterator[str]:
     support = analysis.support
     if question is Question.QUOTA:
-        yield from support.about_quotas()
+        yield from support.quota_doubts()
         return
-    yield from support.about_evictions() if question is Question.BELOW_MINIMUM else support.about_unread_work()
+    yield from support.eviction_doubts() if question is Question.BELOW_MINIMUM else support.unread_work_doubts()
     yield from _against_starts(_exposed(question, analysis, rules, holds), analysis, budget)
     if question is not Question.BELOW_MINIMUM:
         yield from _unserved_drivers(analysis, budget)

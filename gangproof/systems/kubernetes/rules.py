@@ -11,7 +11,7 @@ from gangproof.analysis.verification.results import Question
 from gangproof.analysis.verification.rules import Rules
 from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
 from reference.cluster import Application, Caveat, PodAffinityTerm
-from reference.cluster.edits import leaves, stays
+from reference.cluster.edits import is_expected_to_finish, is_long_running
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.dynamics.workloads import launchers
 from reference.framework.neighbourhood import selects
@@ -53,7 +53,9 @@ class KubernetesRules(Rules):
         """Batch gangs that evict batch pods only make others wait longer, because they start whole and end."""
         now = self.inventory
         pods = (*now.cluster.running, *now.cluster.foreign)
-        staying = [pod.priority for pod in pods if not leaves(pod) and (pod.queue == "" or stays(pod))]
+        staying = [
+            pod.priority for pod in pods if not is_expected_to_finish(pod) and (pod.queue == "" or is_long_running(pod))
+        ]
         staying += [now.left[name].priority for name in now.coming]
         lasting = [
             app.priority

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 
 from reference.cluster import PODS, Cluster, total
 from reference.cluster.amounts import resource_name, show
-from reference.cluster.edits import leaves
+from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.flavor_quota import quota_tree
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import KueueSettings
@@ -46,7 +46,7 @@ def _nominal_quotas(settings: KueueSettings) -> Counter[tuple[str, str]]:
 
 def _room_for_kueue(cluster: Cluster) -> dict[str, Counter[str]]:
     free = {node.name: Counter(node.available) for node in cluster.nodes if node.schedulable}
-    for pod in (pod for pod in cluster.foreign if leaves(pod) and pod.node in free):
+    for pod in (pod for pod in cluster.foreign if is_expected_to_finish(pod) and pod.node in free):
         free[pod.node].update(pod.resources)
     return free
 

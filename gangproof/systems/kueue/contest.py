@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Hashable, Iterator, Mapping
+from collections.abc import Container, Hashable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
@@ -129,16 +129,21 @@ class Contest:
             if (reach := (own.queue, priority, frozenset(keys))) in seen:
                 continue
             seen.add(reach)
-            for name, other in admitted.items():
-                policy = spec.within_cluster_queue if other.queue == own.queue else spec.reclaim_within_cohort
-                limit = priority + (policy is PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY)
-                if name in found or policy is PreemptionPolicy.NEVER or self.root(other) is not root:
-                    continue
-                if policy is PreemptionPolicy.ANY or gangs[name].definition.priority < limit:
-                    if any((flavor, resource) in keys for each in other.admission for resource, flavor in each.flavors):
-                        found.add(name)
-                        queue.append(other)
+            new = [n for n, other in admitted.items() if n not in found and self._may_preempt(own, other, keys)]
+            found.update(new)
+            queue += (admitted[name] for name in new)
         return sorted(name for name in found if gangs[name].definition.task_groups)
+
+    def _may_preempt(self, own: Workload, other: Workload, wanted: Container[tuple[str, str]]) -> bool:
+        """Return whether its queue's policy lets ``own`` preempt ``other`` for a ``wanted`` flavor and resource."""
+        spec, gangs = self.tree[own.queue].spec, self.inventory.gangs
+        policy = spec.within_cluster_queue if other.queue == own.queue else spec.reclaim_within_cohort
+        if policy is PreemptionPolicy.NEVER or self.root(other) is not self.root(own):
+            return False
+        limit = gangs[own.name].definition.priority + (policy is PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY)
+        if policy is not PreemptionPolicy.ANY and gangs[other.name].definition.priority >= limit:
+            return False
+        return any((flavor, resource) in wanted for each in other.admission for resource, flavor in each.flavors)
 
     def _outranked(self, admitted: Mapping[str, Workload]) -> list[str]:
         """Return the Workloads of which kube-scheduler may evict some pods, and leave the others waiting for them."""

@@ -25,7 +25,7 @@ from gangproof.systems.kueue import admission_rules
 from gangproof.systems.kueue.configuration import block_admission, integrations, managed_namespaces, with_retry
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Node, ReasonCode, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name
-from reference.cluster.edits import leaves
+from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.settings.kueue import KueueSettings, ResourceFlavor
 from reference.errors import sample
 from reference.manifests.core.amounts import amount_of
@@ -250,7 +250,9 @@ class KueueRemedies(Remedies):
         for flavor, key in (each for each in sharing if each in own and each[0] in flavors):
             name, quotas = base_name(key), sharing[flavor, key]
             nodes = {n.name: n for n in scope.cluster.nodes if n.schedulable and _is_of(n, flavors[flavor])}
-            ending = (pod.resources for pod in scope.cluster.foreign if pod.node in nodes and leaves(pod))
+            ending = (
+                pod.resources for pod in scope.cluster.foreign if pod.node in nodes and is_expected_to_finish(pod)
+            )
             offered = total([*(node.available for node in nodes.values()), *ending]).amount(name)
             promised = sum(old for *_, old in quotas)
             if not 0 < offered < min(promised, scope.demand.amount(name)):

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 
 from gangproof.systems.releases import Prediction
 from reference.cluster import Application, Cluster
-from reference.cluster.edits import leaves, stays
+from reference.cluster.edits import is_expected_to_finish, is_long_running
 from reference.cluster.settings.kueue import Workload
 from reference.cluster.status import Lifetime
 from reference.schedulers.kueue.assignment import Nominator
@@ -39,8 +39,8 @@ def behind_other_pods(now: Prediction) -> Iterator[Application]:
         return
     state, cluster = State(now.cluster), now.cluster
     placed = {each.name for each in state.holders() if any(map(state.topologies.covers, each.admission))}
-    ending = [pod for pod in cluster.running if not stays(pod) and pod.application not in placed]
-    if ending or any(map(leaves, cluster.foreign)):
+    ending = [pod for pod in cluster.running if not is_long_running(pod) and pod.application not in placed]
+    if ending or any(map(is_expected_to_finish, cluster.foreign)):
         for root, apps in _set_aside(now, state).items():
             yield from _without_domain(cluster, root, apps, frees_others=True)
 

@@ -16,7 +16,7 @@ from gangproof.systems.kueue.fragments import fragmenting
 from gangproof.systems.kueue.room import Pods, QuotaRoom, Rival
 from reference.cluster import Application, Caveat, Resources, RunningPod
 from reference.cluster.amounts import resource_name, show
-from reference.cluster.edits import leaves, stays
+from reference.cluster.edits import is_expected_to_finish, is_long_running
 from reference.cluster.flavor_quota import charge_admitted, quota_tree, usage_of
 from reference.cluster.settings.kueue import PreemptionPolicy, QueueSpec
 
@@ -90,7 +90,9 @@ class KueueRules(Rules):
         staying = [
             p.priority
             for p in pods
-            if p.application not in contest.workloads and not leaves(p) and (not p.queue or stays(p))
+            if p.application not in contest.workloads
+            and not is_expected_to_finish(p)
+            and (not p.queue or is_long_running(p))
         ]
         staying += [min(self._pod_priorities(name)) for name in now.services if name in now.gangs]
         highest = max(max(self._pod_priorities(name)) for name in contest.entries)

@@ -55,27 +55,39 @@ def why_infeasible(dynamics: Dynamics, reply: SchedulingReply, demand: Demand) -
         if not large:
             return _no_type(bundle, ask, [exact(each.resources.items(), dynamics.unit) for each in types])
         fitting.update((each.name, each) for each in large)
-    limits = sample([f"{each.name} (max_workers {each.max_workers})" for each in fitting.values()])
-    text = f"the autoscaler may not launch enough nodes of {limits}"
-    if request.max_num_nodes is not None and _fits_without_maximum(dynamics, demand):
-        text = f"the cluster may have {request.max_num_nodes} nodes with its head"
-        busy = {each.node for each in dynamics.initial.holdings}
-        idle = [n for n in reply.nodes if n.runs_ray and not (n.is_head or n.instance in busy or any(n.scheduled))]
-        if wrong := Counter(each.node_type for each in idle if each.node_type not in fitting):
-            text += f", and idle nodes of other types fill it ({', '.join(f'{n} {kind}' for kind, n in wrong.items())})"
+    text = _launch_limit(dynamics, reply, demand, fitting)
     shortage, resource = _shortage(dynamics, reply, demand)
     if not resource:
         return Reason(f"{shortage}; {text}" if shortage else text, ReasonCode.QUOTA)
-    holders = Counter[str]()
-    for each in dynamics.initial.holdings:
-        if each.owner != demand.name and dynamics.instances[each.node].node_type in fitting:
-            holders[each.owner] += dict(each.amounts).get(resource, 0)
-    names = sorted(+holders, key=lambda name: (-holders[name], name))
+    names = _holders(dynamics, demand, fitting, resource)
     if not names:
         return Reason(f"{shortage}; {text}", ReasonCode.QUOTA, resource=resource)
     return Reason(
         f"{shortage}; held by {sample(names, 3)}; {text}", ReasonCode.QUOTA, resource=resource, holder=names[0]
     )
+
+
+def _launch_limit(dynamics: Dynamics, reply: SchedulingReply, demand: Demand, types: dict[str, NodeTypeConfig]) -> str:
+    """Say which limit keeps the autoscaler from launching more nodes of the types that fit."""
+    most = dynamics.request.max_num_nodes
+    if most is None or not _fits_without_maximum(dynamics, demand):
+        limits = sample([f"{each.name} (max_workers {each.max_workers})" for each in types.values()])
+        return f"the autoscaler may not launch enough nodes of {limits}"
+    text = f"the cluster may have {most} nodes with its head"
+    busy = {each.node for each in dynamics.initial.holdings}
+    idle = [n for n in reply.nodes if n.runs_ray and not (n.is_head or n.instance in busy or any(n.scheduled))]
+    if wrong := Counter(each.node_type for each in idle if each.node_type not in types):
+        text += f", and idle nodes of other types fill it ({', '.join(f'{n} {kind}' for kind, n in wrong.items())})"
+    return text
+
+
+def _holders(dynamics: Dynamics, demand: Demand, types: dict[str, NodeTypeConfig], resource: str) -> list[str]:
+    """Return the other work that holds a resource on nodes of these types, the largest holder first."""
+    held = Counter[str]()
+    for each in dynamics.initial.holdings:
+        if each.owner != demand.name and dynamics.instances[each.node].node_type in types:
+            held[each.owner] += dict(each.amounts).get(resource, 0)
+    return sorted(+held, key=lambda name: (-held[name], name))
 
 
 def _fits_without_maximum(dynamics: Dynamics, demand: Demand) -> bool:

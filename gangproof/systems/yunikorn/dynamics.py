@@ -56,9 +56,7 @@ class YuniKornScheduler(Scheduler):
         memory = state.memory
         if state.ending or not isinstance(memory, Reservations) or memory.waited or memory.nodes or memory.counted:
             return
-        gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
-        if state.is_settling and not memory.is_disturbed:  # in the snapshot as it is, the order of creation is known
-            gangs = [state.gangs[name] for name in self.racing(state, [gang.name for gang in gangs])]
+        gangs = self._unordered(model, state, memory)
         requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
         if gangs[1:] or state.absent or model.may_evict:
             yield from (Action(Event.BIND, pods=each) for each in requests)
@@ -66,6 +64,13 @@ class YuniKornScheduler(Scheduler):
         for ((name, group),) in requests if model.may_evict else ():
             if spent.get((name, group), 0) < state.gangs[name].waiting.get(group, 1):
                 yield Action(Event.EVICT, pods=((name, group),))
+
+    def _unordered(self, model: Model, state: State, memory: Reservations) -> list[Gang]:
+        """Return the gangs whose requests can come in any order. A snapshot shows the order of most."""
+        gangs = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
+        if state.is_settling and not memory.is_disturbed:
+            return [state.gangs[name] for name in self.racing(state, [gang.name for gang in gangs])]
+        return gangs
 
     def before_binding(self, state: State, cycle: Cycle) -> State:
         """Count the requests that have preempted out of turn and still wait. Each preempts only once."""

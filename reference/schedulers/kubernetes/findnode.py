@@ -117,19 +117,8 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     )
     if reason := known.get(key):
         return reason
-    if nodes is snapshot.infos:
-        ranks, excluded = snapshot.sifted(spec.constraints)
-        left, counts = [nodes[rank] for rank in ranks], excluded.copy()
-    else:
-        rules = snapshot.exclusions(spec.constraints)
-        left = [info for info in nodes if not rules[info.rank]]
-        counts = Counter(filter(None, [rules[info.rank] for info in nodes]))
-    lacking: dict[str, list[int]] = {}
-    for resource, amount in spec.demand.items():
-        absent = amount if resource == PODS else 0  # as in short_of
-        if amount > 0 and (short := [n for info in left if (n := info.free.get(resource, absent)) < amount]):
-            lacking[resource] = short
-            left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
+    admitted, counts = _admitting_nodes(snapshot, pod, nodes)
+    left, lacking = _roomy_nodes(pod, admitted)
     around = Filters(snapshot, pod).around if left else None
     for info in left:
         if info.cards and (name := info.short_of(spec.demand)):
@@ -146,6 +135,26 @@ def why_unschedulable(snapshot: Snapshot, pod: Pod, nodes: Placement) -> Reason:
     if not left:  # then no rule between pods was asked
         known[key] = reason
     return reason
+
+
+def _admitting_nodes(snapshot: Snapshot, pod: Pod, nodes: Placement) -> tuple[list[NodeInfo], Counter[str]]:
+    """Return the nodes that the pod's constraints allow, and how many nodes each constraint excludes."""
+    if nodes is snapshot.infos:
+        ranks, excluded = snapshot.sifted(pod.spec.constraints)
+        return [nodes[rank] for rank in ranks], excluded.copy()
+    rules = snapshot.exclusions(pod.spec.constraints)
+    return [info for info in nodes if not rules[info.rank]], Counter(filter(None, [rules[info.rank] for info in nodes]))
+
+
+def _roomy_nodes(pod: Pod, left: list[NodeInfo]) -> tuple[list[NodeInfo], dict[str, list[int]]]:
+    """Return the nodes with room for the pod, and by resource the free amounts of those that lack it first."""
+    lacking: dict[str, list[int]] = {}
+    for resource, amount in pod.spec.demand.items():
+        absent = amount if resource == PODS else 0  # as in short_of
+        if amount > 0 and (short := [n for info in left if (n := info.free.get(resource, absent)) < amount]):
+            lacking[resource] = short
+            left = [info for info in left if info.free.get(resource, absent) >= amount] if left[len(short) :] else []
+    return left, lacking
 
 
 if not TYPE_CHECKING:

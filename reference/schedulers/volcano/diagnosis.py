@@ -56,7 +56,7 @@ class Diagnosis:
             return cause
         if int(cause.details.get("needed", 0)) > int(cause.details.get("limit", sys.maxsize)):
             return cause  # no eviction raises a limit
-        remark, details = self._about_evictions(job)
+        remark, details = self._eviction_doubts(job)
         return reworded(cause, f"{cause}; {remark}", **details) if remark else cause
 
     def _cause(self, job: Job) -> Reason:
@@ -176,7 +176,7 @@ class Diagnosis:
         rest = Counter(session.why_not(task, node) or (rules.why_not(node.node) if rules else None) for node in nodes)
         return rest + self._rejections[task.spec.constraints]
 
-    def _about_evictions(self, job: Job) -> tuple[str, Mapping[str, str]]:
+    def _eviction_doubts(self, job: Job) -> tuple[str, Mapping[str, str]]:
         configured = [action for action in ("preempt", "reclaim") if action in self._actions]
         outranks = self._lowest.get(job.queue, job.spec.priority) < job.spec.priority
         if job.phase is PodGroupPhase.PENDING:

@@ -45,6 +45,11 @@ def network_of(cluster: Cluster) -> Network:
         found = _domains(keys, cluster.nodes)
         if found and keys not in kept and all(_is_finer(found, o) or _is_finer(o, found) for o in kept.values()):
             kept[keys] = found
+    return _network(kept)
+
+
+def _network(kept: dict[Keys, Domains]) -> Network:
+    """Give each level a tier, the finest first. Levels with the same domains share one."""
     ordered = sorted(kept, key=lambda keys: sum(_is_finer(kept[other], kept[keys]) for other in kept))
     tiers: dict[Keys, int] = {}
     hyper_nodes: list[HyperNode] = []

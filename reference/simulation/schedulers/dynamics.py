@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, RunningPod
@@ -204,6 +204,17 @@ class DynamicsScheduler:
         )
 
     def _differences(self) -> Iterator[Change]:
+        present, lost = self._open_pods(), Counter[str]()
+        yield from self._releases(present, lost)
+        for key, (job, group) in present.items():
+            if key not in self._reported and not lost[job]:
+                self._reported[key] = job, (number := next(self._numbers))
+                yield Bound(job, group, number, key[1], key[2])
+        for job in [job for job, own in self._workloads.items() if own not in self._state.members and not lost[job]]:
+            yield self._close(job)
+
+    def _open_pods(self) -> dict[tuple[str, str, bool], tuple[str, str]]:
+        """Return the job and task group of each bound pod, by its name, its node and whether it is a placeholder."""
         state, present = self._state, dict[tuple[str, str, bool], tuple[str, str]]()
         for job, workload in self._workloads.items():
             gangs, others = state.members.get(workload, ([], []))
@@ -211,7 +222,11 @@ class DynamicsScheduler:
             for gang, pod in pods:
                 if (group := self._group(job, gang, pod)) in self._open[job]:
                     present[pod.name, pod.node, pod.is_placeholder] = job, group
-        lost: Counter[str] = Counter()
+        return present
+
+    def _releases(self, present: Container[tuple[str, str, bool]], lost: Counter[str]) -> Iterator[Released]:
+        """Yield the reported pods that are gone, and count in ``lost`` those that were no placeholders."""
+        state = self._state
         for key in [key for key in self._reported if key not in present]:
             job, number = self._reported.pop(key)
             if self._workloads.get(job) in self._expired:
@@ -221,14 +236,9 @@ class DynamicsScheduler:
             reason = "its node was removed" if is_removed else "released" if key[2] else "evicted"
             reason = "its stage has completed" if key[0] in self._completed else reason
             yield Released(job, number, reason, is_tolerated=self._workloads.get(job) in state.running)
-        for key, (job, group) in present.items():
-            if key not in self._reported and not lost[job]:
-                self._reported[key] = job, (number := next(self._numbers))
-                yield Bound(job, group, number, key[1], key[2])
-        for job in [
-            job for job, workload in self._workloads.items() if workload not in state.members and not lost[job]
-        ]:
-            ended = self._model.workloads[self._workloads.pop(job)]
-            cause = PAST_DEADLINE if ended.name in self._expired else Reason("its controller gave it up")
-            cause = next((state.failed[name] for name in ended.gangs if name in state.failed), cause)
-            yield Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, str(cause))
+
+    def _close(self, job: str) -> Closed:
+        ended, failed = self._model.workloads[self._workloads.pop(job)], self._state.failed
+        cause = PAST_DEADLINE if ended.name in self._expired else Reason("its controller gave it up")
+        cause = next((failed[name] for name in ended.gangs if name in failed), cause)
+        return Closed(job, Ending.REJECTED if cause.code is ReasonCode.REJECTED else Ending.KILLED, str(cause))

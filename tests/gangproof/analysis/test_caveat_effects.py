@@ -28,7 +28,7 @@ def stored(tmp_path, document):
 def test_a_caveat_blocks_unless_it_says_otherwise():
     assert Support(CLUSTER, [Caveat("affinity", "why", "job")]).against_start("job") == "why"
     evicting = Support(CLUSTER, [Caveat("anything", "why", effects=Effect.EVICTS)])
-    assert (evicting.against_start("job"), list(evicting.about_evictions())) == ("", ["why"])
+    assert (evicting.against_start("job"), list(evicting.eviction_doubts())) == ("", ["why"])
 
 
 def test_one_effect_does_not_hide_another():
@@ -66,7 +66,7 @@ def test_a_file_keeps_every_effect(tmp_path, omit_defaults):
 )
 def test_a_file_without_effects_means_what_it_did(tmp_path, subject, blocks, evicts):
     support = Support(CLUSTER, stored(tmp_path, to_native(CLUSTER) | {"caveats": [{"subject": subject, "text": "t"}]}))
-    assert (bool(support.against_start("job")), any(support.about_evictions())) == (blocks, evicts)
+    assert (bool(support.against_start("job")), any(support.eviction_doubts())) == (blocks, evicts)
 
 
 def test_an_unknown_effect_is_refused(tmp_path):

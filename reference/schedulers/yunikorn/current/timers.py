@@ -69,8 +69,12 @@ def placeholder_timeout(partition: PartitionState, app: Application) -> None:
     started = repaired and (app.allocated_placeholder.is_zero() or not app.allocated.is_zero() or bool(app.parked()))
     if started or (runs and not app.allocated_placeholder.is_zero()):
         _release_free(partition, app, "releasing allocated placeholders on placeholder timeout")
-        return
-    hard = app.style is GangStyle.HARD
+    else:
+        _give_up_reserving(partition, app)
+
+
+def _give_up_reserving(partition: PartitionState, app: Application) -> None:
+    hard, repaired = app.style is GangStyle.HARD, partition.options.repaired
     partition.handle(app, ApplicationEvent.FAIL if hard else ApplicationEvent.RESUME, "ResourceReservationTimeout")
     app.given_up = True
     keeps_reals = repaired and not hard
