@@ -168,7 +168,7 @@ class DeviceClaims:
 
     def _check_class(self, demand: _Demand, name: str) -> None:
         if (supply := self._devices.supply(name)).doubt:
-            advice = f": {_ADD}" if "the input" in supply.doubt else ""
+            advice = f": {_ADD}" if supply.lacks_objects else ""
             demand.lose_count(f"the model leaves out the devices of DeviceClass {name}, because {supply.doubt}{advice}")
 
     def _charge(self, names: Mapping[str, str]) -> set[Device]:

@@ -42,6 +42,8 @@ class Supply:
     """Why a claim may not get a device that is counted as free."""
     is_counted: bool = True
     """False if it may have other devices than these."""
+    lacks_objects: bool = False
+    """Whether ``doubt`` is about objects that the input does not have."""
 
     def by_node(self) -> Counter[str]:
         """Return the number of devices on each node."""
@@ -66,7 +68,7 @@ class Devices:
         """Return the devices of a class."""
         if name not in self._supplies:
             found = self._index.find(*DEVICE_CLASS, name)
-            unknown = Supply(name, {}, "it is not in the input", is_counted=False)
+            unknown = Supply(name, {}, "it is not in the input", is_counted=False, lacks_objects=True)
             self._supplies[name] = _supply(found, _current(self._index.of(*RESOURCE_SLICE))) if found else unknown
         return self._supplies[name]
 
@@ -114,16 +116,17 @@ def _supply(device_class: Object, slices: Sequence[Field]) -> Supply:
     if expressions and selector is None:
         return Supply(device_class.name, {}, "its selector is not modelled", is_counted=False)
     if not slices:
-        return Supply(device_class.name, {}, "the input has no ResourceSlices", is_counted=False)
+        return Supply(device_class.name, {}, "the input has no ResourceSlices", is_counted=False, lacks_objects=True)
     driver, kind = selector.group("driver", "type") if selector else (None, None)
-    devices, doubt, sizes = dict[Device, str](), "", Counter(map(_pool, slices))
+    devices, doubt, is_missing, sizes = dict[Device, str](), "", False, Counter(map(_pool, slices))
     for spec in (each for each in slices if driver in (None, text_at(each, "driver"))):
         if sizes[_pool(spec)] < whole_number(at(spec, "pool", "resourceSliceCount"), 0):
-            doubt = f"the input lacks some ResourceSlices of the pool {_pool(spec)[1]}"
+            doubt, is_missing = f"the input lacks some ResourceSlices of the pool {_pool(spec)[1]}", True
         for listed in spec.list_of("devices"):
             device = listed.get("basic") or listed  # v1beta1
             if kind in (None, text_at(section(device, "attributes"), "type", "string")):
                 devices[*_pool(spec), text_at(listed, "name") or str(len(devices))] = text_at(spec, "nodeName")
                 if not text_at(spec, "nodeName") or any(map(device.mapping().get, _SPECIAL)):
                     doubt = "some of its devices are shared, partitioned or tainted, which is not modelled"
-    return Supply(device_class.name, devices, doubt, is_counted=not doubt)
+                    is_missing = False
+    return Supply(device_class.name, devices, doubt, is_counted=not doubt, lacks_objects=is_missing)
