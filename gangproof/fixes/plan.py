@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any, Final, NamedTuple
 
@@ -36,6 +36,43 @@ class Stage(NamedTuple):
     """Whether the operator then gives the scheduler time."""
     is_looser: bool = False
     """Whether a later step may tighten a rule."""
+
+
+class _Timeline:
+    """When each edit and new object takes effect. The ``paused`` workloads are stopped and later started again."""
+
+    def __init__(self, paused: Sequence[Work]) -> None:
+        self._paused = paused
+        self.starts: dict[str, _Moment] = {work.title: (Phase.START, i) for i, work in enumerate(paused)}
+        self._stops: dict[str, _Moment] = {title: (Phase.STOP, i) for title, (_, i) in self.starts.items()}
+        self.edits: list[tuple[_Moment, Edit]] = []
+        self._additions: list[tuple[_Moment, Addition]] = []
+        self.tightening: list[_Moment] = []
+        """The moments at which a rule may become stricter."""
+
+    def add_results(self, change: Change, last: _Moment) -> None:
+        """Add what follows from the ``last`` step of a change. New nodes come one at a time."""
+        self.edits += [(last, each) for each in change.effects]
+        for each in change.additions:
+            is_node = each.value.get("kind") == "Node"
+            self._additions.append(((Phase.GROW, len(self._additions)) if is_node else last, each))
+
+    def stages(self, *, has_wait: bool) -> Iterator[Stage]:
+        """Yield the stage at each moment but the last."""
+        changes = (at for at, _ in (*self.edits, *self._additions))
+        for now, following in itertools.pairwise(sorted({*changes, *self._stops.values(), *self.starts.values()})):
+            yield self._stage(now, waits=has_wait and now[0] < Phase.WAIT < following[0])
+
+    def _stage(self, now: _Moment, *, waits: bool) -> Stage:
+        stopped = [work for work in self._paused if self._stops[work.title] <= now or not work.is_live]
+        deletions = [edit for work in stopped if now < self.starts[work.title] for edit in work.deleted()]
+        return Stage(
+            [*(edit for at, edit in self.edits if at <= now), *deletions],
+            [each for at, each in self._additions if at <= now],
+            {work.gang for work in self._paused} - {work.gang for work in stopped},
+            waits,
+            any(at > now for at in self.tightening),
+        )
 
 
 class Plan:
@@ -103,40 +140,33 @@ class Plan:
     @cached_property
     def stages(self) -> list[Stage]:
         """What differs after each step but the last. The scheduler does not wait for the remaining steps."""
-        order = {each.target: (self._phase(each), i) for i, each in enumerate(self.patches)}
-        edits: list[tuple[_Moment, Edit]] = []
-        additions: list[tuple[_Moment, Addition]] = []
         paused = [*self._resubmitted, *(work for each in self.changes for work in each.requeues)]
-        start = {work.title: (Phase.START, i) for i, work in enumerate(paused)}
-        tightening: list[_Moment] = []
+        timeline = _Timeline(paused)
+        patched = {each.target: (self._phase(each), i) for i, each in enumerate(self.patches)}
         for number, change in enumerate(self.changes):
-            own: list[_Moment] = [(each.phase, number) for each in change.steps if each.phase not in _DELAYS]
-            back = [start[work.title] for work in (*change.resubmits, *change.requeues)]
-            reload = [each for each in own if each[0] is Phase.RELOAD]
-            for edit in change.edits:
-                obj = self._source.object_of(edit)
-                patched = order.get(target(obj), (Phase.PATCH, 0)) if obj else (Phase.CONFIGURE, 0)
-                edits.append(
-                    (max(back) if obj and obj.number in self._owners and back else max([patched, *reload]), edit)
-                )
-                own.append(edits[-1][0])
-            last = max(back if change.requeues else own, default=(Phase.PATCH, 0))
-            edits += [(last, each) for each in change.effects]
-            tightening += (at for at in own if at[0] < Phase.GROW and not change.only_relaxes)
-            for each in change.additions:
-                additions.append(((Phase.GROW, len(additions)) if each.value.get("kind") == "Node" else last, each))
-        edits += [(start[w.title], edit) for w in self._resubmitted if w.is_live for edit in w.resubmitted()]
-        stop = {title: (Phase.STOP, i) for title, (_, i) in start.items()}
-        moments = sorted({*(at for at, _ in (*edits, *additions)), *stop.values(), *start.values()})
-        found = []
-        for now, following in itertools.pairwise(moments):
-            stopped = [w for w in paused if stop[w.title] <= now or not w.is_live]
-            gone = [edit for w in stopped if now < start[w.title] for edit in w.deleted()]
-            done, added = [e for at, e in edits if at <= now], [a for at, a in additions if at <= now]
-            to_stop = {w.gang for w in paused} - {w.gang for w in stopped}
-            waits = now[0] < Phase.WAIT < following[0] and any(w.is_live for w in self._resubmitted)
-            found.append(Stage([*done, *gone], added, to_stop, waits, any(at > now for at in tightening)))
-        return found
+            self._add_change(timeline, number, change, patched)
+        live = [work for work in self._resubmitted if work.is_live]
+        timeline.edits += [(timeline.starts[work.title], edit) for work in live for edit in work.resubmitted()]
+        return list(timeline.stages(has_wait=bool(live)))
+
+    def _add_change(
+        self, timeline: _Timeline, number: int, change: Change, patched: Mapping[tuple[str, ...], _Moment]
+    ) -> None:
+        """Give each part of a change the moment at which the scheduler sees it. ``patched`` has each patch's."""
+        moments: list[_Moment] = [(each.phase, number) for each in change.steps if each.phase not in _DELAYS]
+        returns = [timeline.starts[work.title] for work in (*change.resubmits, *change.requeues)]
+        reloads = [each for each in moments if each[0] is Phase.RELOAD]
+        for edit in change.edits:
+            obj = self._source.object_of(edit)
+            if obj and obj.number in self._owners and returns:
+                moment = max(returns)
+            else:
+                moment = max([patched.get(target(obj), (Phase.PATCH, 0)) if obj else (Phase.CONFIGURE, 0), *reloads])
+            timeline.edits.append((moment, edit))
+            moments.append(moment)
+        timeline.add_results(change, max(returns if change.requeues else moments, default=(Phase.PATCH, 0)))
+        if not change.only_relaxes:
+            timeline.tightening += (at for at in moments if at[0] < Phase.GROW)
 
     def is_patched(self, change: Change) -> bool:
         """Return whether patches alone make this change."""
@@ -169,13 +199,7 @@ class Plan:
         stopped = {name for each in self.changes for name in (*each.deletes, *(w.gang for w in each.resubmits))}
         gangs = (n for n, g in source.cluster.gangs().items() if g.definition.namespace in spaces and n not in stopped)
         works = (work for work in (work_of(source, n) for n in gangs) if any(pod.is_template for pod in work.pods))
-        controlled = (
-            each
-            for work in works
-            for each in (*work.owners, *work.dependents)
-            if each.kind != "Pod" and each is not work.group and is_stored(each.field)
-            if not each.spec.mapping().get("suspend") and not each.group.endswith("volcano.sh")
-        )
+        controlled = (each for work in works for each in _controllers(work))
         return retries(controlled, repr([each.text for each in self.changes]))
 
     def _resubmission(self, work: Work) -> Iterator[Step]:
@@ -206,3 +230,11 @@ class Plan:
         )
         grows = any(each.value.get("kind") == "Node" for each in self.additions)
         return Phase.ADMIT if grows and all(each.needs_nodes for each in own) else Phase.PATCH
+
+
+def _controllers(work: Work) -> Iterator[Object]:
+    """Yield the live objects that create a workload's pods, and back off when those are refused."""
+    for each in (*work.owners, *work.dependents):
+        if each.kind != "Pod" and each is not work.group and is_stored(each.field):
+            if not each.spec.mapping().get("suspend") and not each.group.endswith("volcano.sh"):
+                yield each

@@ -5,11 +5,8 @@ A remedy that removes one cause and reveals another is continued with the remedi
 
 from __future__ import annotations
 
-import bisect
-import heapq
-import itertools
 import time
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -17,40 +14,26 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.slots import room
-from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Result, Verdict
-from gangproof.editing.edits import END, address
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
+from gangproof.fixes.candidates import MAX_CAUSES, Candidate, Candidates, Values, changes_of
 from gangproof.fixes.forecast import Forecast, Prospect
+from gangproof.fixes.goals import problem_goals, waiting_goals
 from gangproof.fixes.parts import Part
+from gangproof.fixes.ranking import blocks_other_gangs, is_harmless, rank
 from gangproof.fixes.results import Fix, Fixes, Problem
+from gangproof.fixes.sizes import first_sizes, smallest
 from gangproof.fixes.trials import Goal, Obstacle, OutOfTime, Trial, Trials
 from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting
-from reference.errors import InputError, sample
+from reference.errors import InputError
 from reference.manifests import System
 
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
-_MAX_CAUSES: Final = 5
-"""How many causes in a row one fix may remove."""
-_FEW_STEPS: Final = 3
-_PARTS: Final = (8, 4, 2)
-"""New nodes are first tried in these fractions of what all gangs need at once."""
-_MAX_CONTINUED: Final = 12
-_MAX_FURTHER: Final = 6
-"""How many more combinations of remedies are tried once a harmless fix is known. No costly combination is."""
-_PROBES_IF_LARGE: Final = 2
-"""In a large cluster, how many smaller variants of a fix are tried."""
 _WORK_FOR_WAITING: Final = 2_000
 """In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
-_SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
-_SERIOUS: Final = frozenset(_SERIOUS_FIRST[:2])
-
-_Values = tuple[tuple[Setting, int], ...]
-"""Settings with their steps. Step 0 leaves a setting as it is."""
 
 
 def find_fixes(
@@ -86,7 +69,7 @@ def fixes_of(
         return Fixes()
     deadline, began = time.monotonic() + time_limit, time.monotonic()
     before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known, pending)
-    goals = list(_goals(before, quick, gangs))
+    goals = list(problem_goals(before, quick, gangs))
     trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (time.monotonic() - began)))
     search, problems = _Search(trials, quick), []
     for position, goal in enumerate(goals):
@@ -102,70 +85,30 @@ def fixes_of(
         trials.deadline = deadline
         if not trials.is_small:
             search, trials.allowed = _Search(trials, quick), 0 if goals else _WORK_FOR_WAITING // trials.size
-        for goal in _waiting(before, {goal.gang for goal in goals}):
+        for goal in waiting_goals(before, {goal.gang for goal in goals}):
             is_unknown = before.diagnoses[goal.gang].outlook is Outlook.UNKNOWN
             problems.append(replace(search.solve(goal), is_outlook_unknown=is_unknown))
     return Fixes(tuple(problems), trials.base, quick)
 
 
-def _goals(before: Forecast, quick: bool, asked: Sequence[str]) -> Iterator[Goal]:
-    """Yield the problems, most serious first."""
-    gangs, named = before.cluster.gangs(), list[str]()
-    for name in asked:
-        if len(matches := [each for each in before.cluster.gangs_named(name) if each in gangs]) != 1:
-            raise InputError(f"no single gang is named {name!r}; choose one of {sample(matches or list(gangs))}", "")
-        named += matches
-    violated = [each for each in map(before.result, _SERIOUS_FIRST) if each.verdict is Verdict.VIOLATED]
-    # What puts a gang at risk matters more than that it waits.
-    waiting = {name for name in named if before.prospect(name) <= Prospect.WAITS}
-    first = [each for each in violated if not waiting.isdisjoint(each.gangs)]
-    yield from map(_goal_of, first)
-    for name in dict.fromkeys(named):
-        if (prospect := before.prospect(name)) is not Prospect.RUNS:
-            yield Goal((), name, Prospect.RUNS if prospect is Prospect.WAITS else Prospect.WAITS, (name,))
-    yield from (_goal_of(each) for each in violated if each not in first)
-    if not quick:
-        blocked = [
-            each
-            for name, each in before.diagnoses.items()
-            if name not in named and (before.prospect(name) is Prospect.BLOCKED or name in before.leaks)
-        ]
-        blocked.sort(key=lambda each: (each.reason.code in ON_PURPOSE, -gangs[each.gang].definition.priority))
-        yield from (Goal(gang=each.gang, to_start=(each.gang,)) for each in blocked)
-
-
-def _goal_of(result: Result) -> Goal:
-    question, gangs = result.question, result.gangs
-    return Goal(
-        (question,),
-        to_start=gangs * (question is Question.NEVER_STARTS),
-        deadlocked=gangs * (question is Question.DEADLOCK),
-    )
-
-
-def _waiting(before: Forecast, others: set[str]) -> Iterator[Goal]:
-    """Yield the remaining pending gangs, by priority."""
-    gangs = before.cluster.gangs()
-    for name in sorted(before.diagnoses, key=lambda name: -gangs[name].definition.priority):
-        if name not in others:
-            is_unknown = before.diagnoses[name].outlook is Outlook.UNKNOWN
-            prospect = Prospect.WAITS if is_unknown else Prospect.RUNS
-            yield Goal(gang=name, prospect=prospect, to_start=(name,), only_waits=True)
-
-
-def _changes(values: _Values) -> list[Change]:
-    return list({change.text: change for change in (each.at(step) for each, step in values if step)}.values())
-
-
-def _in_words(values: _Values) -> str:
-    first, *others = _changes(values)
+def _in_words(values: Values) -> str:
+    first, *others = changes_of(values)
     return first.text + ", with related changes" * bool(others)
 
 
-def _places(changes: Iterable[Change]) -> set[object]:
-    """Return the values that changes replace."""
-    edits = (edit for each in changes for edit in each.edits if END not in edit.keys)
-    return {(address(each), each.path) for each in edits}
+def _question(goal: Goal) -> Question | None:
+    return next(iter(goal.questions), None)
+
+
+def _is_for_named_gang(goal: Goal) -> bool:
+    """Return whether the user has asked how a waiting gang can start at once."""
+    return goal.prospect is Prospect.RUNS and not goal.only_waits
+
+
+def _also_repairing(goal: Goal, fix: Fix) -> Goal:
+    """Add the checks that a fix breaks, so that a further remedy may repair them."""
+    broken = (question for question, _, new in fix.verdicts if new is Verdict.VIOLATED)
+    return replace(goal, questions=(*goal.questions, *broken))
 
 
 def _as_fix_of(goal: Goal, trial: Trial, fix: Fix, orders: int) -> Fix | None:
@@ -179,68 +122,79 @@ def _as_fix_of(goal: Goal, trial: Trial, fix: Fix, orders: int) -> Fix | None:
     return replace(fix, orders_tried=orders)
 
 
-def _is_harmless(fix: Fix) -> bool:
-    return not (fix.risk.is_costly or fix.worsens or fix.loses or fix.at_risk)
-
-
 class _Search:
+    """Solves the problems of one cluster in turn. A later problem may reuse the fix of an earlier one."""
+
     def __init__(self, trials: Trials, quick: bool) -> None:
         self._trials, self._quick = trials, quick
         self._wanted = MAX_ALTERNATIVES if trials.is_small and not quick else 1
         self._solutions: list[tuple[Trial, set[str]]] = []
         """The fixes so far, each with the gangs that it was made for."""
-        self._made: dict[tuple[str, ...], Trial] = {}
+        self._trial_of: dict[tuple[str, ...], Trial] = {}
         self._parts: dict[Part, _Search] = {}
         self._is_undecided = False
         """Whether the time limit has cut a trial of the current problem short."""
-        self._takes_likely = False
+        self._offers_likely = False
         """Whether a likely fix is worth offering. It is not if the goal is as likely without it."""
 
     def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False) -> bool:
         obstacle = self._trials.obstacle(goal, trial)
-        return obstacle is None or (obstacle.orders > 0 and self._takes_likely and not needs_proof)
+        return obstacle is None or (obstacle.orders > 0 and self._offers_likely and not needs_proof)
 
     def solve(self, goal: Goal) -> Problem:
         """Return the problem of an unmet goal, with its fixes."""
-        trials, question = self._trials, next(iter(goal.questions), None)
+        trials = self._trials
         if not (trials.allowed or self._solutions):
             return Problem(None, (goal.gang,), only_waits=True)
         first = trials.obstacle(goal)
         assert first is not None
         assert first.scope is not None
-        scope, found, rejected = first.scope, dict[frozenset[str], Fix](), dict[str, str]()
-        is_complete, made, self._is_undecided = True, self._made, False
-        self._takes_likely = not first.orders
+        self._is_undecided, self._offers_likely = False, not first.orders
+        found, rejected, is_complete = dict[frozenset[str], Fix](), dict[str, str](), True
         try:
             for variants in self._resolving(goal, first, rejected):
-                for trial in variants:
-                    # The page shows a shared fix once, with whether it lasts for the first of its problems.
-                    shown = next(iter(trial.fixes.values()), None) if self._quick else None
-                    fix = shown or trials.fix(trial, question)
-                    unproved = trials.obstacle(goal, trial)
-                    if fix and (fix := _as_fix_of(goal, trial, fix, unproved.orders if unproved else 0)):
-                        found.setdefault(frozenset(fix.changes), fix)
-                        made.setdefault(fix.changes, trial)
-                takes_any = not (trials.is_small or scope.is_present)  # only new nodes are left, and seldom help
-                enough = (each for each in found.values() if not (each.orders_tried and trials.is_small))
-                if sum(takes_any or not each.worsens for each in enough) >= self._wanted:
+                for fix in self._fixes(goal, variants):
+                    found.setdefault(frozenset(fix.changes), fix)
+                if self._is_enough(found.values(), first.scope):
                     break
         except OutOfTime:
             is_complete = False
         # A fix that stops other gangs for good is offered only if there is no other.
-        safe = [each for each in found.values() if _SERIOUS.isdisjoint(each.worsens)]
-        best = tuple(sorted(safe or found.values(), key=partial(self._position, question))[: self._wanted])
-        is_complete &= bool(best) or not self._is_undecided
+        safe = [each for each in found.values() if not blocks_other_gangs(each)]
+        best = tuple(sorted(safe or found.values(), key=partial(self._position, _question(goal)))[: self._wanted])
         # What starts a named gang at once is often more than a check needs.
-        if goal.prospect is not Prospect.RUNS or goal.only_waits or not trials.is_small:
-            self._solutions += [(made[each.changes], set(scope.causes)) for each in best]
-        nodes = scope.cluster.nodes
-        short = trials.remedies(scope).short_groups if scope.is_about_starting else []
-        ruled_out = () if best or not is_complete else tuple(trials.remedies(scope).ruled_out())
-        large = (gang.name for gang, own in short if own.min_member and not room(nodes, own))
-        names = () if ruled_out else tuple(dict.fromkeys(large))
+        if not _is_for_named_gang(goal) or not trials.is_small:
+            self._solutions += [(self._trial_of[each.changes], set(first.scope.causes)) for each in best]
+        return self._problem(goal, first.scope, best, rejected, is_complete and (bool(best) or not self._is_undecided))
+
+    def _fixes(self, goal: Goal, variants: Iterable[Trial]) -> Iterator[Fix]:
+        """Describe the trials that meet the goal, and remember the trial of each fix."""
+        for trial in variants:
+            # The page shows a shared fix once, with whether it lasts for the first of its problems.
+            shown = next(iter(trial.fixes.values()), None) if self._quick else None
+            fix = shown or self._trials.fix(trial, _question(goal))
+            unproved = self._trials.obstacle(goal, trial)
+            if fix and (fix := _as_fix_of(goal, trial, fix, unproved.orders if unproved else 0)):
+                self._trial_of.setdefault(fix.changes, trial)
+                yield fix
+
+    def _is_enough(self, fixes: Iterable[Fix], scope: Scope) -> bool:
+        """Where trials are cheap, only proved fixes count. Those that make a check worse usually do not."""
+        is_small = self._trials.is_small
+        takes_any = not (is_small or scope.is_present)  # only new nodes are left, and seldom help
+        counted = (each for each in fixes if not (each.orders_tried and is_small))
+        return sum(takes_any or not each.worsens for each in counted) >= self._wanted
+
+    def _problem(
+        self, goal: Goal, scope: Scope, best: Sequence[Fix], rejected: Mapping[str, str], is_complete: bool
+    ) -> Problem:
+        remedies = self._trials.remedies(scope)
+        short = remedies.short_groups if scope.is_about_starting else []
+        ruled_out = () if best or not is_complete else tuple(remedies.ruled_out())
+        too_large = (gang.name for gang, own in short if own.min_member and not room(scope.cluster.nodes, own))
+        names = () if ruled_out else tuple(dict.fromkeys(too_large))
         return Problem(
-            question,
+            _question(goal),
             tuple(sorted(scope.causes)),
             tuple(each for each in best if not each.orders_tried),
             is_complete,
@@ -254,80 +208,60 @@ class _Search:
 
     def _position(self, question: Question | None, fix: Fix) -> tuple[object, ...]:
         """A safeguard that the present gangs do not need follows the fix without it."""
-        plain = (trial := self._made[fix.changes].plain) and self._trials.fix(trial, question)
-        return *_rank(replace(plain, orders_tried=fix.orders_tried) if plain else fix), bool(plain)
+        plain = (trial := self._trial_of[fix.changes].plain) and self._trials.fix(trial, question)
+        return *rank(replace(plain, orders_tried=fix.orders_tried) if plain else fix), bool(plain)
 
     def _resolving(self, goal: Goal, first: Obstacle, rejected: dict[str, str]) -> Iterator[list[Trial]]:
-        """Yield the smallest variants of each remedy that meets the goal, least risky first."""
-        trials, order = self._trials, itertools.count()
+        """Yield the fixes of earlier problems that meet the goal, then those of the affected part, or else new ones."""
+        trials = self._trials
         assert first.scope is not None
-        # A deadlock is one problem, however many checks and gangs show it.
-        names, is_deadlock = set(first.scope.causes), Question.DEADLOCK in goal.questions
-        is_shared = names <= set(trials.before.result(Question.DEADLOCK).gangs) and not is_deadlock
-        solutions = [(t, own) for t, own in self._solutions if not t.part or names <= t.part.names.keys()]
-        earlier = [t for t, own in solutions if own == names or (is_shared and names <= own) or not trials.is_small]
-        reused = [each for each in earlier if self._meets(goal, each)]
-        if not reused and goal.questions:  # so are checks that one harmless fix resolves
-            harmless = (t for t, _ in solutions if t.described and _is_harmless(t.described))
-            reused = [each for each in harmless if self._meets(goal, each, needs_proof=trials.is_small)]
-        yield reused
-        # A gang that the user has named gets its own alternatives too.
+        yield (reused := self._reused(goal, set(first.scope.causes)))
         is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
-        if is_proved and trials.is_small and (goal.prospect is not Prospect.RUNS or goal.only_waits):
+        if is_proved and trials.is_small and not _is_for_named_gang(goal):  # that gets its own alternatives too
             return
         if not trials.allowed:
             raise OutOfTime
         if local := self._found_in_part(goal, first.scope):
             yield local
-            return
-        heap: list[tuple[int, int, int, Goal, _Values, Remedy]] = []
-        seen = {first.signature}
+        else:
+            yield from self._from_remedies(goal, first, rejected)
+
+    def _reused(self, goal: Goal, gangs: set[str]) -> list[Trial]:
+        """Return the fixes of earlier problems that also meet this goal, which is about ``gangs``."""
+        trials = self._trials
+        # A deadlock is one problem, however many checks and gangs show it.
+        deadlocked = set(trials.before.result(Question.DEADLOCK).gangs)
+        is_shared = gangs <= deadlocked and Question.DEADLOCK not in goal.questions
+        solutions = [(t, own) for t, own in self._solutions if not t.part or gangs <= t.part.names.keys()]
+        earlier = (t for t, own in solutions if own == gangs or (is_shared and gangs <= own) or not trials.is_small)
+        if (reused := [each for each in earlier if self._meets(goal, each)]) or not goal.questions:
+            return reused
+        # So are the checks that one harmless fix resolves.
+        harmless = (t for t, _ in solutions if t.described and is_harmless(t.described))
+        return [each for each in harmless if self._meets(goal, each, needs_proof=trials.is_small)]
+
+    def _from_remedies(self, goal: Goal, first: Obstacle, rejected: dict[str, str]) -> Iterator[list[Trial]]:
+        """Yield the smallest variants of each remedy that meets the goal. Add the others to ``rejected``, with why."""
+        trials = self._trials
+        assert first.scope is not None
         # If a gang stays on hold for the same reason, the remedy was not about its cause.
-        is_held = names <= trials.before.cluster.on_hold().keys()
-
-        def propose(goal: Goal, base: _Values, depth: int, scope: Scope) -> None:
-            least = max((each.risk.level for each in _changes(base)), default=0)
-            taken = _places(_changes(base))
-            for whole in trials.remedies(scope).all():
-                # A second change of one value would include the first, or undo it, without saying so.
-                remedy = [each for each in whole if not taken or taken.isdisjoint(_places([each.at(1)]))]
-                if goal.only_waits:  # no reason to end anyone's work
-                    remedy = [each for each in remedy if not (each.at(1).deletes or each.at(1).evicts)]
-                if not remedy:
-                    continue
-                risk = max(least, remedy[0].at(max(remedy[0].guess, 1)).risk.level)
-                heapq.heappush(heap, (risk, depth, next(order), goal, base, remedy))
-
-        propose(goal, (), 1, first.scope)
-        further: int | None = None
-        highest = Risk.NODES.level
-        while heap:
-            risk, depth, _, own_goal, base, remedy = heapq.heappop(heap)
-            if further is not None and depth > 1:
-                if not further or risk > highest:
-                    continue
-                further -= 1
-            values, obstacle = self._attempt(own_goal, base, remedy)
-            if obstacle is None or (obstacle.orders and self._takes_likely):
-                values, trial = self._smallest(values, partial(self._meets, own_goal, needs_proof=obstacle is None))
+        is_held = first.scope.causes.keys() <= trials.before.cluster.on_hold().keys()
+        candidates = Candidates(trials, goal, first)
+        for candidate in candidates:
+            own_goal, (values, obstacle) = candidate.goal, self._attempt(candidate)
+            if obstacle is None or (obstacle.orders and self._offers_likely):
+                values, trial = smallest(trials, values, partial(self._meets, own_goal, needs_proof=obstacle is None))
                 yield [trial, *self._safeguarded(own_goal, values, trial)]
-                fix = trials.fix(trial, next(iter(goal.questions), None))
+                if fix := trials.fix(trial, _question(goal)):
+                    candidates.limit_after(fix, is_proved=obstacle is None)
+                    own_goal = _also_repairing(own_goal, fix)
                 if trial.harm:
                     rejected.setdefault(_in_words(values), trial.harm)
-                if further is None and fix and _is_harmless(fix) and obstacle is None:
-                    further, highest = _MAX_FURTHER, Risk.EVICTION.level - 1
-                elif further is None and fix and fix.risk is Risk.NODES and _SERIOUS.isdisjoint(fix.worsens):
-                    further = _MAX_FURTHER // 2  # another change as well may save some of the nodes
-                broken = [q for q, _, new in fix.verdicts if new is Verdict.VIOLATED] if fix else []
-                own_goal = replace(own_goal, questions=(*own_goal.questions, *broken))
                 obstacle = trials.obstacle(own_goal, trial) if trials.is_small else None
-            elif not (base or (is_held and obstacle.signature == first.signature)) and _changes(values):
+            elif not (candidate.base or (is_held and obstacle.signature == first.signature)) and changes_of(values):
                 rejected.setdefault(_in_words(values), obstacle.text)
-            may_continue = depth < _MAX_CAUSES and len(seen) <= (_MAX_CONTINUED if trials.is_small else 1)
-            if obstacle and obstacle.scope and obstacle.signature not in seen and may_continue:
-                if obstacle.scope.is_present or trials.is_small:
-                    seen.add(obstacle.signature)
-                    propose(own_goal, values, depth + 1, obstacle.scope)
+            if obstacle:
+                candidates.add_for(obstacle, own_goal, values, candidate.depth)
 
     def _found_in_part(self, goal: Goal, scope: Scope) -> list[Trial]:
         """Search the affected part alone. Only its fixes are then verified on the whole cluster."""
@@ -346,31 +280,22 @@ class _Search:
         if inner._trials.obstacle(goal) is None:
             return []
         fixes = inner.solve(goal).offered
-        for own in (inner._made[each.changes] for each in fixes) if fixes and not fixes[0].risk.is_costly else ():
+        for own in (inner._trial_of[each.changes] for each in fixes) if fixes and not fixes[0].risk.is_costly else ():
             if isinstance(whole := trials.run(own.changes), Trial) and self._meets(goal, whole):
                 whole.part = own if part.is_independent else None
                 found.append(whole)
         return found
 
-    def _attempt(self, goal: Goal, base: _Values, remedy: Remedy) -> tuple[_Values, Obstacle | None]:
-        """Try a remedy at the size that the cause suggests, and then at its extreme."""
-        guess = tuple(each.guess for each in remedy)
-        sizes = [guess, tuple(each.steps for each in remedy)]
-        if not self._trials.is_small:  # one trial, at a size that is reasonable even if it is not taken back
-            sizes = [tuple(each.guess if each.guess and each.steps > _FEW_STEPS else each.steps for each in remedy)]
-        elif remedy[0].at(1).risk is Risk.NODES:  # each node multiplies the states to verify, so begin with few
-            for part in _PARTS:
-                less = tuple(-(-each // part) for each in guess)
-                nodes = (less[i] if each.at(1).risk is Risk.NODES else guess[i] for i, each in enumerate(remedy))
-                sizes[-2:-2] = less, tuple(nodes)
-        values, obstacle = base, Obstacle("it changes nothing")
-        likely: tuple[_Values, Obstacle] | None = None
-        for steps in dict.fromkeys(each for each in sizes if any(each)):
-            values = (*base, *zip(remedy, steps, strict=True))
-            trial = self._trials.run(_changes(values))
-            if (found := Obstacle(trial) if isinstance(trial, str) else self._trials.obstacle(goal, trial)) is None:
+    def _attempt(self, candidate: Candidate) -> tuple[Values, Obstacle | None]:
+        """Try a remedy at growing sizes. Return the first that is proved, else the first likely one, else the last."""
+        trials, values, obstacle = self._trials, candidate.base, Obstacle("it changes nothing")
+        likely: tuple[Values, Obstacle] | None = None
+        for steps in first_sizes(candidate.remedy, is_small=trials.is_small):
+            values = (*candidate.base, *zip(candidate.remedy, steps, strict=True))
+            trial = trials.run(changes_of(values))
+            if (found := Obstacle(trial) if isinstance(trial, str) else trials.obstacle(candidate.goal, trial)) is None:
                 return values, None
-            if found.orders and self._takes_likely:
+            if found.orders and self._offers_likely:
                 likely = likely or (values, found)
             obstacle = found
             if found.is_timeout:
@@ -378,51 +303,9 @@ class _Search:
                 break
         return likely or (values, obstacle)
 
-    def _smallest(self, values: _Values, is_enough: Callable[[Trial], bool]) -> tuple[_Values, Trial]:
-        """Drop the settings that are not needed, riskiest first, and take the others back as far as possible."""
-        best = self._trials.run(_changes(values))
-        assert isinstance(best, Trial)
-        probes = itertools.count() if self._trials.is_small else iter(range(_PROBES_IF_LARGE))
-
-        splittable = len(values) if self._trials.is_small else 2 * _PROBES_IF_LARGE
-
-        def accepts(steps: dict[int, int]) -> bool:
-            nonlocal best, values
-            smaller = tuple((each, steps.get(i, step)) for i, (each, step) in enumerate(values))
-            if not (changes := _changes(smaller)) or next(probes, None) is None:
-                return False
-            trial = self._trials.run(changes)
-            if is_accepted := isinstance(trial, Trial) and is_enough(trial):
-                best, values = trial, smaller
-            return is_accepted
-
-        def accepts_step(position: int, step: int) -> bool:
-            return accepts({position: step})
-
-        def drop(positions: Sequence[int]) -> None:
-            if not accepts(dict.fromkeys(positions, 0)) and 1 < len(positions) <= splittable:
-                drop(positions[: len(positions) // 2])
-                drop(positions[len(positions) // 2 :])
-
-        def used() -> list[int]:
-            return [i for i, (_, step) in enumerate(values) if step]
-
-        try:
-            levels = {i: values[i][0].at(values[i][1]).risk.level for i in used()}
-            for level in sorted(set(levels.values()), reverse=True):
-                drop([i for i in levels if levels[i] == level])
-            for i in used() if len(used()) <= splittable else ():
-                if values[i][1] <= _FEW_STEPS:  # alternatives, of which a later one need not include the earlier
-                    any(accepts({i: step}) for step in range(values[i][1]))
-                elif not accepts({i: 0}):
-                    bisect.bisect_left(range(1, values[i][1]), True, key=partial(accepts_step, i))
-        except OutOfTime:
-            pass  # what was accepted so far is verified, and the next trial ends the search
-        return values, best
-
-    def _safeguarded(self, goal: Goal, values: _Values, trial: Trial) -> Iterator[Trial]:
+    def _safeguarded(self, goal: Goal, values: Values, trial: Trial) -> Iterator[Trial]:
         """If the problem can return, yield the fix together with a setting that prevents that."""
-        trials, question = self._trials, next(iter(goal.questions), None)
+        trials, question = self._trials, _question(goal)
 
         def verdict(each: Trial) -> Verdict | None:
             fix = trials.fix(each, question) if trials.obstacle(goal, each) is None else None
@@ -438,31 +321,10 @@ class _Search:
         assert first.scope is not None
         for setting in trials.remedies(first.scope).safeguards():
             # The mildest value first: a strict one would make the fix itself unnecessary, at a higher price.
-            for step in range(1, min(setting.steps, _MAX_CAUSES) + 1):
-                guarded = trials.run(_changes(more := (*values, (setting, step))))
+            for step in range(1, min(setting.steps, MAX_CAUSES) + 1):
+                guarded = trials.run(changes_of(more := (*values, (setting, step))))
                 if isinstance(guarded, Trial) and verdict(guarded) is Verdict.HOLDS:
-                    guarded = self._smallest(more, lambda each: verdict(each) is Verdict.HOLDS)[1]
+                    guarded = smallest(trials, more, lambda each: verdict(each) is Verdict.HOLDS)[1]
                     guarded.plain = trial if is_optional else None
                     yield guarded
                     return
-
-
-def _rank(fix: Fix) -> tuple[object, ...]:
-    """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better.
-
-    A fix that makes another verdict worse counts as costly. One that is only likely follows all the verified ones.
-    """
-    tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
-    lasts = Verdict.HOLDS if fix.lasts_for else fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
-    tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
-    return (
-        fix.orders_tried > 0,
-        len(_SERIOUS.intersection(fix.worsens)),
-        tier,
-        len(fix.worsens),
-        lasts is not Verdict.HOLDS,
-        lasts is Verdict.VIOLATED,
-        len(fix.loses) + len(fix.at_risk),
-        fix.risk.level,
-        len(fix.changes),
-    )

@@ -7,6 +7,7 @@ import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
@@ -242,23 +243,29 @@ class Trials:
 
     def _still_blocked(self, goal: Goal, trial: Trial) -> Iterator[Obstacle]:
         after = trial.after
-        if (failing := self._failing(trial)) and (goal.gang in failing or Question.NEVER_STARTS in goal.questions):
-            scope = Scope(after.source, None, {trial.names[name]: why for name, why in failing.items()})
-            yield Obstacle(f"{sample(sorted(failing))} may not be tried again", scope)
+        if (not_retried := self._not_retried(trial)) and (
+            goal.gang in not_retried or Question.NEVER_STARTS in goal.questions
+        ):
+            scope = Scope(after.source, None, {trial.names[name]: why for name, why in not_retried.items()})
+            yield Obstacle(f"{sample(sorted(not_retried))} may not be tried again", scope)
         own = [trial.names[name] for name in goal.deadlocked if name in trial.names]
         if own and all(after.prospect(name) is Prospect.BLOCKED for name in own):
             causes = {name: after.diagnoses[name].reason for name in own}
             yield Obstacle(f"{sample(own)} would still not start", Scope(after.source, None, causes))
         if names := {trial.names[name] for name in goal.to_start if name in trial.names}:
-            if not names.isdisjoint((result := after.result(Question.DEADLOCK)).gangs):
-                yield _violation(after, result)
-            if self.is_small and after.may_starve(names):  # it starts only if it is ahead of another gang
-                yield _violation(after, after.result(Question.NEVER_STARTS))
-            holding = {each.status.name for each in partly_placed(after.cluster)}
-            if result.verdict is Verdict.NOT_CHECKED and len(holding) > 1 and not names.isdisjoint(holding):
-                yield Obstacle("several gangs stay partly placed, and whether they deadlock is not checked")
+            yield from self._in_some_order(after, names)
 
-    def _failing(self, trial: Trial) -> dict[str, Reason]:
+    def _in_some_order(self, after: Forecast, names: set[str]) -> Iterator[Obstacle]:
+        """Yield the deadlock or starvation that another order of events can bring to these gangs."""
+        if not names.isdisjoint((result := after.result(Question.DEADLOCK)).gangs):
+            yield _violation(after, result)
+        if self.is_small and after.may_starve(names):  # it starts only if it is ahead of another gang
+            yield _violation(after, after.result(Question.NEVER_STARTS))
+        holding = {each.status.name for each in partly_placed(after.cluster)}
+        if result.verdict is Verdict.NOT_CHECKED and len(holding) > 1 and not names.isdisjoint(holding):
+            yield Obstacle("several gangs stay partly placed, and whether they deadlock is not checked")
+
+    def _not_retried(self, trial: Trial) -> dict[str, Reason]:
         """Return the gangs that the scheduler may not try again after the steps, with their causes."""
         before, after = self.before, trial.after
         again = {work.gang for each in trial.plan.changes for work in each.resubmits}
@@ -317,26 +324,17 @@ class Trials:
     def _described(self, trial: Trial) -> Fix | None:
         before, after, plan = self.before, trial.after, trial.plan
         texts = patched_texts(before.source.collection.documents, plan.edits, plan.additions) if self._has_files else {}
-        try:
-            reloaded = before.source.reloaded(texts) if texts and self.is_small else None
-        except InputError:
+        if texts and self.is_small and not self._agrees_with_files(texts, trial):
             return None
-        if reloaded and replace(self._as_changed(reloaded, plan), caveats=()) != replace(after.cluster, caveats=()):
-            return None
-        pairs = ((q, before.result(q).verdict, after.result(q).verdict) for q in Question)
-        verdicts = [
-            each for each in pairs if each[1] is not each[2] and each[1:] != (Verdict.VIOLATED, Verdict.UNKNOWN)
-        ]
-        if failing := self._failing(trial):
+        verdicts = self._changed_verdicts(trial)
+        if not_retried := self._not_retried(trial):
             verdicts = [each for each in verdicts if (each[0], each[2]) != (Question.NEVER_STARTS, Verdict.HOLDS)]
-        never = {name for name, each in after.diagnoses.items() if _never_starts(each)}
-        outlooks = ((name, before.diagnosis(name)) for name, now in trial.names.items() if now in never)
-        if names := [name for name, was in outlooks if was is None or not _never_starts(was)]:
+        if names := self._made_hopeless(trial):
             trial.harm = f"{sample(names)} could never start"
             return None
         # A start in the scheduler's own order is no promise if a counterexample has the gang wait forever.
         doubtful = {name for q in (Question.DEADLOCK, Question.NEVER_STARTS) for name in after.result(q).gangs}
-        gains, unblocks, likely = self._better_off(trial, doubtful | {trial.names[name] for name in failing})
+        gains, unblocks, likely = self._better_off(trial, doubtful | {trial.names[name] for name in not_retried})
         loses, at_risk, undecided = self._worse_off(trial, [q for q, _, now in verdicts if now is Verdict.VIOLATED])
         violated = (q for q in Question if before.result(q).verdict is Verdict.VIOLATED)
         return Fix(
@@ -356,6 +354,31 @@ class Trials:
             likely_starts=tuple(sorted(likely)),
             cautions=tuple(dict.fromkeys(each.caution for each in plan.changes if each.caution)),
         )
+
+    def _agrees_with_files(self, texts: Mapping[Path, str], trial: Trial) -> bool:
+        """Return False if the patched files can be read again, and do not give the cluster that was verified."""
+        try:
+            reloaded = self.before.source.reloaded(texts)
+        except InputError:
+            return False
+        if reloaded is None:
+            return True
+        return replace(self._as_changed(reloaded, trial.plan), caveats=()) == replace(trial.after.cluster, caveats=())
+
+    def _changed_verdicts(self, trial: Trial) -> list[tuple[Question, Verdict, Verdict]]:
+        """Return each verdict before and after. From VIOLATED to UNKNOWN is no change worth reporting."""
+        pairs = ((q, self.before.result(q).verdict, trial.after.result(q).verdict) for q in Question)
+        return [
+            (q, old, new)
+            for q, old, new in pairs
+            if old is not new and (old, new) != (Verdict.VIOLATED, Verdict.UNKNOWN)
+        ]
+
+    def _made_hopeless(self, trial: Trial) -> list[str]:
+        """Return the gangs that can never start after the trial, and could before."""
+        never = {name for name, each in trial.after.diagnoses.items() if _never_starts(each)}
+        outlooks = ((name, self.before.diagnosis(name)) for name, now in trial.names.items() if now in never)
+        return [name for name, was in outlooks if was is None or not _never_starts(was)]
 
     def _better_off(self, trial: Trial, doubtful: set[str]) -> tuple[set[str], set[str], set[str]]:
         """Return the gangs that now start at once, those that start later, and those that are only likely to."""
@@ -381,7 +404,7 @@ class Trials:
 
     def _worse_off(self, trial: Trial, broken: Sequence[Question]) -> tuple[set[str], set[str], set[str]]:
         """Return the gangs that lose, those that can be left behind endless work, and those without an answer."""
-        before, after, changes = self.before, trial.after, trial.plan.changes
+        before, after = self.before, trial.after
         old = {name: before.prospect(name) for name in trial.names}
         new = {name: after.prospect(now) for name, now in trial.names.items()}
         old_names = {now: name for name, now in trial.names.items()}
@@ -393,16 +416,28 @@ class Trials:
         unsure = {name for name in old if new[name] is old[name] is Prospect.UNSURE}
         loses = {name for name in old if new[name] > old[name]}
         loses |= renamed(victims) - (before.victims_in_any_order()[0] if victims else set())
-        loses |= {name for each in changes for name in each.evicts if old.get(name) is Prospect.RUNS}
-        loses |= {name for each in changes for name in each.deletes if name in self._with_pods}
-        for name in (app.name for app in before.cluster.applications if old.get(app.name) is Prospect.RUNS):
-            if (rivals := after.rivals(trial.names[name])) != set() and before.rivals(name) == set():
-                (loses if rivals else unsure).add(name)
+        loses |= self._stopped(trial, old)
+        for name, is_sure in self._overtaken(trial):
+            (loses if is_sure else unsure).add(name)
         blocked = {name for name, was in old.items() if was is Prospect.BLOCKED}
         loses |= renamed(name for question in broken for name in after.result(question).gangs) - blocked
         at_risk = renamed(after.result(Question.NEVER_STARTS).doubtful) - loses
         at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
         return loses, at_risk, (unsure | renamed(possible)) - loses - at_risk
+
+    def _stopped(self, trial: Trial, old: Mapping[str, Prospect]) -> set[str]:
+        """Return the gangs whose work the steps themselves end. ``old`` has the prospects before."""
+        changes = trial.plan.changes
+        evicted = {name for each in changes for name in each.evicts if old.get(name) is Prospect.RUNS}
+        return evicted | {name for each in changes for name in each.deletes if name in self._with_pods}
+
+    def _overtaken(self, trial: Trial) -> Iterator[tuple[str, bool]]:
+        """Yield the gangs that were sure to start at once and no longer are, each with whether a rival is known."""
+        before = self.before
+        for name in (app.name for app in before.cluster.applications if app.name in trial.names):
+            if before.prospect(name) is Prospect.RUNS:
+                if (rivals := trial.after.rivals(trial.names[name])) != set() and before.rivals(name) == set():
+                    yield name, bool(rivals)
 
     @cached_property
     def _with_pods(self) -> set[str]:

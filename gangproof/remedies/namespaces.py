@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from gangproof.editing.edits import assign, remove
 from gangproof.remedies.scope import Scope
@@ -10,7 +10,7 @@ from gangproof.remedies.setting import Risk, Setting, number, one_of, quantity, 
 from reference.cluster import PODS, ReasonCode
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.neighbours import NAMESPACE_NAME
-from reference.manifests.core.objects import CORE
+from reference.manifests.core.objects import CORE, Object
 from reference.manifests.core.templates import section
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
@@ -22,31 +22,38 @@ _LIMITS_PER_REQUEST = 8
 def namespace_quotas(scope: Scope, has_placeholders: bool = False) -> Iterator[Setting]:
     """Yield the quotas of the gangs' namespaces."""
     namespaces = {gang.namespace for gang in scope.gangs}
-    for quota in (each for each in scope.index.of(CORE, "ResourceQuota") if each.namespace in namespaces):
-        hard = section(quota.spec, "hard")
-        for key, each in hard.members():
-            plain = key.removeprefix("requests.").removeprefix("limits.").removeprefix("count/")
-            name = base_name(plain)
-            if need := scope.need.amount(name) * (_LIMITS_PER_REQUEST if key.startswith("limits.") else 1):
-                # Other schedulers' pods count too, and so do YuniKorn's placeholders.
-                old, what = amount_of(each, plain), f"{key} in ResourceQuota {quota.full_name}"
-                most = old + need + 2 * scope.demand.amount(name)
-                write = quantity(hard, key, name)
-                if has_placeholders and any(each.definition.is_gang for each in scope.statuses.values()):
-                    # Controllers that have backed off return at any time, and a refused placeholder is not made again.
-                    own = (g for g in scope.statuses.values() if g.definition.namespace == quota.namespace)
-                    groups = [group for gang in own for group in gang.definition.task_groups]
-                    both = 2 * sum(group.pod_resource.amount(name) * group.max_pods for group in groups)
-                    if both > old and not key.startswith("limits."):
-                        found = number(what, old, both, max(most, both), write, name)
-                        yield from (one_of(*map(s.at, dict.fromkeys((s.guess, s.steps)))) for s in found)
-                        continue
-                yield from number(what, old, old + 2 * need, most, write, name)
-    for quota in (
-        each for each in scope.index.of("scheduling.x-k8s.io", "ElasticQuota") if each.namespace in namespaces
-    ):
-        for key in ("min", "max"):
-            yield from scope.all_raised(f"spec.{key} of ElasticQuota {quota.full_name}", section(quota.spec, key))
+    counts_placeholders = has_placeholders and any(each.definition.is_gang for each in scope.statuses.values())
+    for quota in scope.index.of(CORE, "ResourceQuota"):
+        if quota.namespace in namespaces:
+            for key, stated in section(quota.spec, "hard").members():
+                yield from _raised_quota(scope, quota, key, stated, counts_placeholders)
+    for quota in scope.index.of("scheduling.x-k8s.io", "ElasticQuota"):
+        if quota.namespace in namespaces:
+            for key in ("min", "max"):
+                yield from scope.all_raised(f"spec.{key} of ElasticQuota {quota.full_name}", section(quota.spec, key))
+
+
+def _raised_quota(scope: Scope, quota: Object, key: str, stated: Field, counts_placeholders: bool) -> Iterator[Setting]:
+    """Yield a higher value for one key of a ResourceQuota, if the gangs use its resource."""
+    plain, is_limit = (
+        key.removeprefix("requests.").removeprefix("limits.").removeprefix("count/"),
+        key.startswith("limits."),
+    )
+    name = base_name(plain)
+    if not (need := scope.need.amount(name) * (_LIMITS_PER_REQUEST if is_limit else 1)):
+        return
+    old, what = amount_of(stated, plain), f"{key} in ResourceQuota {quota.full_name}"
+    # Other schedulers' pods count too, and so do YuniKorn's placeholders.
+    most, write = old + need + 2 * scope.demand.amount(name), quantity(section(quota.spec, "hard"), key, name)
+    if counts_placeholders and not is_limit:
+        # Controllers that have backed off return at any time, and a refused placeholder is not made again.
+        own = (each.definition for each in scope.statuses.values() if each.definition.namespace == quota.namespace)
+        both = 2 * sum(group.pod_resource.amount(name) * group.max_pods for gang in own for group in gang.task_groups)
+        if both > old:
+            found = number(what, old, both, max(most, both), write, name)
+            yield from (one_of(*map(each.at, dict.fromkeys((each.guess, each.steps)))) for each in found)
+            return
+    yield from number(what, old, old + 2 * need, most, write, name)
 
 
 def namespace_rules(scope: Scope) -> Iterator[Setting]:
@@ -61,6 +68,11 @@ def namespace_rules(scope: Scope) -> Iterator[Setting]:
         for key in dict.fromkeys(str(each["resource"]) for each in causes if each.get("quota") == quota.full_name):
             text = f"remove {key} from ResourceQuota {quota.full_name}, as the pods do not state it"
             yield switch(text, Risk.LIMIT, remove(quota.spec, "hard", key))
+    yield from _limit_ranges(scope, causes)
+
+
+def _limit_ranges(scope: Scope, causes: Sequence[Mapping[str, object]]) -> Iterator[Setting]:
+    """Yield the removal of each bound that the details of these rejections name."""
     for limits in scope.index.of(CORE, "LimitRange"):
         names = {base_name(str(each["resource"])) for each in causes if each.get("name") == limits.full_name}
         for rule in limits.spec.list_of("limits"):

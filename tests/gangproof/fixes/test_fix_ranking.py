@@ -3,8 +3,8 @@
 from types import SimpleNamespace
 
 from gangproof.analysis.verification import Verdict
+from gangproof.fixes.ranking import rank
 from gangproof.fixes.results import Fix
-from gangproof.fixes.search import _rank
 
 
 def test_lasting_comes_before_unknown_and_unknown_before_returning():
@@ -12,4 +12,4 @@ def test_lasting_comes_before_unknown_and_unknown_before_returning():
         return Fix(("a",) * changes, (), (), (), "", (), lasting=verdict and SimpleNamespace(verdict=verdict))
 
     best_first = [fix(Verdict.HOLDS, 4), fix(None, 2), fix(Verdict.UNKNOWN, 3), fix(Verdict.VIOLATED, 1)]
-    assert sorted(reversed(best_first), key=_rank) == best_first
+    assert sorted(reversed(best_first), key=rank) == best_first
