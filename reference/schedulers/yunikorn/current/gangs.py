@@ -6,13 +6,12 @@ gang has resumed, and confirms each release. A test compares it with the full st
 
 from __future__ import annotations
 
-import enum
 import itertools
 from collections import Counter, deque
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from operator import attrgetter
-from typing import ClassVar, Final
+from typing import Final
 
 from reference.cluster import NOTHING, Application, Cluster, RunningPod, TaskGroup, total
 from reference.cluster.node import interned
@@ -36,79 +35,14 @@ from reference.schedulers.yunikorn.current.preemption import RETRY_MS, can_preem
 from reference.schedulers.yunikorn.current.reasons import why_waiting
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS
 from reference.schedulers.yunikorn.current.states import ApplicationState
-from reference.schedulers.yunikorn.events import Event, EventName, Outcome
+from reference.schedulers.yunikorn.current.steps import Step, StepKind
 from reference.schedulers.yunikorn.options import NodeOrder
 from reference.schedulers.yunikorn.reasons import pod_of, timed_out
 
+__all__ = ["Gang", "Gangs", "Step", "StepKind"]
+
 _BEFORE_ANY_POD: Final = -(2**62)
 _timing: Final = attrgetter("created", "preemption_checked", "triggered_preemption", "can_preempt", "required_node")
-
-
-class StepKind(enum.Enum):
-    """The kinds of steps, named after the spec's actions."""
-
-    SUBMIT = "submit_application"
-    REJECT = "reject_application"
-    ALLOCATION = "hear_allocation"
-    RELEASE = "hear_release"
-    RESERVED = "reservation_done"
-    TIMEOUT = "placeholder_timeout"
-    RESUMED = "resumed"
-    FAILED = "hear_failed"
-    COMPLETED = "hear_completed"
-
-
-_EVENTS: Final = {
-    **dict.fromkeys((StepKind.SUBMIT, StepKind.REJECT), EventName.SUBMIT),
-    **dict.fromkeys((StepKind.RESERVED, StepKind.RESUMED), EventName.ASK_REAL),
-    **dict.fromkeys((StepKind.TIMEOUT, StepKind.FAILED), EventName.PLACEHOLDER_TIMEOUT),
-    StepKind.RELEASE: EventName.CONFIRM_RELEASE,
-    StepKind.COMPLETED: EventName.WAITING_TIMEOUT,
-}
-
-
-@dataclass(slots=True, unsafe_hash=True)
-class Step:
-    """One step of a gang. ``pod`` is the bound or released pod, and its key is a number that is unique in a run.
-
-    It can be read as a ``Record``, the log entry of the policy ``yunikorn``, although it tracks no states or releases.
-    """
-
-    kind: StepKind
-    application: str
-    pod: Allocation | None = None
-    reason: str = ""
-
-    before: ClassVar[None] = None
-    after: ClassVar[None] = None
-    releases: ClassVar[tuple[int, ...]] = ()
-    ask_releases: ClassVar[tuple[int, ...]] = ()
-    placeholder: ClassVar[int] = 0
-
-    @property
-    def event(self) -> Event:
-        """The closest event of the 2020 design."""
-        pod = self.pod
-        name = EventName.ALLOCATE_PLACEHOLDER if pod and pod.placeholder else EventName.ALLOCATE_REAL
-        details = (pod.task_group, pod.node, pod.key) if pod else ("", "", 0)
-        return Event(_EVENTS.get(self.kind, name), self.application, *details)
-
-    @property
-    def outcome(self) -> Outcome:
-        """Whether the core rejected the application."""
-        return Outcome.REJECTED if self.kind is StepKind.REJECT else Outcome.DONE
-
-    @property
-    def to_node(self) -> str:
-        """The node of a real pod that is bound."""
-        return self.event.node if self.event.name is EventName.ALLOCATE_REAL else ""
-
-    def __str__(self) -> str:
-        text = f"{self.kind.value} {self.application}"
-        if self.pod is not None:
-            kind = "placeholder" if self.pod.placeholder else "pod"
-            text += f" {kind} #{self.pod.key} of {self.pod.task_group} on {self.pod.node}"
-        return f"{text}: {self.reason}" if self.reason else text
 
 
 @dataclass(slots=True, eq=False)
