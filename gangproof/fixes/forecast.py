@@ -31,9 +31,10 @@ from reference.dynamics import Event, Model, State
 from reference.manifests.core.objects import is_stored
 from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 
-_EFFORTS: Final = 4
+_ROLLOUT_EFFORTS: Final = 4
+"""The search through the steps of a fix gets this multiple of ``Analysis.effort`` in cycles."""
 _MIN_CYCLES: Final = 24
-"""The steps of a fix get this many attempts' worth of cycles, and even in the largest cluster that many cycles."""
+"""It gets at least this many, even in the largest cluster."""
 
 
 class Prospect(enum.IntEnum):
@@ -72,7 +73,7 @@ def remedies_of(cluster: Cluster) -> type[Remedies]:
 def _after_rollout(analysis: Analysis, rollout: Rollout, seconds: float) -> None:
     """Let a new analysis begin in every state in which a change can land. Its proofs know only the final rules."""
     analysis.model.other_starts = rollout.landings
-    analysis.model.before_cycle = _share(analysis, seconds).spend
+    analysis.model.before_cycle = _rollout_budget(analysis, seconds).spend
     try:
         analysis.has_known_races &= rollout.stays_within_last_rules()
         analysis.admits_in_order = not analysis.model.scheduler.has_admission or rollout.keeps_order()
@@ -81,8 +82,8 @@ def _after_rollout(analysis: Analysis, rollout: Rollout, seconds: float) -> None
     analysis.model.before_cycle = lambda: None
 
 
-def _share(analysis: Analysis, seconds: float) -> Budget:
-    return Budget(seconds, max(analysis.effort * _EFFORTS, _MIN_CYCLES))
+def _rollout_budget(analysis: Analysis, seconds: float) -> Budget:
+    return Budget(seconds, max(analysis.effort * _ROLLOUT_EFFORTS, _MIN_CYCLES))
 
 
 class Forecast:
@@ -229,7 +230,7 @@ class Forecast:
     def landings(self) -> tuple[list[State], bool]:
         """The states in which the last step of a fix can land, and whether these are all."""
         found: list[State] = []
-        self.analysis.model.before_cycle = _share(self.analysis, self._seconds).spend
+        self.analysis.model.before_cycle = _rollout_budget(self.analysis, self._seconds).spend
         try:
             for each in self.analysis.model.other_starts():
                 found.append(each)

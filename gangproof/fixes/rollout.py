@@ -97,7 +97,10 @@ class Rollout:
         return len(self._versions) == 2 and not any(each.event is Event.CYCLE and each.subjects for each in actions)
 
     def _moments(self, last: int) -> Iterator[Moment]:
-        """Several readers share the search, and each sees all that it has found."""
+        """Yield the moments up to version ``last``.
+
+        Callers share one search, so each first gets the moments that others have found.
+        """
         nodes, position = self._search.nodes, 0
         more = self._search.explore(lambda moment, action: moment.version < last or action is not Operator.APPLY)
         try:

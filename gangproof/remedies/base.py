@@ -57,7 +57,7 @@ class Remedies:
                 yield list(propose(scope))
             yield list(workloads.rollouts(scope))
             for moves in (nodes.labels(scope, groups), pods.selectors(scope, short), pods.tolerations(scope, short)):
-                yield list(map(node_pools.as_move, moves) if pools else moves)
+                yield list(map(node_pools.as_workload_change, moves) if pools else moves)
             yield list(nodes.taints(scope, groups))
             yield list(pods.smaller_pods(scope, short))
             yield list(pods.rules_between_pods(scope))

@@ -42,7 +42,8 @@ class _NewNode(NamedTuple):
 def opened_pools(scope: Scope, as_placed: Callable[[Application], Sequence[TaskGroup]]) -> Iterator[Remedy]:
     """Yield, for the pools that come closest, the label, toleration or limit that lets them add nodes."""
     pools = [p for p in scope.cluster.node_pools if p.requirements is not None and not (p.is_launching or p.is_stopped)]
-    names = {gang.name for gang in scope.gangs if pools and _is_seen(scope, gang.name, scope.causes[gang.name])}
+    candidates = (gang.name for gang in scope.gangs if pools)
+    names = {name for name in candidates if _is_visible_to_autoscaler(scope, name, scope.causes[name])}
     owners = scope.cluster.owners() if names else {}
     related = {owners[name] for name in names if name in owners}  # a driver's executors need nodes next
     gangs = [each.definition for name, each in scope.statuses.items() if name in names or owners.get(name) in related]
@@ -55,8 +56,11 @@ def opened_pools(scope: Scope, as_placed: Callable[[Application], Sequence[TaskG
             yield from sorted(filter(None, (_remedy(scope, pool, groups) for pool in pools)), key=len)[:_MAX_POOLS]
 
 
-def _is_seen(scope: Scope, gang: str, cause: Reason) -> bool:
-    """A gang that Volcano has not enqueued or Kueue has not admitted has no pods for an autoscaler to see."""
+def _is_visible_to_autoscaler(scope: Scope, gang: str, cause: Reason) -> bool:
+    """Return whether an autoscaler sees pods of the gang that lack nodes.
+
+    A gang that Volcano has not enqueued, or Kueue has not admitted, has no pods yet.
+    """
     volcano = scope.cluster.settings.volcano
     has_no_pods = volcano and any(each.name == gang and each.awaits_enqueue for each in volcano.pod_groups)
     is_hidden = "flavor" in cause.details or (has_no_pods and "refused_by" in cause.details)
@@ -86,7 +90,10 @@ def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
 
 
 def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePool, Change] | None:
-    """A label with another value describes other nodes, unless it is misspelled or one of several choices."""
+    """Return the pool with a label that meets ``rule``, and that change. None if the pool is for other nodes.
+
+    That is so if the label has another value, unless that is misspelled or one of several choices.
+    """
     if rule.operator not in (Operator.IN, Operator.EXISTS) or rule.key in (POOL_LABEL, HOSTNAME):
         return None
     template, value = section(obj.spec, "template"), rule.values[0] if rule.values else "true"
@@ -146,8 +153,8 @@ def _node(pool: NodePool, name: str, new: _NewNode) -> dict[str, Any]:
     return node_object(name, labels, pool.taints, {"pods": "110"} | allocatable)
 
 
-def as_move(setting: Setting) -> Setting:
-    """Return a setting that puts work on other nodes, where the cause is that its own pool cannot grow."""
+def as_workload_change(setting: Setting) -> Setting:
+    """Rate a setting that moves work to other nodes as a change of the workload, as it leaves the cause in place."""
 
     def at(step: int) -> Change:
         change = setting.at(step)

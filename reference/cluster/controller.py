@@ -83,7 +83,9 @@ class Controller:
     """
 
     needs: Needs = Needs.ANY_POD
+    """The required pods: it cannot finish with fewer."""
     may_need: Needs = Needs.ANY_POD
+    """The sufficient pods: it can finish with these."""
     is_elastic: bool = False
     """Whether it may go on below the minimum of its gang."""
     on_pod_loss: PodLoss = PodLoss.REPLACE

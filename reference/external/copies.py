@@ -46,7 +46,7 @@ class _Copier:
         closure = tuple(self._memo.setdefault(id(cell), CellType()) for cell in cells)
         new = self._memo[id(old)] = FunctionType(old.__code__, self._globals, old.__name__, None, closure)
         for cell in unfilled:
-            with suppress(ValueError):  # it is empty
+            with suppress(ValueError):  # the variable has no value yet
                 self._memo[id(cell)].cell_contents = self.copy(cell.cell_contents)
         new.__defaults__, new.__kwdefaults__ = self.copy(old.__defaults__), self.copy(old.__kwdefaults__)
         new.__annotations__ = old.__annotations__

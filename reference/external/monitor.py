@@ -36,8 +36,8 @@ class _Renewable(Protocol):
 
 
 @runtime_checkable
-class _Sleeping(Protocol):
-    """A scheduler that calls its policy only after a change."""
+class _Wakeable(Protocol):
+    """A scheduler that calls its policy only after a change, or after ``wake``."""
 
     def wake(self) -> None: ...
 
@@ -109,7 +109,7 @@ class Monitor:
         self._timeline.now_ms = now
         if is_due := self._timer is not None and self._timer <= now:
             self._timer = None
-            if isinstance(self._inner, _Sleeping):
+            if isinstance(self._inner, _Wakeable):
                 self._inner.wake()
         changes = self._inner.cycle(now)
         if changes:
@@ -166,7 +166,7 @@ class Monitor:
         question = (tuple(self._nodes.values()), tuple(self._waiting), self._idle_cycles >= _RETRIES)
         if self._probed[0] != question and isinstance(self._inner, _Renewable):
             self._probed = question, []
-            with suppress(PolicyError), self._fresh_session():  # one that fails has started nothing
+            with suppress(PolicyError), self._fresh_session():  # a copy that fails counts as starting nothing
                 self._probed = question, self._starts(self._inner.fresh(), now)
         return self._probed[1]
 

@@ -21,7 +21,10 @@ from reference.framework.policy import PolicyName
 
 
 def fresh_targets(guard: Guard) -> Callable[[], Target]:
-    """Return a source of copies of the policy that have not run, or that are as it is now if it has no file."""
+    """Return a function that makes independent copies of the policy.
+
+    It runs the policy's file again. Without a file, it copies the policy's present state.
+    """
     if guard.reload:
         return guard.reload
     return functools.partial(copy_with_state, copy_with_state(guard.target))

@@ -73,7 +73,7 @@ class Session:
 
     @contextmanager
     def active(self) -> Iterator[Session]:
-        """Take all calls of the policy in the block, from any scheduler that wraps it, and then end the instance."""
+        """Make every call of the policy in the block part of this session. Then close the policy's instance."""
         token = _current.set(self)
         try:
             yield self

@@ -86,7 +86,7 @@ def search_domains(
 
 
 def _is_representable(problem: Problem) -> bool:
-    """The search knows neither gangs that start an application together, nor two resources with devices."""
+    """Return whether the search can hold the problem: each gang has pods, and at most one resource has devices."""
     devices = {(r, each.count) for node in problem.nodes for r, each in enumerate(node.devices) if each}
     return (
         bool(problem.gangs and problem.nodes)

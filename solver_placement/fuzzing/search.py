@@ -75,7 +75,7 @@ class Search:
             try:
                 self._try_cluster(cluster := build_limits(shape))
                 if (full := with_victims(shape, cluster)) is not cluster:
-                    self._judged(self.subject.run(full))
+                    self._record(self.subject.run(full))
                 if self.tried % self.subject.clusters_per_history == 0 or self.tried == count:
                     self._try_history(*build_history(shape, not_simulated))
             except Exception as error:  # noqa: BLE001 - raised below, so that Hypothesis does not run it again
@@ -98,7 +98,7 @@ class Search:
             self.is_cut_short = True
             raise _Stop
         self.tried += 1
-        trial = self._judged(self.subject.run(cluster))
+        trial = self._record(self.subject.run(cluster))
         self.declared_partial += bool(trial.placement and trial.placement.partial)
         self.has_placed |= bool(trial.placement and trial.placement.assignments)
         if self.progress:
@@ -112,11 +112,14 @@ class Search:
 
     def _try_history(self, cluster: Cluster, trace: Workload) -> None:
         self.histories += 1
-        session = self._judged(self.subject.replay(cluster, trace)).session
+        session = self._record(self.subject.replay(cluster, trace)).session
         self.has_placed |= bool(session and session.timeline and session.timeline.start_ms)
 
-    def _judged(self, trial: Trial) -> Trial:
-        """Count a trial, or stop at its failure. One that a fresh copy lacks came from the state of other trials."""
+    def _record(self, trial: Trial) -> Trial:
+        """Count a trial, or stop the search if it has failed.
+
+        A failure is first repeated on a fresh copy of the policy, as state left by other trials may have caused it.
+        """
         if trial.kind and trial.kind != TIMEOUT and self.subject.shares_target:
             trial = self.subject.repeat(trial)
             self.subject.shares_target = False

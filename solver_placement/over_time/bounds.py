@@ -29,7 +29,11 @@ def busy_time_bound(problem: Problem) -> int:
 
 
 def _total_wait(jobs: Sequence[tuple[int, int, int]], capacity: int) -> int:
-    """``jobs`` are (arrival, area, twice the area's moment about its start). The clock counts area, so it is whole."""
+    """Return a lower bound on the total wait by serving the job of least area first, with preemption.
+
+    ``jobs`` are (arrival, area, twice the area's moment about its start), where area is amount times duration.
+    Time is multiplied by ``capacity``, so that it stays an integer.
+    """
     coming = sorted(jobs, reverse=True)
     waiting: list[list[int]] = []
     now = total = 0

@@ -167,14 +167,16 @@ def _placements_alone(cluster: Cluster, jobs: Sequence[Job]) -> tuple[dict[str, 
                 room.release_all(cells)
                 known[key] = [(cell.group, room.nodes[cell.node].name, cell.pods) for cell in cells]
             else:
-                known[key] = _packed(cluster, job) if len(app.task_groups) > 1 and room.may_fit(shape) else None
+                known[key] = (
+                    _exact_placement(cluster, job) if len(app.task_groups) > 1 and room.may_fit(shape) else None
+                )
         if found := known[key]:
             alone[job.name] = found
     return alone, rejected
 
 
-def _packed(cluster: Cluster, job: Job) -> _Cells | None:
-    """First fit can miss a placement for different pods."""
+def _exact_placement(cluster: Cluster, job: Job) -> _Cells | None:
+    """Place one job on the idle cluster with CP-SAT, or return None. First fit can fail for pods of several sizes."""
     problem = build(cluster, [job])
     if not all(task.bins for task in problem.gangs[0].tasks):
         return None

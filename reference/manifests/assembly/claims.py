@@ -49,7 +49,7 @@ class Claims:
         for pod in pods:
             if pod.claimed.hold and pod.is_waiting:
                 pod.hold = pod.hold or pod.claimed.hold
-                # Its queue admits it all the same.
+                # Kueue does not look at claims, so it still admits the pod's Workload.
                 pod.claimed = replace(pod.claimed, may_stray=builder.system == "kueue" and pod.is_template)
 
     def _add(self, resources: Mapping[str, Mapping[str, int]]) -> None:
@@ -88,15 +88,18 @@ class Claims:
             if asked and not competition.has_room(gang):
                 found += (each for name in asked for each in competition.caveats(gang, name))
             if (tied := next((pod for pod in pods if pod.claimed.origin), None)) and not competition.has_room(gang):
-                found += self._limit_on_nodes(tied)
+                found += self._affinity_caveat(tied)
             rivals = (name for name in strays if name != gang.name and competition.may_lose_to(gang, name))
             if rival := next(rivals, ""):
                 text = f"{rival} may take its room and then wait for a volume"
                 found.append(Caveat("volume of another gang", text, effects=Effect.BLOCKS | Effect.MOVES_PODS))
             yield from (replace(each, gang=gang.name) for each in found)
 
-    def _limit_on_nodes(self, pod: Pod) -> Iterator[Caveat]:
-        """Reasons speak of node affinity, which the user has not written."""
+    def _affinity_caveat(self, pod: Pod) -> Iterator[Caveat]:
+        """Say that a claim limits the pod's nodes.
+
+        Its reason will name a node affinity that the user has not written.
+        """
         if (count := len(matching(pod.claimed.terms, self._named.values()))) < len(self._named):
             text = f"{pod.claimed.origin} reaches {count} of {len(self._named)} nodes, which counts as node affinity"
             yield Caveat("volume affinity", text, effects=Effect.NONE)

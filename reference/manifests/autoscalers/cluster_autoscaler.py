@@ -82,7 +82,8 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
     maps = [each for each in builder.index.of(CORE, "ConfigMap") if AUTOSCALER in each.name]
     groups = [group for each in maps for group in node_groups(text_at(each.field, "data", "status"))]
     for group in groups:
-        pool = _like(NodePool(CLUSTER_AUTOSCALER, "node group", group.name), _members(group, builder.nodes.values()))
+        nodes = _nodes_of_group(group, builder.nodes.values())
+        pool = _with_node_template(NodePool(CLUSTER_AUTOSCALER, "node group", group.name), nodes)
         pool = replace(pool, remark="is backing off after a failed scale-up" * group.is_backing_off)
         if group.target > group.ready:
             yield replace(pool, limits=Resources({NODES: group.target - group.ready}), is_launching=True)
@@ -95,8 +96,8 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
         yield NodePool(CLUSTER_AUTOSCALER, remark=text)
 
 
-def _members(group: NodeGroup, nodes: Iterable[Node]) -> list[Node]:
-    """Return the nodes of a group of GKE, AKS or EKS, which the names show."""
+def _nodes_of_group(group: NodeGroup, nodes: Iterable[Node]) -> list[Node]:
+    """Return the nodes of a group. GKE and AKS name them after the group, and EKS labels them."""
     if group.name.endswith(("-grp", "-vmss")):
         prefix = group.name.rpartition("-")[0]
         return [node for node in nodes if node.name.rpartition("-")[0] == prefix]
@@ -104,8 +105,11 @@ def _members(group: NodeGroup, nodes: Iterable[Node]) -> list[Node]:
     return [node for node in nodes if managed and node.labels.get("eks.amazonaws.com/nodegroup") == managed[1]]
 
 
-def _like(pool: NodePool, nodes: Sequence[Node]) -> NodePool:
-    """A node that is not ready may lack labels and devices."""
+def _with_node_template(pool: NodePool, nodes: Sequence[Node]) -> NodePool:
+    """Return the pool with the labels, taints and size of its ready nodes.
+
+    Other nodes may still lack labels and devices.
+    """
     nodes = [node for node in nodes if not any(each.key.startswith("node.kubernetes.io/") for each in node.taints)]
     if not nodes:
         return pool
@@ -119,6 +123,6 @@ def _like(pool: NodePool, nodes: Sequence[Node]) -> NodePool:
         pool,
         requirements=tuple(rules),
         taints=tuple(each for each in shared if not _TRANSIENT.match(each.key)),
-        members={node.name: Resources() for node in nodes},  # a replacement would be no different
+        members={node.name: Resources() for node in nodes},  # replacing one of these would not help a gang
         size=functools.reduce(largest, (node.capacity for node in nodes)),
     )

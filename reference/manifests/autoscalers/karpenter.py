@@ -60,9 +60,9 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
 def _pool(obj: Object, builder: ClusterBuilder) -> NodePool:
     template = obj.spec.need("template", "a template of nodes")
     labels = {**section(template, "metadata", "labels").string_map(), POOL_LABEL: obj.name}
-    members = _members(obj.name, builder)
+    members = _usage_by_node(obj.name, builder)
     pool = replace(
-        _described(obj, section(template, "spec"), labels),
+        _pool_from_spec(obj, section(template, "spec"), labels),
         limits=kubernetes_resources(obj.spec.get("limits"), is_limit=True),
         used=largest(kubernetes_resources(obj.status.get("resources")), total(members.values())),
         members=members,
@@ -76,8 +76,8 @@ def _pool(obj: Object, builder: ClusterBuilder) -> NodePool:
     return pool
 
 
-def _members(pool: str, builder: ClusterBuilder) -> dict[str, Resources]:
-    """Limits count the capacity of a node, and not what is allocatable."""
+def _usage_by_node(pool: str, builder: ClusterBuilder) -> dict[str, Resources]:
+    """Return what each node of a pool counts against its limits: its capacity, not what is allocatable."""
     fields = builder.collection.node_fields
     own = (node for node in builder.nodes.values() if node.labels.get(POOL_LABEL) == pool)
     return {
@@ -91,15 +91,15 @@ def _launching(claim: Object) -> NodePool:
     if node := text_at(claim.status, "nodeName"):
         labels["kubernetes.io/hostname"] = node
     return replace(
-        _described(claim, claim.spec, labels),
+        _pool_from_spec(claim, claim.spec, labels),
         size=kubernetes_resources(claim.status.get("allocatable")) or None,
         limits=_ONE_NODE,
         is_launching=True,
     )
 
 
-def _described(obj: Object, spec: Field, labels: Mapping[str, str]) -> NodePool:
-    """Pods need not tolerate ``startupTaints``."""
+def _pool_from_spec(obj: Object, spec: Field, labels: Mapping[str, str]) -> NodePool:
+    """Return the pool that a spec describes. ``startupTaints`` are left out, because pods need not tolerate them."""
     rules = (
         *map(_requirement, spec.list_of("requirements")),
         *(Requirement(key, Operator.IN, (value,)) for key, value in sorted(labels.items())),

@@ -40,7 +40,7 @@ def apply_limits(
         waiting = [pod for pod in users if pod.is_waiting]
         if not (limits and waiting):
             continue
-        charged, left_over = _charged(users), _left_over(driver, users, index)
+        charged, left_over = _attachments_by_pod(users), _left_over(driver, users, index)
         used = Counter(left_over)
         for pod, count in charged.items():
             used[pod.node] += count
@@ -48,7 +48,7 @@ def apply_limits(
             continue
         text, effects = _doubt(driver, volumes, users, has_left_over=bool(left_over))
         for pod in waiting if text else ():
-            pod.claimed = pod.claimed.doubting(_SUBJECT, text, effects)
+            pod.claimed = pod.claimed.with_caveat(_SUBJECT, text, effects)
         if not any(map(_has_placeholders, users)):
             for pod, own_mounts in users.items():
                 if count := charged.get(pod, len(own_mounts)):
@@ -60,8 +60,8 @@ def apply_limits(
             yield PREFIX + driver, {n: max(limit, used[n]) - left_over[n] for n, limit in limits.items()}
 
 
-def _charged(users: _Users) -> dict[Pod, int]:
-    """A volume counts once on a node, for the first of its bound pods."""
+def _attachments_by_pod(users: _Users) -> dict[Pod, int]:
+    """Return the attachments of each bound pod. A volume counts once on a node, for the first of its bound pods."""
     seen, charged = set[tuple[str, str]](), {}
     for pod, own in users.items():
         if pod.is_bound:

@@ -37,8 +37,8 @@ class Claimed:
     may_stray: bool = False
     """Whether the real scheduler may give it nodes or quota that it does not get in the model."""
 
-    def doubting(self, subject: str, text: str, effects: Effect = Effect.BLOCKS) -> Claimed:
-        """Return the same with one more caveat."""
+    def with_caveat(self, subject: str, text: str, effects: Effect = Effect.BLOCKS) -> Claimed:
+        """Return a copy with one more caveat."""
         return replace(self, caveats=(*self.caveats, Caveat(subject, text, effects=effects)))
 
 

@@ -106,7 +106,9 @@ class DeviceClaims:
         claims = [claim for each in self._demands.values() for claim in each.allocated]
         classes |= {text_at(each, "deviceClassName") for claim in claims for each in device_requests(claim)}
         names = {
-            name: self._resource(name, nodes, system) for name in sorted(classes) if self._is_counted(name, system)
+            name: self._resource_of_class(name, nodes, system)
+            for name in sorted(classes)
+            if self._is_counted(name, system)
         }
         held = self._charge(names)
         self._note_doubts(names, held, system)
@@ -118,8 +120,12 @@ class DeviceClaims:
     def _is_counted(self, name: str, system: str) -> bool:
         return self._devices.supply(name).is_counted and system != "yunikorn"
 
-    def _resource(self, name: str, nodes: Mapping[str, Node], system: str) -> str:
-        """Pods that ask for the extended resource of a class take the same devices. Queues count only those pods."""
+    def _resource_of_class(self, name: str, nodes: Mapping[str, Node], system: str) -> str:
+        """Return the resource that counts the devices of a class.
+
+        Pods that ask for the class's extended resource take the same devices, so that name is shared where it
+        can be. Queues would count only those pods, so under a queue system the class has a name of its own.
+        """
         for resource, supply in self._devices.extended.items() if system in ("", "kubernetes") else ():
             is_reported = any(node.capacity.amount(resource) for node in nodes.values())
             is_implicit = any(OF_CLASS + name in each for each in self._stated.values())
@@ -210,7 +216,7 @@ class DeviceClaims:
                 quotas = (refused.get((pod.namespace, name)) for name in demand.counts)
                 found += [(text, Effect.BLOCKS) for text in quotas if text]
                 for text, effects in self._with_scheduler_doubts(found, pod, system, unknown):
-                    pod.claimed = pod.claimed.doubting(SUBJECT, text, effects)
+                    pod.claimed = pod.claimed.with_caveat(SUBJECT, text, effects)
 
     def _class_doubts(
         self, names: Mapping[str, str], extended: Mapping[str, str], held: set[Device]

@@ -96,10 +96,10 @@ def _mounts(
             name = f"{pod.name}-{text_at(volume, 'name')}"
             found = None if pod.is_template else index.find(*CLAIM, name, space)
             template = None if source.value == REMOVED else source.get("volumeClaimTemplate")
-            yield Mount(space, name, found.field if found else _with_spec(template), not found, True)
+            yield Mount(space, name, found.field if found else _if_complete(template), not found, True)
         elif (source := volume.get(_GENERATED)) is not None:
             stated = source.mapping()
-            name, template = str(stated["name"]), _with_spec(source.child("claim", stated["claim"]))
+            name, template = str(stated["name"]), _if_complete(source.child("claim", stated["claim"]))
             if isinstance(ordinals := stated.get("ordinals"), list):
                 kept = tuple(each for number, each in idle.get((space, name), ()) if number in range(*ordinals))
                 yield Mount(space, f"{name}-*", template, True, True, kept)
@@ -108,6 +108,6 @@ def _mounts(
                 yield Mount(space, name, found.field if found else template, False, True)
 
 
-def _with_spec(template: Field | None) -> Field | None:
-    """Older snapshots keep only the name of a template."""
+def _if_complete(template: Field | None) -> Field | None:
+    """Return the template, or None if it has no spec. Older snapshots keep only the name of a template."""
     return template if template and template.value != REMOVED and template.get("spec") else None

@@ -179,10 +179,10 @@ class Storage:
                     new, terms=any_of([new.terms, volume.terms]), doubt=new.doubt or volume.doubt * bool(new.terms)
                 )
             return volume
-        return self._without_volume(claim, name, has_class=found is not None)
+        return self._why_no_volume(claim, name, has_class=found is not None)
 
-    def _without_volume(self, claim: Field, name: str, *, has_class: bool) -> Volume:
-        """What is missing counts as missing only if the input shows that it was listed."""
+    def _why_no_volume(self, claim: Field, name: str, *, has_class: bool) -> Volume:
+        """Explain a claim that gets no volume: a problem if the input proves that, and otherwise a doubt."""
         classes, volumes = self._index.of(*STORAGE_CLASS), self._index.of(*VOLUME)
         is_pending = text_at(claim, "status", "phase") == "Pending"
         if name and not has_class:
@@ -231,7 +231,10 @@ class Storage:
         return volume
 
     def _within_capacity(self, volume: Volume, claim: Field, name: str) -> Volume:
-        """The scheduler compares each claim with the published capacity alone. Together they may not fit."""
+        """Limit a new volume to the nodes whose CSIStorageCapacity is large enough.
+
+        The scheduler checks each claim alone, so several claims may still exceed the capacity together.
+        """
         driver = self._index.find(*CSI_DRIVER, volume.driver)
         if not (driver and driver.spec.optional("storageCapacity", Field.boolean, False) and claim_size(claim)):
             return volume

@@ -65,7 +65,7 @@ class Volumes:
                 self._share(mount, volume, self.users[key], shapes, candidates)
 
     def _volume(self, mount: Mount, pod: Pod) -> Volume:
-        """The pods of one template share their rules, so their volumes must be alike."""
+        """Return one volume for all pods of a template, with a doubt if theirs differ."""
         if not mount.kept:
             return self.storage.volume(mount)
         kept = [self.storage.volume(Mount(each.namespace, each.name, each.field)) for each in mount.kept]
@@ -77,7 +77,7 @@ class Volumes:
 
     def _mount(self, pod: Pod, mount: Mount, volume: Volume, refusal: str) -> None:
         name = f"PersistentVolumeClaim {mount.full_name}"
-        is_missing = mount.claim is None and not mount.is_generated and self._is_listed(pod)
+        is_missing = mount.claim is None and not mount.is_generated and self._has_all_claims(pod)
         problem, doubt = "does not exist" if is_missing else volume.problem, volume.doubt or refusal
         is_deleted = mount.claim is not None and at(mount.claim, "metadata", "deletionTimestamp") is not None
         own = replace(pod.claimed, terms=both(pod.claimed.terms, volume.terms), has_volumes=True)
@@ -89,29 +89,29 @@ class Volumes:
             code, kind = ReasonCode.MISSING_OBJECT, CLAIM[1]
             own = replace(own, hold=own.hold or Reason(f"{name} {problem}", code, kind=kind, name=mount.full_name))
         elif pod.is_waiting and doubt:
-            own = own.doubting(SUBJECT, f"{name} {doubt}")
+            own = own.with_caveat(SUBJECT, f"{name} {doubt}")
         elif pod.is_waiting and pod.message and not self.storage.drivers:
-            own = own.doubting(CSI_NODE[1], "the input has no CSINodes: no attachment limit applies", Effect.ASSUMES)
+            own = own.with_caveat(CSI_NODE[1], "the input has no CSINodes: no attachment limit applies", Effect.ASSUMES)
         pod.claimed = own
 
-    def _is_listed(self, pod: Pod) -> bool:
-        """A claim counts as missing only for a live pod, and only if the input lists the claims of the namespace."""
+    def _has_all_claims(self, pod: Pod) -> bool:
+        """Return whether the input lists the claims of a live pod's namespace, so that an absent one is missing."""
         others = self._index.in_namespace(*CLAIM, pod.namespace) if is_stored(pod.source) else ()
         return any(is_stored(each.field) for each in others)
 
     def _note_nodes(self, pod: Pod, shapes: Shapes, candidates: Mapping[str, int]) -> None:
         for mount, volume in self.of_pod[pod]:
-            if node := next((name for name in self._without_driver(volume.driver) if name in candidates), ""):
+            if node := next((name for name in self._nodes_without_driver(volume.driver) if name in candidates), ""):
                 text = f"node {node} lacks the driver {volume.driver} of PersistentVolumeClaim {mount.full_name}"
-                pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}, but the scheduler may choose it")
+                pod.claimed = pod.claimed.with_caveat(SUBJECT, f"{text}, but the scheduler may choose it")
         if pod.claimed.terms and (shape := shapes.stated(pod)) and shape.neighbours.spread:
             selected = [node for node in self._nodes.values() if not node.why_not_selected(shape.constraints)]
             if len(matching(pod.claimed.terms, selected)) < len(selected):
                 text = "its topology spread also counts the nodes that its volumes cannot reach, which is not modelled"
-                pod.claimed = pod.claimed.doubting(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
+                pod.claimed = pod.claimed.with_caveat(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
 
-    def _without_driver(self, driver: str) -> list[str]:
-        """A provisioner that no CSINode lists is taken for one that needs nothing on the nodes."""
+    def _nodes_without_driver(self, driver: str) -> list[str]:
+        """Return the nodes that lack a CSI driver. A provisioner that no CSINode lists is assumed to need none."""
         if driver not in self._lacking:
             have = self.storage.drivers.get(driver)
             self._lacking[driver] = [each.name for each in self._index.of(*CSI_NODE) if have and each.name not in have]
@@ -125,7 +125,7 @@ class Volumes:
         if mount.claim is not None and _EXCLUSIVE in access_modes(mount.claim):
             for pod in waiting:
                 text = f"{count} pods use {name}, but {_EXCLUSIVE} admits one at a time"
-                pod.claimed = pod.claimed.doubting(_EXCLUSIVE, text)
+                pod.claimed = pod.claimed.with_caveat(_EXCLUSIVE, text)
         elif volume.is_single_node and sum(pod.count for pod in staying) > 1:
             self._keep_together(mount, staying, shapes, candidates)
         elif volume.is_late and len(nodes := _all_nodes(waiting, candidates)) > 1:
@@ -133,12 +133,12 @@ class Volumes:
             for pod in waiting:
                 if is_zonal:
                     text = f"{name} gets its volume near its first pod, and its other pods may find no room there"
-                    pod.claimed = pod.claimed.doubting(SUBJECT, text)
+                    pod.claimed = pod.claimed.with_caveat(SUBJECT, text)
                 elif not volume.is_uncounted and _binds_as_a_gang(
                     pod
                 ):  # the volume is created only when the whole gang has nodes
                     text = f"until {name} is bound, all pods of the gang must fit the node of the first one"
-                    pod.claimed = pod.claimed.doubting(SUBJECT, f"{text}: bind the claim first, with a single pod")
+                    pod.claimed = pod.claimed.with_caveat(SUBJECT, f"{text}: bind the claim first, with a single pod")
 
     def _keep_together(self, mount: Mount, users: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> None:
         """Give the pods that share a ReadWriteOnce claim an affinity to each other, and a caveat."""
@@ -164,10 +164,14 @@ class Volumes:
         for pod in waiting:
             shape = shapes.stated(pod)
             added = (together,) if is_alone and shape and not shape.neighbours.affinity else pod.claimed.affinity
-            pod.claimed = replace(pod.claimed, affinity=added, may_stray=True).doubting("ReadWriteOnce", text, effects)
+            claimed = replace(pod.claimed, affinity=added, may_stray=True)
+            pod.claimed = claimed.with_caveat("ReadWriteOnce", text, effects)
 
     def _may_fit_one_node(self, pods: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> bool:
-        """Among unequal nodes, the choice also matters to a gang that needs only some of its pods."""
+        """Return whether the choice of a node may decide if the pods fit.
+
+        Among equal nodes all the pods must fit one. Among unequal nodes, two pods of each template are enough.
+        """
         nodes = [self._nodes[name] for name in candidates(pods[0])]
         if len({node.capacity for node in nodes}) > 1:
             return any(all(candidates(pod).get(node.name, 0) >= min(pod.count, 2) for pod in pods) for node in nodes)
@@ -205,7 +209,10 @@ def _all_nodes(pods: Sequence[Pod], candidates: Candidates) -> set[str]:
 
 
 def _binds_as_a_gang(pod: Pod) -> bool:
-    """YuniKorn gathers a gang with placeholders, which have no volumes."""
+    """Return whether the scheduler binds the pod only with its whole gang.
+
+    Under YuniKorn only placeholders wait for each other, and they have no volumes.
+    """
     if "yunikorn" in (pod.scheduler, pod.requested_system):
         return False
     is_grouped = pod.spec.get("schedulingGroup") or pod.spec.get("workloadRef") or pod.requested_system

@@ -48,7 +48,7 @@ def of_pod_set(pods: Sequence[Pod]) -> Claimed:
     common = Claimed(Resources({name: amount for name, amount in least.items() if amount}))
     if not any(pod.is_waiting for pod in pods):
         return common
-    return common.doubting("spec.volumes", "the pods of one pod set differ in their claims, which is not modelled")
+    return common.with_caveat("spec.volumes", "the pods of one pod set differ in their claims, which is not modelled")
 
 
 def apply_claims(
@@ -84,10 +84,10 @@ class _Flavors:
         if not topology_flavor:
             return claimed
         text = f"Kueue chooses the nodes of flavor {topology_flavor} without looking at volumes and devices"
-        return replace(claimed, may_stray=True).doubting("topology", text, Effect.BLOCKS | Effect.MOVES_PODS)
+        return replace(claimed, may_stray=True).with_caveat("topology", text, Effect.BLOCKS | Effect.MOVES_PODS)
 
     def _adapt(self, terms: Terms, has_request: bool) -> tuple[Terms, str]:
-        """Also return a flavor whose topology has a node that may not suit the pod."""
+        """Return terms that use no label of a flavor, and a topology-aware flavor with a node that may not suit."""
         in_reach = {node.name for node in matching(terms, self._nodes)}
         others = [node for node in self._nodes if node.name not in in_reach]
         keys = {each.key for term in terms for each in term}
@@ -110,7 +110,7 @@ def _check_devices(pod: Pod, builder: ClusterBuilder, config: Configuration) -> 
         return
     if is_on is None:
         text = f"since release 0.18, Kueue refuses it because {refusal}; the input does not show the release"
-        pod.claimed = pod.claimed.doubting(SUBJECT, text)
+        pod.claimed = pod.claimed.with_caveat(SUBJECT, text)
     else:
         hold = Reason(f"Kueue refuses its ResourceClaims because {refusal}", ReasonCode.REJECTED)
         pod.claimed, pod.hold = replace(pod.claimed, hold=hold), hold

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
 
 CONFIGURATION_GROUP: Final = "config.kueue.x-k8s.io"
 _NEED_PODS: Final = frozenset({"deployment", "statefulset", "leaderworkerset"})
-"""These integrations work through that of pods, and enable it."""
+"""Enabling these also enables Kueue's pod integration."""
 _PRECISION: Final = 10**9
 
 

@@ -118,7 +118,10 @@ class PodSetReader:
         return Flavor(Constraints(tuple(sorted(labels)), tuple(tolerations)), topology)
 
     def _as_injected(self, flavor: Flavor, part: Part) -> Flavor:
-        """Kueue writes a flavor into the pods once. Those that wait for a node do not get its later changes."""
+        """Return the flavor as the waiting pods have it.
+
+        Kueue writes it into them once, so later changes of the flavor do not reach them.
+        """
         own = (pod for pod in part.pods if pod.is_waiting and not pod.is_template and is_stored(pod.source))
         if (pod := next((each for each in own if not each.spec.list_of("schedulingGates")), None)) is None:
             return flavor
