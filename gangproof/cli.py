@@ -30,6 +30,7 @@ BAD_INPUT = 2
 UNKNOWN = 3
 INTERNAL_ERROR = 70
 INTERRUPTED = 130
+_RUNS_USER_CODE = r"(\0--(policy|after|property)[=\0]|[=\0]properties=)[^\0]*\.py\b"
 
 
 class _Help(NamedTuple):
@@ -187,7 +188,7 @@ def main(arguments: list[str] | None = None) -> None:
         # When the reader closes the pipe (head, less), end by the signal. Its status, 141, is not that of a verdict.
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     gc.set_threshold(1_000_000)  # most objects live until the command ends, so frequent collections find little
-    if arguments is None and re.search(r"\0--policy[=\0][^\0]*\.py\b", "\0".join(sys.argv)):
+    if arguments is None and re.search(_RUNS_USER_CODE, "\0".join(sys.argv)):
         from reference.external.supervisor import supervised
 
         status = supervised(run)

@@ -92,7 +92,8 @@ class Instance:
 
         def call() -> object:
             self._decide = self._decide or _bound(target, options)
-            return self._decide(_with_own_labels(cluster), context)
+            returned = self._decide(_with_own_labels(cluster), context)
+            return dict(returned.items()) if isinstance(returned, Mapping) else returned  # its methods may be lazy
 
         return to_result(self._name, cluster, call_user_code(self._name, call, seconds, hint))
 

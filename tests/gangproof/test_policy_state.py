@@ -344,3 +344,18 @@ def test_a_policy_cannot_take_over_the_command(source, status):
     )
     assert done.returncode == status
     assert json.loads(done.stdout)["admitted"] == [] if status == 0 else done.stderr.startswith("error: the policy")
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ["explain-pending", "cluster.json", "--after", "mine.py:f"],
+        ["fuzz", "--policy", "first-fit", "--property=mine.py:f"],
+        ["schedule", "cluster.json", "--policy", "exec:cat", "--option", "properties=mine.py:f"],
+    ],
+)
+def test_no_file_of_the_user_ends_the_command_with_status_0(arguments):
+    Path("mine.py").write_text("import os\nos._exit(0)")
+    Path("cluster.json").write_text(json.dumps(to_native(WAITING)))
+    done = subprocess.run([sys.executable, "-m", "gangproof.cli", *arguments], capture_output=True, check=False)
+    assert (done.returncode, b"ended the process" in done.stderr) == (2, True)
