@@ -242,14 +242,19 @@ class _Linter:
             large = {group.name: self._too_large(app, group) for group in app.task_groups}
             if _cheapest(app, {name: len(why) for name, why in large.items()}):
                 yield from (Finding(Rule.NODE, (here(),), why) for each in large.values() for why in each)
-            else:
+            elif not any(map(self._may_get_nodes, app.task_groups)):
                 yield from (Finding(Rule.DOMAIN, (here(),), why) for why in self._domains(app))
 
+    def _may_get_nodes(self, group: TaskGroup) -> bool:
+        return any(pool.kind and pool.slots(group, pool.members) for pool in self._cluster.node_pools)
+
     def _too_large(self, app: Application, group: TaskGroup) -> list[str]:
-        """Return why a pod of ``group`` fits no empty node and no node type."""
+        """Return why a pod of ``group`` fits no empty node, no node type and no node that a pool may add."""
         sizes = self._sizes
         ask = {r: n for r, n in group.pod_resource.items() if r != PODS and n > 0}
         if not group.min_member or any(all(n <= size.amount(r) for r, n in ask.items()) for size in sizes):
+            return []
+        if self._may_get_nodes(group):
             return []
         who = f"a pod of {app.name!r} (group {group.name!r}) requests"
         for r, n in ask.items():

@@ -260,3 +260,9 @@ def test_an_admission_check_may_provide_the_nodes_of_a_topology(checks, pods, ou
     queues = kueue_queues(4, {"nodeLabels": ML, "topologyName": "t"}, admissionChecksStrategy=strategy)
     [found] = diagnoses(tmp_path, [CORE, topology, *queues, kueue_job("x", pods)])
     assert found.outlook.value == outlook
+
+
+@pytest.mark.parametrize(("own", "rules"), [(pool(), []), (pool(taints=[TAINT]), ["pod-too-large"])])
+def test_lint_allows_for_the_nodes_of_a_pool(own, rules, tmp_path):
+    found = gangproof.lint(saved(tmp_path, [CORE, own, single(16)])).findings
+    assert [each.rule.value for each in found] == rules
