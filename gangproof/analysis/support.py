@@ -27,6 +27,10 @@ OVERDUE_EVICTION: Final = "overdue eviction"
 _BLOCKING: Final = Effect.BLOCKS | Effect.BLOCKS_LATER | Effect.TERMINATES
 _DEFAULTED: Final = Effect.ASSUMES | Effect.HIDES_USAGE
 _SHARED_DEVICES: Final = ("volcano.sh/", "huawei.com/")
+_VGPU: Final = "volcano.sh/vgpu-number"
+_OF_A_VGPU: Final = ("volcano.sh/vgpu-memory", "volcano.sh/vgpu-cores")
+"""Some releases of Volcano leave these to the vGPU plugin, which reads the cards from an annotation of the node."""
+_VGPU_RULES: Final = "Volcano's vGPU plugin is not modelled"
 _REFUSALS: Final = frozenset({ReasonCode.MISSING_QUEUE, ReasonCode.QUEUE_CLOSED, ReasonCode.REJECTED})
 ON_PURPOSE: Final = (ReasonCode.SUSPENDED, ReasonCode.GATED)
 _BEHIND_OTHERS: Final = (ReasonCode.QUOTA_HELD, ReasonCode.QUEUE_ORDER)
@@ -133,7 +137,13 @@ class Support:
             explains_refusal = each.effects & (_DEFAULTED if each.gang else Effect.HIDES_USAGE)
             if Effect.STALE in each.effects or (gang.message and explains_refusal):
                 return f"{name} fits in the model, but the cluster has left it pending{report} ({each.text})"
+        if gang.message and self._uses_vgpus(name):
+            return f"{name} fits in the model, but the cluster has left it pending{report} ({_VGPU_RULES})"
         return ""
+
+    def _uses_vgpus(self, name: str) -> bool:
+        asks = any(_VGPU in group.min_resource for group in self._gangs[name].definition.task_groups)
+        return asks and any(node.capacity.amount(_VGPU) for node in self._cluster.nodes)
 
     def _has_waited(self, name: str) -> bool:
         """The remainder of an old gang may be new, unless the scheduler has refused it."""
@@ -147,6 +157,8 @@ class Support:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return f"{name} is not modelled: {reason}"
+        if any(each in reason for each in _OF_A_VGPU) and self._uses_vgpus(name):
+            return f"{_VGPU_RULES}, and may count the memory and cores of cards that nodes do not list as resources"
         return (
             self._held_blocker(name, reason)
             or self._lifting_caveat(name, reason, is_hopeless=is_hopeless)

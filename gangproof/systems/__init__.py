@@ -67,7 +67,8 @@ def stand_in_caveats(cluster: Cluster, policy: str) -> tuple[Caveat, ...]:
         Caveat(
             "scheduler",
             f"there is no reference scheduler of {cluster.system}: {policy} stands in for it",
-            effects=Effect.ASSUMES,
+            # KAI has rules of its own, which may explain any refusal that it reports.
+            effects=Effect.ASSUMES | Effect.HIDES_USAGE if cluster.system == "kai" else Effect.ASSUMES,
         ),
     )
 
