@@ -20,7 +20,7 @@ def unread_kind(manifest: Field) -> str:
     if not isinstance(manifest.value, dict) or not (kind := text_at(manifest, "kind")):
         return ""
     group = text_at(manifest, "apiVersion").rpartition("/")[0].replace(".sigs.k8s.io", ".x-k8s.io")
-    groups = [each for each, own in known_kinds() if own == kind]
+    groups = [each for each, own in (*known_kinds(), ("apps", "DaemonSet")) if own == kind]
     if kind == SCHEDULER_CONFIGURATION or is_configuration(manifest) or (groups and group in ("", *groups)):
         return ""
     return f"{kind}.{group}" if groups else kind

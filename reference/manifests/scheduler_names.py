@@ -14,6 +14,7 @@ from reference.manifests.workloads import ADAPTERS, SUPPORTING_KINDS
 
 CONFIG_MAP: Final = "gangproof-schedulers"
 """Its data maps each custom name to the usual one."""
+HOW_TO_NAME: Final = f"If it is a known scheduler, name it in a ConfigMap {CONFIG_MAP}"
 
 
 def rename_schedulers(index: Index) -> None:

@@ -28,6 +28,7 @@ from reference.manifests.kubernetes.resource_quotas import note_executor_quota, 
 from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.claims import add_stand_ins
 from reference.manifests.kueue.system import KUEUE
+from reference.manifests.scheduler_names import HOW_TO_NAME
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.workloads import Workload
 from reference.manifests.yunikorn.system import YUNIKORN
@@ -177,7 +178,7 @@ def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: S
                 pod.hold = Reason(text, ReasonCode.MISSING_OBJECT, name=name)
         elif not set(own).isdisjoint(claimed):
             text = f"pods name the scheduler {name}: it is assumed to be another name of the scheduler of their gang"
-            collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", text))
+            collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
 
 
 def _claims(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from reference.cluster import Caveat, Node, Resources, total
+from reference.cluster import Caveat, Effect, Node, Resources, total
 from reference.cluster.gang import with_one_pod
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.constraints import NODE_NAME, read_constraints
@@ -28,6 +28,10 @@ class _Undecided(Exception):
     """The room that a DaemonSet takes is not known."""
 
 
+class _Shrinks(_Undecided):
+    """The new pods may leave more room than those that they replace."""
+
+
 def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Sequence[Pod], index: Index) -> list[Pod]:
     """Return a bound pod for each DaemonSet and each node that it selects and that lacks one.
 
@@ -44,7 +48,8 @@ def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Se
         except (_Undecided, ManifestError) as error:
             why = error.cause if isinstance(error, ManifestError) else error
             text = f"the pods of DaemonSet {text_at(each.field, 'metadata', 'name')} are not counted: {why}"
-            index.notices.caveat(each.field, Caveat("DaemonSet", text))
+            effects = Effect.BLOCKS | Effect.ADMITS if isinstance(error, _Shrinks) else Effect.BLOCKS
+            index.notices.caveat(each.field, Caveat("DaemonSet", text, effects=effects))
             index.notices.unread_work.add("DaemonSet")
             continue
         for pod in own:
@@ -70,7 +75,8 @@ def _pods_of(
             continue
         if existing := [amounts for pod, amounts in hosted[name] if _is_of(pod, obj)]:
             if request not in existing:
-                raise _Undecided("they replace pods with other requests")
+                doubt = _Undecided if all(each.fits_in(request) for each in existing) else _Shrinks
+                raise doubt("they replace pods with other requests")
             continue
         if not node.counted(total([request, *(amounts for _, amounts in hosted[name])])).fits_in(node.available):
             raise _Undecided(f"node {name} has no room for one")

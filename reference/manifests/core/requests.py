@@ -35,18 +35,25 @@ def effective_request(spec: Field, status: Field | None = None) -> Resources:
     result = largest(main + sidecars, peak) if peak else main
     if (pod_level := spec.get("resources")) is not None:
         # A pod-level limit is the default request only for cpu and memory that no container requests.
-        limits = kubernetes_resources(pod_level.get("limits"))
+        limits = _of_pod(pod_level, "limits")
         defaults = {name: limit for name, limit in limits.items() if name not in result or name not in (VCORE, MEMORY)}
-        result = Resources({**result, **defaults, **kubernetes_resources(pod_level.get("requests"))})
+        result = Resources({**result, **defaults, **_of_pod(pod_level, "requests")})
     return result + kubernetes_resources(spec.get("overhead"))
 
 
 def effective_limits(spec: Field) -> Resources:
     """Return a pod's limits, which add up as requests do."""
-    pod_level = spec.get("resources")
-    return Resources(
-        {**_stated(spec, "limits"), **kubernetes_resources(pod_level.get("limits") if pod_level else None)}
-    )
+    return Resources({**_stated(spec, "limits"), **_of_pod(spec.get("resources"), "limits")})
+
+
+def is_pod_level(resource: str) -> bool:
+    """Return whether a pod's own ``resources`` may name a resource."""
+    return resource in ("cpu", VCORE, MEMORY) or resource.startswith("hugepages-")
+
+
+def _of_pod(resources: Field | None, section: str) -> dict[str, int]:
+    stated = kubernetes_resources(resources.get(section) if resources else None)
+    return {name: amount for name, amount in stated.items() if is_pod_level(name)}
 
 
 def stated_requests(spec: Field) -> Resources:

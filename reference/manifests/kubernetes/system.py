@@ -14,7 +14,7 @@ from reference.manifests.assembly.queue_system import Groups, QueueSystem, Syste
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
-from reference.manifests.scheduler_names import CONFIG_MAP
+from reference.manifests.scheduler_names import HOW_TO_NAME
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -60,8 +60,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             builder.run(pod, quotas[pod.namespace])
         elif pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles) and not _is_coscheduled(pod):
             text = f"the scheduler {pod.scheduler} is not modelled: its pods are placed as kube-scheduler would"
-            text += f". If it is a known scheduler, name it in a ConfigMap {CONFIG_MAP}"
-            builder.notices.caveat(pod.source, Caveat("spec.schedulerName", text))
+            builder.notices.caveat(pod.source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
     if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(_is_coscheduled, pods)):
         builder.system = System.COSCHEDULING.value
         text = (

@@ -22,6 +22,7 @@ from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.claims import apply_claims
 from reference.manifests.kueue.configuration import documents, installed_configuration
 from reference.manifests.kueue.management import Management
+from reference.manifests.scheduler_names import HOW_TO_NAME
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -90,7 +91,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     for pod in pods:
         if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles):
             text = f"the scheduler {pod.scheduler} and its queues are not modelled: kube-scheduler places its pods"
-            notices.caveat(pod.source, Caveat("spec.schedulerName", text))
+            notices.caveat(pod.source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
 
 
 KUEUE: Final = QueueSystem(

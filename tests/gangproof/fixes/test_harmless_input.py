@@ -47,10 +47,34 @@ def test_a_gang_gets_what_a_daemon_set_leaves(pods, outlooks, tmp_path):
     assert [each.outlook.value for each in report.pending] == outlooks
 
 
+@pytest.mark.parametrize(("cpu", "outlook"), [("100m", "unknown"), (2, "never")])
+def test_a_smaller_daemon_may_leave_room(cpu, outlook, tmp_path):
+    agent = stored(pod("logs-x", "default-scheduler", OWNED, nodeName="n1")) | {"status": {"phase": "Running"}}
+    objects = [node(4), volcano_queue("default"), agent, daemon_set(cpu), volcano_job("x", 1, cpu="3500m")]
+    assert [each.outlook.value for each in gangproof.explain_pending(saved(tmp_path, objects)).pending] == [outlook]
+
+
 def test_a_new_daemon_goes_with_its_node(tmp_path):
     source = Source.read([str(saved(tmp_path, [*NODES, daemon_set(), volcano_job("x", 1)]))])
     after = changed(source, [], [], {}, ["n1"], None)
     assert (after.requeued, after.lost, [each.node for each in after.cluster.foreign]) == ((), (), ["n2"])
+
+
+@pytest.mark.parametrize(("pods", "starts"), [(6, True), (7, False)])
+def test_what_if_applies_a_daemon_set(pods, starts, tmp_path):
+    (tmp_path / "agent.json").write_text(json.dumps(daemon_set()))
+    path = saved(tmp_path, [*NODES, volcano_job("x", pods)])
+    answer = gangproof.to_json(gangproof.what_if(path, patches=[str(tmp_path / "agent.json")], gangs=["x"]))
+    [gang] = answer["gangs"]
+    assert ((gang["pending"] or {}).get("outlook"), answer["unanswered"]) == (None if starts else "never", [])
+
+
+def test_a_pod_cannot_ask_for_a_gpu_beside_its_containers(tmp_path):
+    own = job("x", 1, schedulerName="volcano", resources={"limits": {"nvidia.com/gpu": 1}, "requests": {"cpu": 3}})
+    path = saved(tmp_path, [*NODES, own])
+    assert dict(load(path).cluster.applications[0].task_groups[0].min_resource) == {"vcore": 3000}
+    [pending] = gangproof.explain_pending(path).pending
+    assert (pending.outlook.value, "nvidia.com/gpu" in pending.reason) == ("unknown", True)
 
 
 def test_a_knative_service_is_reported(tmp_path):
