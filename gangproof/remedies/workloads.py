@@ -200,7 +200,8 @@ def _idle(scope: Scope, gang: GangStatus) -> Object | None:
 
 def leaked_groups(scope: Scope) -> Iterator[Setting]:
     """Yield the deletion of each leak, and of the groups that hold quota for a suspended workload."""
-    suspended = (g for g in scope.statuses.values() if g.holds_quota and g.hold and g.hold.code is ReasonCode.SUSPENDED)
+    claiming = (each for each in scope.statuses.values() if each.holds_quota or each.definition.min_resources)
+    suspended = (each for each in claiming if each.hold and each.hold.code is ReasonCode.SUSPENDED)
     for gang in {each.name: each for each in (*leaks(scope), *suspended)}.values():
         if group := _idle(scope, gang):
             text = f"delete {group.kind} {group.full_name}, which has no pods"

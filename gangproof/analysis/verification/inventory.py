@@ -123,7 +123,7 @@ class Inventory:
         return {
             name
             for name, hold in self.cluster.on_hold().items()
-            if hold.code in (ReasonCode.SHORT_OF_PODS, ReasonCode.QUOTA)
+            if hold.code is ReasonCode.QUOTA or (hold.code is ReasonCode.SHORT_OF_PODS and "limit" not in hold.details)
             if name not in self.pods and not (self.gangs[name].holds_quota or self.gangs[name].is_left_over)
         }
 

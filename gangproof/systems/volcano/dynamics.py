@@ -30,6 +30,11 @@ class VolcanoScheduler(Scheduler):
     def resumed_policy(self, kept: Kept) -> Policy:
         return replace(self.policy, schedule=partial(resume, kept))
 
+    def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
+        """A PodGroup whose pods are gone becomes Pending after one session, and must be enqueued again."""
+        cycle = super().cycle(cluster, known, memory)
+        return replace(cycle, dequeued=(*cycle.dequeued, *emptied)) if (emptied := _emptied(cluster)) else cycle
+
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         settings = run.cluster.settings.volcano
         if settings and "enqueue" not in settings.actions:  # allocate then makes every PodGroup Inqueue
@@ -92,7 +97,7 @@ class VolcanoScheduler(Scheduler):
         """The snapshot's phase and pending pods are out of date for a gang whose pods have changed."""
         settings = after.base.settings
         names = {name for name in changed if name in before.gangs and before.gangs[name].pods != after.gangs[name].pods}
-        return _without_status(settings, names)
+        return _without_status(settings, names.union(cycle.dequeued))
 
 
 def _may_overcommit(state: State, factor: str, reserved: Resources = NOTHING) -> bool:
@@ -115,6 +120,15 @@ def _without_status(settings: Settings, names: Collection[str]) -> Settings:
         return settings
     groups = (replace(g, phase="", pending=()) if g.name in names else g for g in settings.volcano.pod_groups)
     return replace(settings, volcano=replace(settings.volcano, pod_groups=tuple(groups)))
+
+
+def _emptied(cluster: Cluster) -> list[str]:
+    """Return the PodGroups that are on hold and have no bound pod, but whose phase does not show that yet."""
+    groups = cluster.settings.volcano.pod_groups if cluster.settings.volcano else ()
+    if not (names := [each.name for each in groups if each.phase in ("Running", "Unknown")]):
+        return []
+    empty = cluster.on_hold().keys() - {pod.application for pod in cluster.running}
+    return [name for name in names if name in empty]
 
 
 def _outdated(state: State) -> list[str]:

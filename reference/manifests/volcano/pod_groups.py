@@ -26,7 +26,7 @@ from reference.parsing.document import Field
 
 TASK: Final = "volcano.sh/task-spec"
 MIN_MEMBER: Final = "scheduling.volcano.sh/group-min-member"
-_NO_PODS_TO_COME: Final = Reason("its job has ended, and left the PodGroup behind", ReasonCode.SHORT_OF_PODS, orphan=1)
+_NO_PODS_TO_COME: Final = Reason("it has no pods, and no job that will create them", ReasonCode.SHORT_OF_PODS, orphan=1)
 
 
 @dataclass(slots=True)
@@ -87,7 +87,7 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
     minimum = whole_number(spec.get("minMember"), 0 if is_stored(group.field) else 1)  # Go omits a zero
     # Volcano calls a PodGroup complete only while minMember of its ended pods still exist.
     outlives_owner = (
-        (phase == "Inqueue" or (phase == "Pending" and _is_left_over(group, pods, builder)))
+        (phase == "Inqueue" or (phase in ("Pending", "Running", "Unknown") and _is_left_over(group, pods)))
         and all(pod.state in (PodState.SUCCEEDED, PodState.FAILED) and not pod.is_terminating for pod in pods)
         and sum(not pod.is_template for pod in pods) < minimum
         and spec.get("minResources") is not None
@@ -113,18 +113,20 @@ def _stored(group: Object, pods: list[Pod], builder: ClusterBuilder) -> PodGroup
         partitions,
         phase,
         condition.optional("message", Field.string, "") if condition else "",
-        _NO_PODS_TO_COME if outlives_owner and phase == "Pending" else None,
+        _NO_PODS_TO_COME if outlives_owner and phase != "Inqueue" else None,
         outlives_owner,
     )
 
 
-def _is_left_over(group: Object, pods: Sequence[Pod], builder: ClusterBuilder) -> bool:
-    """Return whether KubeRay has failed to empty the PodGroup of a finished job. Other operators delete theirs."""
-    has_ended = any(pod.workload and pod.workload.finished for pod in pods)
-    return any(
-        kind == "RayJob" and (has_ended or (group.namespace, kind, name) in builder.finished)
-        for kind, name in group.owners()
-    )
+def _is_left_over(group: Object, pods: Sequence[Pod]) -> bool:
+    """Return whether nothing will delete a PodGroup without live pods, or create pods once it is enqueued.
+
+    KubeRay creates pods at once, and can fail to empty the PodGroup of a finished job. Other operators delete theirs.
+    """
+    owners = {kind for kind, _ in group.owners()}
+    if not owners and not is_stored(group.field):  # only an object from the API server shows that it has no owner
+        return False
+    return owners <= {"RayCluster", "RayJob"} and all(not pod.workload or pod.workload.finished for pod in pods)
 
 
 def _min_resources(stated: Field) -> Resources:

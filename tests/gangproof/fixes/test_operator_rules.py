@@ -409,3 +409,46 @@ def test_what_if_agrees_with_a_review_of_the_patched_and_grown_cluster(tmp_path_
     assert said == outlooks(changed)
     verdicts = ([each.result.verdict for each in one.checks] for one in (result.comparison.after, review(changed)))
     assert next(verdicts) == next(verdicts)
+
+
+def ray_cluster(workers=3, has_pods=True, phase="Running", **spec):
+    group = {"groupName": "g", "replicas": workers, "template": {"spec": pod_spec()}}
+    spec = {"headGroupSpec": {"template": {"spec": pod_spec()}}, "workerGroupSpecs": [group], **spec}
+    labels = {"ray.io/scheduler-name": "volcano"}
+    owner = stored(obj("ray.io/v1", "RayCluster", "w", metadata={"labels": labels}, spec=spec))
+    roles = ({"ray.io/cluster": "w", "ray.io/group": each} for each in ["headgroup", *["g"] * workers] * has_pods)
+    pods = [bound(f"w-{i}", "n1", own, "ray-w-pg", owner, restartPolicy="Always") for i, own in enumerate(roles)]
+    return [owner, *pods, pod_group("ray-w-pg", workers + 1, owner, phase)]
+
+
+def running_job(pods):
+    old = stored(job("old", pods, schedulerName="volcano"))
+    return [old, *pods_of(old, ["n1"] * pods)]
+
+
+def without_owner(group):
+    return group | {"metadata": group["metadata"] | {"ownerReferences": []}}
+
+
+@pytest.mark.parametrize("phase", ["Pending", "Running"])
+@pytest.mark.parametrize("owner", ["suspended", "not in the input", "none"])
+def test_a_pod_group_that_gets_no_pods_is_enqueued_again(tmp_path, owner, phase):
+    cluster, group = ray_cluster(has_pods=False, phase=phase, suspend=True)
+    left = {"suspended": [cluster, group], "not in the input": [group], "none": [without_owner(group)]}[owner]
+    path = saved(tmp_path, [node(4), *STOCK, *left, *running_job(4), volcano_job("next", 4)])
+    assert outlooks(path)["default/next"] == ("stuck" if phase == "Pending" else "unknown")
+    if phase == "Pending":
+        assert "delete PodGroup default/ray-w-pg" in find_fixes(path).problems[0].fixes[0].changes[0]
+
+
+def test_the_pod_group_of_a_cluster_that_a_patch_suspends_takes_its_quota_back(tmp_path):
+    objects = [node(8), *STOCK, *ray_cluster(), *running_job(4), volcano_job("next", 8)]
+    patch = obj("ray.io/v1", "RayCluster", "w", spec={"suspend": True})
+    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "stuck"
+
+
+def test_a_lone_leader_keeps_its_quota_from_later_jobs(tmp_path):
+    owner = leader_worker_set(replicas=1)[0] | {
+        "metadata": {"name": "w", "annotations": {SET + "exclusive-topology": "os"}}
+    }
+    assert outlooks(saved(tmp_path, [node(3), *STOCK, owner, volcano_job("next", 2)]))["default/next"] == "stuck"
