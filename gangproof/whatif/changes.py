@@ -162,13 +162,13 @@ class _Changes:
         return self._source, after, gangs
 
     def _with_reactions(self, before: Source) -> Source:
-        """Return the result after the controllers have deleted the pods that a patch makes surplus."""
+        """Return the result after the controllers have deleted surplus pods and resized their PodGroups."""
         after = self._assembled(before.system) if self.is_reconfiguring or self._submitted else before
         if not self._edits:
             return after
-        removed, doubts = follow_patches(before, after)
-        self._edits += removed
-        after = self._assembled(before.system) if removed else after
+        reactions, doubts = follow_patches(before, after, has_new_work=bool(self._submitted))
+        self._edits += reactions
+        after = self._assembled(before.system) if reactions else after
         return replace(after, cluster=replace(after.cluster, caveats=(*after.cluster.caveats, *doubts)))
 
     def _assembled(self, system: System | None) -> Source:

@@ -7,7 +7,7 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import partial
 
-from reference.cluster import NOTHING, PODS, Cluster, Resources, Settings, total
+from reference.cluster import NOTHING, PODS, Cluster, ReasonCode, Resources, Settings, total
 from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
@@ -123,11 +123,16 @@ def _without_status(settings: Settings, names: Collection[str]) -> Settings:
 
 
 def _emptied(cluster: Cluster) -> list[str]:
-    """Return the PodGroups that are on hold and have no bound pod, but whose phase does not show that yet."""
+    """Return the PodGroups of suspended or ended work that have no pods, but whose phase does not show that yet."""
     groups = cluster.settings.volcano.pod_groups if cluster.settings.volcano else ()
     if not (names := [each.name for each in groups if each.phase in ("Running", "Unknown")]):
         return []
-    empty = cluster.on_hold().keys() - {pod.application for pod in cluster.running}
+    empty = {
+        each.name
+        for each in cluster.statuses
+        if each.is_left_over or (each.hold and each.hold.code is ReasonCode.SUSPENDED)
+    }
+    empty -= {pod.application for pod in cluster.running}
     return [name for name in names if name in empty]
 
 

@@ -452,3 +452,67 @@ def test_a_lone_leader_keeps_its_quota_from_later_jobs(tmp_path):
         "metadata": {"name": "w", "annotations": {SET + "exclusive-topology": "os"}}
     }
     assert outlooks(saved(tmp_path, [node(3), *STOCK, owner, volcano_job("next", 2)]))["default/next"] == "stuck"
+
+
+def effects(result):
+    return {each.name: each.after for each in result.comparison.effects if each.kind == "gang"}
+
+
+@pytest.mark.parametrize(("autoscales", "expected"), [(False, "starts"), (True, "unknown")])
+def test_a_ray_cluster_that_is_scaled_down_runs_on_with_a_smaller_pod_group(tmp_path, autoscales, expected):
+    patch = ray_cluster(workers=0 if autoscales else 1)[0]
+    objects = [node(4), *STOCK, *ray_cluster(enableInTreeAutoscaling=autoscales), volcano_job("next", 2)]
+    result = answer(tmp_path, objects, patch, gangs=["next"])
+    assert (outlook(result), "default/w" in effects(result)) == (expected, False)
+
+
+def test_a_new_job_races_the_pod_group_of_a_cluster_that_is_being_suspended(tmp_path):
+    patch, new = obj("ray.io/v1", "RayCluster", "w", spec={"suspend": True}), [volcano_job("new", 4)]
+    result = answer(tmp_path, [node(4), *STOCK, *ray_cluster()], patch, submit=[saved(tmp_path, new, "new.json")])
+    assert outlook(result) == "unknown"
+
+
+@pytest.mark.parametrize(
+    ("policy", "expected"), [({"minAvailable": 1}, "starts"), ({"priorityClass": "system-node-critical"}, "unknown")]
+)
+def test_an_operator_updates_the_pod_group_of_a_job_without_pods(tmp_path, policy, expected):
+    owner = stored(training())
+    patch = obj("kubeflow.org/v1", "PyTorchJob", "w", spec={"runPolicy": {"schedulingPolicy": policy}})
+    objects = [node(1), *STOCK, owner, pod_group("w", 2, owner, "Pending")]
+    assert outlook(answer(tmp_path, objects, patch, gangs=["w"])) == expected
+
+
+def test_volcano_updates_the_pod_group_of_its_job(tmp_path):
+    owner = stored(volcano_job("w", 2))
+    patch = obj(owner["apiVersion"], "Job", "w", spec={"minAvailable": 1})
+    objects = [node(1), *STOCK, owner, pod_group("w", 2, owner, "Pending")]
+    assert outlook(answer(tmp_path, objects, patch, gangs=["w"])) == "starts"
+
+
+@pytest.mark.parametrize(("kind", "expected"), [("Job", "starts"), ("PodGroup", "unknown")])
+def test_the_job_controller_keeps_the_minimum_of_its_pod_group(tmp_path, kind, expected):
+    owner, policy = stored(gang_job("w", 3)), {"schedulingPolicy": {"gang": {"minCount": 2}}}
+    pods = pods_of(owner, [""] * 3)
+    for each in pods:
+        each["spec"]["schedulingGroup"] = {"podGroupName": "g"}
+    spec = {"schedulingPolicy": {"gang": {"minCount": 3}}}
+    group = stored(obj(K8S, "PodGroup", "g", metadata=owned_by(owner), spec=spec))
+    patch = (
+        obj("batch/v1", kind, "w", spec={"scheduling": policy}) if kind == "Job" else obj(K8S, kind, "g", spec=policy)
+    )
+    assert outlook(answer(tmp_path, [node(2), owner, *pods, group], patch, gangs=["w"])) == expected
+
+
+def running_ray_job(nodes, **spec):
+    """``nodes`` are those of the head and the worker."""
+    owner = stored(ray_job(status={"jobDeploymentStatus": "Running", "jobStatus": "RUNNING", "rayClusterName": "w"}))
+    owner["spec"] |= {"submissionMode": "SidecarMode", **spec}
+    labels = ({"ray.io/cluster": "w", "ray.io/group": each} for each in ("headgroup", "g"))
+    pods = [bound(f"w-{i}", nodes[i], own, "ray-w-pg", owner) for i, own in enumerate(labels)]
+    return [owner, *pods, pod_group("ray-w-pg", 2, owner)]
+
+
+def test_a_suspended_ray_job_gives_up_its_quota(tmp_path):
+    objects = [node(6), *STOCK, *running_ray_job(["n1", "n1"]), *running_job(4), volcano_job("next", 6)]
+    patch = obj("ray.io/v1", "RayJob", "w", spec={"suspend": True})
+    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "wait"
