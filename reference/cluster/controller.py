@@ -121,6 +121,8 @@ class Controller:
     """How it reacts to the loss of a node, if that differs from an eviction by the scheduler."""
     after_last_restart: PodLoss = PodLoss.ABORT
     """The reaction once ``restarts_left`` is used up."""
+    deletes_failed_group: bool = False
+    """Whether a pod that is not replaced fails the workload and ends its PodGroup, so that the rest leave the queue."""
 
     @property
     def has_stages(self) -> bool:

@@ -67,6 +67,7 @@ class Controllers:
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
         self._charges_failed_jobs, self._has_placeholders = scheduler.charges_failed_jobs, scheduler.requests_race
+        self._has_admission = scheduler.has_admission
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
         self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
@@ -331,7 +332,8 @@ class Controllers:
             gang = replace(gang, is_resumed=True)  # the application lives on, and placeholders are created only once
         if reaction is PodLoss.IGNORE:
             counts = Counter()
-            if controller.keeps_failed_pods and not self._charges_failed_jobs:
+            ends_group = controller.deletes_failed_group or (controller.keeps_failed_pods and self._has_admission)
+            if ends_group and not self._charges_failed_jobs:
                 return replace(gang.without_requests(), pods=pods, status=replace(gang.status, hold=_JOB_FAILED))
             if gang.lacks_pods and not gang.has_started:
                 gang = replace(gang, status=replace(gang.status, hold=gang.status.hold or _LOST_FOR_GOOD), left=None)

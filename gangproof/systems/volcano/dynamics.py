@@ -19,7 +19,7 @@ from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
 class VolcanoScheduler(Scheduler):
     """Sessions run until one changes nothing."""
 
-    charges_failed_jobs = False  # the operator deletes the PodGroup
+    charges_failed_jobs = False  # if the operator deletes the PodGroup
     chooses_victims = draws_nodes = True
     races = frozenset({"random victims", "outdated phases", "tied nodes"})
 

@@ -62,8 +62,8 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
     finished = obj.has_condition("Succeeded", "Failed")
     # MPI workers and parameter servers never exit by themselves.
     has_servers = any(each.count and each.name == ("worker" if obj.kind == "MPIJob" else "ps") for each in pod_sets)
-    keeps_failed, doubts = _keeps_failed_pods(obj), tuple(_elasticity(obj, pod_sets))
-    keeps_pods = has_servers and keeps_failed
+    lingering, doubts = _lingering_seconds(obj), tuple(_elasticity(obj, pod_sets))
+    keeps_pods = has_servers and lingering is None
     yield Workload(
         obj,
         obj.name,
@@ -74,9 +74,9 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         finished=finished,
         keeps_pods=keeps_pods,
         caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts,
-        controller=_controller(obj, pod_sets, doubts, keeps_failed),
+        controller=_controller(obj, pod_sets, doubts, lingering != 0),
         # The remaining pods of a failed job may wait for their peers without end.
-        is_open_ended=keeps_failed and obj.has_condition("Failed"),
+        is_open_ended=lingering is None and obj.has_condition("Failed"),
     )
 
 
@@ -105,11 +105,11 @@ def _pod_sets(obj: Object, selector: dict[str, str]) -> tuple[PodSet, ...]:
 
 
 def _gang_request(obj: Object, pod_sets: tuple[PodSet, ...], index: Index) -> GangRequest:
-    policy, is_mpi = section(obj.spec, "runPolicy", "schedulingPolicy"), obj.kind == "MPIJob"
+    policy, is_mpi = section(obj.spec, "runPolicy", "schedulingPolicy"), _is_of_mpi_operator(obj)
     minimum = whole_number(policy.get("minAvailable"), sum(each.count for each in pod_sets))
     classes = (at(each.template, "spec", "priorityClassName") for each in pod_sets if is_mpi)
     group, request = VolcanoGroup(policy.get("queue"), "runPolicy.schedulingPolicy.queue", not is_mpi), _as_training
-    if _is_of_mpi_operator(obj):
+    if is_mpi:
         queue = policy.get("queue") if text_at(policy, "queue") else obj.annotations().first(VOLCANO_QUEUE)
         group, request = VolcanoGroup(queue, f"{group.source}, or the MPIJob's annotation {VOLCANO_QUEUE}"), _as_mpi
     return GangRequest(
@@ -122,25 +122,29 @@ def _gang_request(obj: Object, pod_sets: tuple[PodSet, ...], index: Index) -> Ga
     )
 
 
-def _keeps_failed_pods(obj: Object) -> bool:
-    cleanup = text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")
-    # mpi-operator applies the TTL to the launcher alone.
-    expires = text_at(obj.field, "apiVersion") == "kubeflow.org/v1" and at(obj.spec, "runPolicy", _TTL) is not None
-    return cleanup in ("", "None") and not expires
+def _lingering_seconds(obj: Object) -> int | None:
+    """Return how long the pods of a finished job stay, or None if that is for ever."""
+    if (text_at(obj.spec, "runPolicy", "cleanPodPolicy") or text_at(obj.spec, "cleanPodPolicy")) not in ("", "None"):
+        return 0
+    ttl = None if _is_of_mpi_operator(obj) else at(obj.spec, "runPolicy", _TTL)  # there it ends only the launcher
+    return None if ttl is None else whole_number(ttl, 0)
 
 
 def _controller(
     obj: Object, pod_sets: tuple[PodSet, ...], doubts: tuple[Caveat, ...], keeps_failed: bool
 ) -> Controller:
-    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS, keeps_failed_pods=keeps_failed)
+    controller = Controller(Needs.MINIMUM, Needs.ALL_PODS)
+    if _is_of_mpi_operator(obj):
+        controller = replace(controller, keeps_failed_pods=keeps_failed)
+    else:  # at a deadline, training-operator deletes the pods whatever the cleanPodPolicy
+        controller = replace(controller, deletes_failed_group=keeps_failed)
     if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
-    reaction = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT  # only a cleanPodPolicy removes its other pods
-    fatal = tuple((role, reaction, rule) for role, rule in _fatal_roles(obj))
+    fatal = tuple(_fatal_roles(obj, keeps_failed))
     if len(fatal) == len(pod_sets) > 0:
-        return replace(controller, on_pod_loss=reaction, loss_rule=fatal[0][2])
+        return replace(controller, on_pod_loss=fatal[0][1], loss_rule=fatal[0][2])
     return replace(controller, by_task_group=fatal)
 
 
@@ -157,18 +161,28 @@ def _as_mpi(spec: Field) -> Resources:
     return effective_request(patched(spec, initContainers=None, resources=None, overhead=None))
 
 
-def _fatal_roles(obj: Object) -> Iterator[tuple[str, str]]:
+def _fatal_roles(obj: Object, keeps_failed: bool) -> Iterator[tuple[str, PodLoss, str]]:
     """Yield the roles in which a pod that fails, as an evicted one does, fails the job. Each has its setting."""
-    default = "OnFailure" if obj.kind in ("PyTorchJob", "PaddleJob") else "Never"
+    failure = PodLoss.IGNORE if keeps_failed else PodLoss.ABORT
     has_no_retry = not whole_number(at(obj.spec, "runPolicy", "backoffLimit"), 1)
-    has_spare_workers = obj.kind == "MPIJob" or obj.spec.optional("enableDynamicWorker", Field.boolean, False)
     for kind, replica in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
-        if (role := kind.lower()) == "worker" and has_spare_workers:
-            continue
-        if has_no_retry:
-            yield role, "backoffLimit: 0"
-        elif obj.kind != "MPIJob" and (text_at(replica, "restartPolicy") or default) == "Never":
-            yield role, "restartPolicy: Never"
+        role = kind.lower()
+        if _is_of_mpi_operator(obj):
+            yield from [(role, failure, "backoffLimit: 0")] * (has_no_retry and role == "launcher")
+        elif has_no_retry:  # training-operator then deletes all pods, whatever the cleanPodPolicy
+            yield role, PodLoss.ABORT, "backoffLimit: 0"
+        elif rule := _no_restart(obj, role, text_at(replica, "restartPolicy")):
+            yield role, failure, rule
+
+
+def _no_restart(obj: Object, role: str, policy: str) -> str:
+    """Return why training-operator fails the job for a failed pod of this role, if it does."""
+    if obj.kind == "MPIJob":
+        return f"the loss of a {role}" if role == "launcher" or policy != "ExitCode" else ""
+    if role == "worker" and obj.spec.optional("enableDynamicWorker", Field.boolean, False):
+        return ""
+    default = "OnFailure" if obj.kind in ("PyTorchJob", "PaddleJob") else "Never"
+    return "restartPolicy: Never" if (policy or default) == "Never" else ""
 
 
 def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:

@@ -121,13 +121,15 @@ def _is_elastic(obj: Object, pod_sets: Sequence[PodSet]) -> bool:
 def _with_loss_of_head(controller: Controller, obj: Object, mode: str, keeps_pods: bool) -> Controller:
     """The driver of a running job ends with the head. A retry gets a new cluster."""
     left = max(whole_number(obj.spec.get("backoffLimit"), 0) - whole_number(obj.status.get("failed"), 0), 0)
-    if keeps_pods and not left:
-        return controller
-    if mode == "K8sJobMode":  # the head returns, and so may the submitter
-        cause = "whether its submitter can submit the job to a new head"
-        return replace(controller, by_task_group=(("headgroup", PodLoss.UNKNOWN, cause),))
-    rule = "headgroup", PodLoss.RESTART, "the loss of the head"
-    return replace(controller, by_task_group=(rule,), restarts_left=left)
+    if mode != "SidecarMode":  # the head returns, and the job may be submitted again
+        doubt = "headgroup", PodLoss.UNKNOWN, "whether the job can be submitted to a new head"
+        return controller if keeps_pods and not left else replace(controller, by_task_group=(doubt,))
+    workers_stay = keeps_pods or whole_number(obj.spec.get("ttlSecondsAfterFinished"), 0) > 0
+    failure, rule = PodLoss.IGNORE if workers_stay else PodLoss.ABORT, "the loss of the head"
+    if workers_stay and not left:
+        return replace(controller, by_task_group=(("headgroup", failure, rule),))
+    restart = "headgroup", PodLoss.RESTART, rule
+    return replace(controller, by_task_group=(restart,), restarts_left=left, after_last_restart=failure)
 
 
 def _deletes_cluster(job: Object) -> bool:

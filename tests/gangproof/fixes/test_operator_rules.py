@@ -516,3 +516,53 @@ def test_a_suspended_ray_job_gives_up_its_quota(tmp_path):
     objects = [node(6), *STOCK, *running_ray_job(["n1", "n1"]), *running_job(4), volcano_job("next", 6)]
     patch = obj("ray.io/v1", "RayJob", "w", spec={"suspend": True})
     assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "wait"
+
+
+def running_mpi_job(api, **spec):
+    roles = {role: {"replicas": 1, "template": template()} for role in ("Launcher", "Worker")}
+    owner = stored(obj(f"kubeflow.org/{api}", "MPIJob", "w", spec={"mpiReplicaSpecs": roles, **spec}))
+    found = torch_pods(owner, launcher="n1", worker="n2")
+    for each in found[1:3]:
+        labels = each["metadata"]["labels"]
+        labels["training.kubeflow.org/job-role"] = labels["training.kubeflow.org/replica-type"]
+    return found
+
+
+@pytest.mark.parametrize(
+    ("running", "expected"),
+    [(running_mpi_job("v2beta1", runPolicy={"backoffLimit": 0}), "unknown"), (running_mpi_job("v1"), "starts")],
+)
+def test_only_mpi_operator_keeps_the_workers_of_a_failed_job_in_their_queue(tmp_path, running, expected):
+    queue = volcano_queue("default", capability={"cpu": "2"})
+    objects = [node(1), node(3, "n2"), queue, *STOCK[1:], *running, volcano_job("next", 2)]
+    result = answer(tmp_path, objects, drain=["n1"], gangs=["next"])
+    assert (outlook(result), result.lost) == (expected, ("default/w",))
+
+
+@pytest.mark.parametrize(
+    ("policy", "expected"),
+    [
+        ({"backoffLimit": 0}, "starts"),
+        ({"ttlSecondsAfterFinished": 0}, "starts"),
+        ({"ttlSecondsAfterFinished": 3600}, "unknown"),
+    ],
+)
+def test_when_training_operator_deletes_the_pods_of_a_failed_job(tmp_path, policy, expected):
+    running = torch_pods(master_and_worker("Never", "Never", runPolicy=policy), master="n1", worker="n2")
+    objects = [node(1), node(2, "n2"), *STOCK, *running, volcano_job("next", 2)]
+    assert outlook(answer(tmp_path, objects, drain=["n1"], gangs=["next"])) == expected
+
+
+@pytest.mark.parametrize(
+    ("spec", "is_lost", "frees_room"),
+    [
+        ({}, True, True),
+        ({"ttlSecondsAfterFinished": 3600}, True, False),
+        ({"shutdownAfterJobFinishes": False}, True, False),
+        ({"submissionMode": "HTTPMode"}, False, False),
+    ],
+)
+def test_a_ray_job_loses_its_head(tmp_path, spec, is_lost, frees_room):
+    objects = [node(1), node(2, "n2"), *STOCK, *running_ray_job(["n1", "n2"], **spec), volcano_job("next", 2)]
+    result = answer(tmp_path, objects, drain=["n1"], gangs=["next"])
+    assert (bool(result.lost), outlook(result) == "starts") == (is_lost, frees_room)

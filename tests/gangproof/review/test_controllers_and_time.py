@@ -361,7 +361,7 @@ def test_an_evicted_pod_returns_unless_it_is_known_to_be_bare(tmp_path, stored, 
     ("policy", "timeouts"),
     [
         ({"cleanPodPolicy": "All"}, ()),
-        ({"activeDeadlineSeconds": 600}, ()),
+        ({"activeDeadlineSeconds": 600}, ("default/a",)),  # the job has not finished when its pods are deleted
         ({"activeDeadlineSeconds": 600, "cleanPodPolicy": "All"}, ("default/a",)),
     ],
 )
