@@ -35,13 +35,32 @@ def _text(result: Simulated) -> str:
     ]
     if m.restarts:
         others.append(counted(m.restarts, "restart"))
+    parts = [paragraph(head, indent="  ")]
+    if others:
+        parts.append(paragraph(", ".join(others)))
+    if result.completion_bound is not None:
+        parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
+    parts += ["", _metrics_text(m, cluster.system), "", _times_text(m)]
+    if len(m.queues) > 1:
+        shown = [
+            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait)) for q in m.queues
+        ]
+        parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
+    lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
+    lost += [(job.name, _waits(job)) for job in run.jobs if not job.state.is_over]
+    if lost:
+        parts += ["", cut(["gang", "not finished because"], lost)]
+    return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+
+
+def _metrics_text(m: Metrics, system: str) -> str:
     rows: list[tuple[str, str]] = [("admission rate", percent(m.admission_rate))]
     if m.weighted_admission_rate is not None:
         rows.append(("weighted", percent(m.weighted_admission_rate)))
     rows.append(("makespan", "none finished" if m.makespan is None else span(m.makespan)))
     rows += [
         (
-            f"utilisation, {resource_name(name, cluster.system)}",
+            f"utilisation, {resource_name(name, system)}",
             f"{percent(share)} (allocated {percent(m.allocation[name])})",
         )
         for name, share in m.utilisation.items()
@@ -54,22 +73,7 @@ def _text(result: Simulated) -> str:
     rows.append(("cost", f"{float(m.cost):,.2f} for {float(hours):,.2f} node-hours"))
     if m.jain is not None:
         rows.append(("Jain's index", f"{float(m.jain):.3f} of {counted(len(m.queues), 'queue')}"))
-    parts = [paragraph(head, indent="  ")]
-    if others:
-        parts.append(paragraph(", ".join(others)))
-    if result.completion_bound is not None:
-        parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
-    parts += ["", table(["metric", "value"], rows), "", _times_text(m)]
-    if len(m.queues) > 1:
-        shown = [
-            (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait)) for q in m.queues
-        ]
-        parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
-    lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
-    lost += [(job.name, _waits(job)) for job in run.jobs if not job.state.is_over]
-    if lost:
-        parts += ["", cut(["gang", "not finished because"], lost)]
-    return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
+    return table(["metric", "value"], rows)
 
 
 def _bound_text(bound: Fraction, gap: Fraction | None) -> str:

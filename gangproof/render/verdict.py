@@ -71,31 +71,32 @@ def headline(verdict: Verdict) -> str:
 
 def reason_of(verdict: Verdict) -> str:
     """Return a short reason for the outcome, or nothing for HOLDS."""
-    outcome = verdict.outcome
-    reason = ""
-    if (
-        outcome is Outcome.VIOLATED
-        and verdict.first_violation is not None
-        and verdict.first_violation.trace is not None
-    ):
-        reason = f"{verdict.first_violation.name}, {_length(verdict.first_violation.trace)}"
-    elif outcome is Outcome.UNKNOWN:
-        undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
-        doubts = (p.how.removeprefix(AS_WRITTEN) for p in verdict.properties if p.how.startswith(AS_WRITTEN))
-        reason = verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
-    elif outcome is Outcome.VACUOUS:
-        vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
-        trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
-        unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
-        silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
-        words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
-        words += [f"never entered: the when block at {at}" for at in verdict.never_entered or ()]
-        words += [CHECKS_NOTHING + ", ".join(trivial)] if trivial else []
-        words += [f"never reached: {', '.join(unreached)}"] if unreached else []
-        words += verdict.loose_ends
-        words += [f"not exercised: {', '.join(silent)}"] if silent else []
-        reason = "; ".join(words)
-    return reason
+    first = verdict.first_violation
+    if verdict.outcome is Outcome.VIOLATED and first is not None and first.trace is not None:
+        return f"{first.name}, {_length(first.trace)}"
+    if verdict.outcome is Outcome.UNKNOWN:
+        return _why_unknown(verdict)
+    return _why_vacuous(verdict) if verdict.outcome is Outcome.VACUOUS else ""
+
+
+def _why_unknown(verdict: Verdict) -> str:
+    undecided = verdict.vacuity.budget if verdict.vacuity is not None else None
+    doubts = (p.how.removeprefix(AS_WRITTEN) for p in verdict.properties if p.how.startswith(AS_WRITTEN))
+    return verdict.coverage.budget or undecided or next((f"a likely slip at{at}" for at in doubts), "see below")
+
+
+def _why_vacuous(verdict: Verdict) -> str:
+    vacuous = [p for p in verdict.properties if p.outcome is Outcome.VACUOUS]
+    trivial = [p.name for p in vacuous if p.how.startswith(CHECKS_NOTHING)]
+    unreached = [p.name for p in vacuous if p.kind == "sometimes" and p.name not in trivial]
+    silent = [p.name for p in vacuous if p.name not in (*unreached, *trivial)]
+    words = [f"never fired: {', '.join(verdict.never_fired)}"] if verdict.never_fired else []
+    words += [f"never entered: the when block at {at}" for at in verdict.never_entered or ()]
+    words += [CHECKS_NOTHING + ", ".join(trivial)] if trivial else []
+    words += [f"never reached: {', '.join(unreached)}"] if unreached else []
+    words += verdict.loose_ends
+    words += [f"not exercised: {', '.join(silent)}"] if silent else []
+    return "; ".join(words)
 
 
 def _length(trace: Trace) -> str:

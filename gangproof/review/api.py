@@ -14,7 +14,7 @@ from gangproof.files import check_file, make_directory, write_text
 from gangproof.fixes.report import write_fixes
 from gangproof.review import Budget, Changes, Review, changes, render, with_fixes
 from gangproof.review.build import build
-from gangproof.review.subject import read, read_one_or_two
+from gangproof.review.subject import Subject, read, read_one_or_two
 from reference.framework import PolicyLike
 from reference.manifests import System
 from reference.parsing.files import SUFFIXES
@@ -64,22 +64,10 @@ def review_cluster(
     policy = policy_name(policy, RAY)
     inputs, shared, chosen = paths_of(paths), paths_of(common) if common else [], objectives_of(objectives)
     if output is not None:
-        check_file(Path(output), [Path(path) for path in (*inputs, *shared)])
-        if Path(output).name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the page's name is missing
-            raise UsageError(f"`output` {output} is named like an input; use a name such as report.html")
+        _check_output(output, [*inputs, *shared])
     gangs = [gangs] if isinstance(gangs, str) else gangs
-    if gangs and fixes is None:
-        raise UsageError("`gangs` names the gangs to search fixes for, so it needs `fixes`")
-    if fixes is not None and make_directory(Path(fixes)):
-        raise FileError(f"{fixes}: the directory is not empty, and old patches could be mistaken for new ones")
-    whose = System(system) if system else None
-    if shared:
-        subjects = [replace(read([path, *shared], whose, gang_seed), title=path) for path in inputs]
-    else:
-        subjects = read_one_or_two(inputs, whose, gang_seed)
-    if (shared or require_pair) and len(subjects) != 2:
-        name = "common" if shared else "require_pair"
-        raise UsageError(f"`{name}` needs two whole inputs, BEFORE and AFTER, not {len(subjects)}")
+    _prepare_fixes(fixes, gangs)
+    subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
     *before, review = (build(each, policy, budget, options=options, objectives=chosen) for each in subjects)
     if fixes is not None or (output is not None and not before):
@@ -90,3 +78,30 @@ def review_cluster(
     if output is not None:
         write_text(Path(output), render(review, changed))
     return Reviewed(review, changed)
+
+
+def _check_output(output: StrPath, inputs: Sequence[str]) -> None:
+    check_file(Path(output), [Path(path) for path in inputs])
+    if Path(output).name.lower().endswith(SUFFIXES):  # as in `review -o *.yaml`, where the page's name is missing
+        raise UsageError(f"`output` {output} is named like an input; use a name such as report.html")
+
+
+def _prepare_fixes(directory: StrPath | None, gangs: Sequence[str]) -> None:
+    if gangs and directory is None:
+        raise UsageError("`gangs` names the gangs to search fixes for, so it needs `fixes`")
+    if directory is not None and make_directory(Path(directory)):
+        raise FileError(f"{directory}: the directory is not empty, and old patches could be mistaken for new ones")
+
+
+def _subjects(
+    inputs: Sequence[str], shared: Sequence[str], system: System | None, gang_seed: int, *, require_pair: bool
+) -> Sequence[Subject]:
+    """Read one cluster, or BEFORE and AFTER."""
+    if shared:
+        subjects = [replace(read([path, *shared], system, gang_seed), title=path) for path in inputs]
+    else:
+        subjects = read_one_or_two(inputs, system, gang_seed)
+    if (shared or require_pair) and len(subjects) != 2:
+        name = "common" if shared else "require_pair"
+        raise UsageError(f"`{name}` needs two whole inputs, BEFORE and AFTER, not {len(subjects)}")
+    return subjects

@@ -132,24 +132,31 @@ def build(
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
-    cautions = [*placed.cautions, *(each.text for each in stand_in_caveats(cluster, placed.policy))]
-    if not checks:  # otherwise each check shows them
-        cautions += [each.text for each in cluster.caveats if not each.gang]
-    if checks and (options or placed.policy != verified.policy):
-        cautions.append(f"the checks use {verified.policy} as configured in the input, whatever the policy and options")
+    is_same_policy = not options and placed.policy == verified.policy
     caveats = (each for check in checks for each in check.result.caveats)
     return Review(
         subject,
         checks,
         placed,
         waiting,
-        tuple(cautions),
+        tuple(_cautions(cluster, placed, verified, has_checks=bool(checks), is_same_policy=is_same_policy)),
         tuple(each for each in verified.results if each.verdict is Verdict.NOT_CHECKED),
         advisories(subject),
         tuple(dict.fromkeys((*caveats, *placed.caveats, *subject.caveats, *losses))),
         lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
-        is_own=not (options or placed.refusals) and placed.policy == verified.policy,
+        is_own=is_same_policy and not placed.refusals,
     )
+
+
+def _cautions(
+    cluster: Cluster, placed: Placed, verified: Verification, *, has_checks: bool, is_same_policy: bool
+) -> Iterator[str]:
+    yield from placed.cautions
+    yield from (each.text for each in stand_in_caveats(cluster, placed.policy))
+    if not has_checks:  # otherwise each check shows them
+        yield from (each.text for each in cluster.caveats if not each.gang)
+    elif not is_same_policy:
+        yield f"the checks use {verified.policy} as configured in the input, whatever the policy and options"
 
 
 def with_fixes(

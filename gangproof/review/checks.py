@@ -12,6 +12,7 @@ from gangproof.analysis.verification import Event, Result, Violation
 from model.trace import Step, Trace, Value
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict
 from reference.cluster import Cluster
+from reference.dynamics.events import Step as ClusterStep
 from reference.errors import sample
 
 MAX_CHARTED: Final = 8
@@ -22,6 +23,10 @@ _STATES: Final = {
     Event.FINISH: "finished",
     Event.TIMEOUT: "timed out",
 }
+
+
+_Cell = tuple[str, str]
+"""A gang, and the name of one of its counts in the trace."""
 
 
 class _Abstraction(NamedTuple):
@@ -96,7 +101,7 @@ def trace_of(cluster: Cluster, violation: Violation) -> Trace:
     bound = [pod for pod in cluster.running if pod.application in gangs]
     nodes = {pod.node for pod in bound} | {node for step in violation.steps for node in step.nodes}
 
-    def cell(gang: str, node: str, is_placeholder: bool) -> tuple[str, str]:
+    def cell(gang: str, node: str, is_placeholder: bool) -> _Cell:
         where = node if len(nodes) <= MAX_CHARTED else "all nodes"
         return gang, f"{'placeholders' if is_placeholder else 'pods'}[{gang}, {where}]"
 
@@ -116,14 +121,16 @@ def trace_of(cluster: Cluster, violation: Violation) -> Trace:
             if step.event in (Event.FINISH, Event.TIMEOUT):
                 counts.subtract({key: count for key, count in counts.items() if key[0] == gang})
             for node in step.nodes:
-                if (
-                    step.event is not Event.POD_END and not step.placeholders and counts[cell(gang, node, True)]
-                ):  # replaced or evicted
-                    counts.update({cell(gang, node, True): -1, cell(gang, node, False): 1})
-                    counts[cell(gang, node, False)] -= step.event is Event.EVICT
-                else:
-                    counts[cell(gang, node, step.placeholders)] += 1 if step.event is Event.BIND else -1
+                _count_pod(counts, step, cell(gang, node, True), cell(gang, node, False))
         named = list(dict.fromkeys(step.nodes)) if len(nodes) <= MAX_CHARTED else ["all nodes"] * bool(step.nodes)
         arguments = [("gang", sample(list(step.gangs), 3)), *((f"node{i}", node) for i, node in enumerate(named, 1))]
         steps.append(Step(step.event.value, tuple(arguments), current()))
     return Trace(initial, tuple(steps))
+
+
+def _count_pod(counts: Counter[_Cell], step: ClusterStep, placeholders: _Cell, pods: _Cell) -> None:
+    """Apply a step to the counts of one gang on one node."""
+    if step.event is not Event.POD_END and not step.placeholders and counts[placeholders]:  # replaced or evicted
+        counts.update({placeholders: -1, pods: int(step.event is not Event.EVICT)})
+    else:
+        counts[placeholders if step.placeholders else pods] += 1 if step.event is Event.BIND else -1
