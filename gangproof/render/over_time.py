@@ -32,7 +32,7 @@ def headline(result: ComparedOverTime) -> str:
 
 def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     """Return the head and the rows of the table. All times have one unit, so that they compare at a glance."""
-    unit, size = unit_for(min((row.completion.mean for row in result.rows if row.completion), default=0) // 10)
+    unit, size = _unit(result)
     has_intervals = len(result.seeds) > 1
 
     def time(ms: float) -> str:
@@ -58,6 +58,10 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 
+def _unit(result: ComparedOverTime) -> tuple[str, int]:
+    return unit_for(min((row.completion.mean for row in result.rows if row.completion), default=0) // 10)
+
+
 def _cell(estimate: Estimate | None, show: Callable[[float], str], *, has_margin: bool = True) -> str:
     if estimate is None:
         return "-"
@@ -72,16 +76,17 @@ def notes(result: ComparedOverTime) -> Iterator[str]:
     if len({row.unfinished.mean for row in result.rows}) > 1:
         yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
     if (bound := result.completion_bound) is not None:
-        yield bound_text(bound, is_proved=result.status == "optimal")
+        yield bound_text(bound, is_proved=result.status == "optimal", unit=_unit(result))
         if any(row.gap is None for row in result.rows):
             yield "A policy has no gap if it finishes other jobs than optimal, or ignores their topology."
 
 
-def bound_text(bound: Fraction, *, is_proved: bool) -> str:
-    """Return what the gap refers to."""
+def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> str:
+    """Return what the gap refers to. ``unit`` is that of the table above it."""
+    time = f"{float(bound / unit[1]):,.1f} {unit[0]}" if unit else span(bound)
     if is_proved:
-        return f"The gap is to the least mean completion time without preemption, {span(bound)}."
+        return f"The gap is to the least mean completion time without preemption, {time}."
     return (
-        f"The gap is to a proved bound: without preemption, the mean completion time is at least {span(bound)}. "
+        f"The gap is to a proved bound: without preemption, the mean completion time is at least {time}. "
         "The schedule of optimal is the best found; a larger --time-limit may improve both."
     )
