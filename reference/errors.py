@@ -6,6 +6,7 @@ a compiler message, ``FILE:LINE:COLUMN: FIELD: CAUSE``, so that editors can jump
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from gangproof.errors import UserError
@@ -83,6 +84,12 @@ def one_line(text: str) -> str:
 def shorten(text: str, limit: int = 120) -> str:
     """Cut ``text`` to ``limit`` characters, with an ellipsis."""
     return text if len(text) <= limit else text[: limit - 3] + "..."
+
+
+def series(names: Iterable[str], limit: int = 5) -> str:
+    """Like ``sample``, for use in a sentence: ``a, b and c``."""
+    own = list(names)
+    return f"{', '.join(own[:-1])} and {own[-1]}" if 1 < len(own) <= limit else sample(own, limit)
 
 
 def sample(names: list[str], limit: int = 5) -> str:

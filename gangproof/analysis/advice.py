@@ -54,11 +54,11 @@ def condition(model: Model, state: State, subject: str = "") -> str:
     names = [each.subjects[0] for each in model.endings(state) if not each.is_certain]
     if partial := [name for name in names if name not in state.running]:
         if partial == [subject]:
-            return "it can run with the pods that it gets, as the others find no room"
-        return f"{listed(partial)} can finish with only some of {'their' if partial[1:] else 'its'} pods"
+            return "it can do its work without the pods that find no room"
+        return f"{listed(partial)} can finish without {'their' if partial[1:] else 'its'} missing pods"
     if drivers := [name for name in names if model.workloads[name].lifetime is Lifetime.BATCH]:
         return f"the executors of {listed(drivers)}, which are not in the input, find room"
-    return f"{listed(names, 'ends', 'end')}, but that work may keep its resources"
+    return f"{listed(names, 'ends and frees its', 'end and free their')} resources, which may never happen"
 
 
 def after_harmless(timers: Sequence[Timer]) -> str:

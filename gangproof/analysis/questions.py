@@ -274,7 +274,8 @@ class _Minimum(_Invariant):
         if names := [gang.name for gang in starting if gang.runs_pods and not (gang.has_minimum or gang.has_started)]:
             return counterexamples.overtaken(self.analysis, state, names)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
-            self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {condition(self.analysis.model, state)}"
+            needed = condition(self.analysis.model, state, listed(stuck))
+            self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {needed}"
         return self._after_soft_timeout(found) if state.is_idle else None
 
     def _after_soft_timeout(self, found: Found) -> Violation | None:

@@ -25,8 +25,9 @@ UNKNOWN = 3
 )
 @click.option("--time-limit", type=Seconds(), default=10.0, show_default=True, help="Time limit in seconds.")
 @gang_seed_option
+@click.option("--verbose", is_flag=True, help="Without GANG: list every cause and every gang.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-def command(paths: tuple[str, ...], gang: str | None, as_json: bool, **options: Any) -> int:
+def command(paths: tuple[str, ...], gang: str | None, as_json: bool, verbose: bool, **options: Any) -> int:
     """Explain why GANG is pending, whether waiting will help, and which changes make it fit.
 
     INPUT is files or directories of manifests, kubectl output or snapshots, or - for standard input.
@@ -47,7 +48,7 @@ def command(paths: tuple[str, ...], gang: str | None, as_json: bool, **options: 
     if as_json:
         print_answer(report)
     else:
-        click.echo(pending_text(report))
+        click.echo(pending_text(report, verbose=verbose))
     return 0 if report.is_decided else UNKNOWN
 
 

@@ -109,7 +109,7 @@ def command(
         print_answer(result)
     else:
         with showing_owners(review.subject.display_names):
-            parts = [changes_text(changed)] if changed else []
+            parts = [changes_text(changed, verbose=verbose)] if changed else []
             if not changed or verbose or fixes:
                 parts.append(review_text(review, verbose=verbose))
             click.echo("\n\n".join(parts) + release_text(review.subject.release))

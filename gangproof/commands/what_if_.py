@@ -42,11 +42,13 @@ UNKNOWN = 3
 )
 @system_option
 @click.option("--time-limit", type=Seconds(), default=30.0, show_default=True, help="Seconds for each search.")
+@click.option("--verbose", is_flag=True, help="Give the cause for each gang, and list every effect.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(
     paths: tuple[str, ...],
     add_nodes: tuple[tuple[int, str], ...],
     as_json: bool,
+    verbose: bool,
     **options: Any,
 ) -> int:
     """Say what happens if you submit a manifest, apply a patch, or add or drain nodes, and when a gang starts.
@@ -63,6 +65,6 @@ def command(
     if as_json:
         print_answer(result)
     else:
-        click.echo(what_if_text(result))
+        click.echo(what_if_text(result, verbose=verbose))
     is_acceptable = result.is_acceptable()
     return UNKNOWN if is_acceptable is None else int(not is_acceptable)

@@ -14,7 +14,7 @@ from gangproof.editing.steps import Attachment
 from gangproof.files import write_text
 from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.render.text import counted, paragraph
-from reference.errors import one_line, sample
+from reference.errors import one_line, series
 
 _SHOWN: Final = 5
 _MAX_FIXES: Final = 3
@@ -28,7 +28,7 @@ def describe(fix: Fix) -> str:
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = [lasting_text(fix.lasting)] if fix.lasting else []
     if fix.lasts_for:
-        own = sample(list(fix.lasts_for), 3)
+        own = series(fix.lasts_for, 3)
         lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
     text = f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(_effects(fix)) or 'it resolves the problem'}."
     return one_line(" ".join([*_harms(fix), text, *lasts, *fix.cautions]))
@@ -36,30 +36,34 @@ def describe(fix: Fix) -> str:
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
-        yield f"It leaves {counted(len(fix.loses), 'gang')} worse off: {sample(list(fix.loses), 3)}."
+        yield f"This change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
             yield f"With it, '{question.title}' becomes {after.name}."
     if fix.at_risk:
-        yield f"With it, {sample(list(fix.at_risk), 3)} can be left behind work that may never end."
+        yield f"With it, {series(fix.at_risk, 3)} can be left behind work that may never end."
 
 
 def _effects(fix: Fix) -> Iterator[str]:
-    better = [(f"'{q.title}'", after) for q, _, after in fix.verdicts if q not in fix.worsens]
-    if holding := [title for title, after in better if after is Verdict.HOLDS]:
-        yield f"{', '.join(holding)} {'become' if holding[1:] else 'becomes'} HOLDS"
-    yield from (f"{title} becomes {after.name}" for title, after in better if after is not Verdict.HOLDS)
+    yield from _better_verdicts(fix)
     if fix.gains:
-        yield f"{sample(list(fix.gains))} can start"
+        yield f"{series(fix.gains)} can start"
     if fix.unblocks:
-        yield f"{sample(list(fix.unblocks))} can start after running work ends"
+        yield f"{series(fix.unblocks)} can start after running work ends"
     if fix.orders_tried:
         yield from (f"'{question.title}' holds" for question in fix.likely_holds)
-        yield from [f"{sample(list(fix.likely_starts))} can start"] if fix.likely_starts else []
+        yield from [f"{series(fix.likely_starts)} can start"] if fix.likely_starts else []
     if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
-        yield f"the effect on {sample(unknown, 3)} is unknown"
+        yield f"the effect on {series(unknown, 3)} is unknown"
     if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
         yield "no gang is worse off"
+
+
+def _better_verdicts(fix: Fix) -> Iterator[str]:
+    better = [(f"'{q.title}'", after) for q, _, after in fix.verdicts if q not in fix.worsens]
+    if holding := [title for title, after in better if after is Verdict.HOLDS]:
+        yield f"{series(holding)} {'become' if holding[1:] else 'becomes'} HOLDS"
+    yield from (f"{title} becomes {after.name}" for title, after in better if after is not Verdict.HOLDS)
 
 
 def _in_short(changes: Sequence[str]) -> Sequence[str]:
@@ -81,7 +85,7 @@ def lasting_text(result: Result) -> str:
         return "It lasts for any number of such gangs."
     if result.verdict is Verdict.VIOLATED:
         return f"It does not last: {result.summary}."
-    return "Whether it lasts is unknown."
+    return "Whether it lasts when more gangs arrive is unknown."
 
 
 def without_fix(problem: Problem) -> str:
@@ -97,7 +101,7 @@ def without_fix(problem: Problem) -> str:
     if problem.unplaceable:
         pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
         return (
-            f"No setting helps: a {pod} of {sample(list(problem.unplaceable))} fits no node, even an empty one. "
+            f"No setting helps: a {pod} of {series(problem.unplaceable)} fits no node, even an empty one. "
             f"Change its requests, selectors or tolerations{where}, or add another type of node."
         )
     if not problem.rejected:
@@ -114,7 +118,7 @@ def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None) -> str:
         text = describe(offered[0]) if offered else without_fix(each)
         texts.setdefault(offered[0].changes if offered else text, (text, []))[1].append(each.name)
     lines = [
-        f"{'No fix' if key == text else 'Fix'} for {sample(names, 3)}: {text}" for key, (text, names) in texts.items()
+        f"{'No fix' if key == text else 'Fix'} for {series(names, 3)}: {text}" for key, (text, names) in texts.items()
     ]
     rest = [f"... and {len(lines) - _MAX_FIXES} more; --json lists all"] if lines[_MAX_FIXES:] else []
     shown = (*lines[:_MAX_FIXES], *rest, *_about_waiting(fixes))
@@ -128,7 +132,7 @@ def _about_waiting(fixes: Fixes) -> list[str]:
         lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
     if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
         lines.append(
-            f"Whether waiting helps is unknown for {sample(unknown, 3)}. To search for a fix, add --gang NAME."
+            f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
         )
     return lines
 
@@ -145,32 +149,35 @@ def write_fixes(fixes: Fixes, directory: Path) -> None:
     for number, problem in enumerate(fixes.problems, 1):
         if problem in skipped:
             continue
-        lines += ["", f"== {one_line(problem.name)}"]
-        if problem.only_waits and problem.fixes:
-            lines.append(
-                "This gang may or may not start. With these changes it is sure to."
-                if problem.is_outlook_unknown
-                else "This gang only waits, and needs no fix. These changes would start it now."
-            )
-        if not problem.offered and (others := fixes.also_resolving(problem)):
-            lines.append(paragraph(f"A fix of another problem resolves this too. {describe(others[0])}"))
-            continue
-        if not problem.offered:
-            lines.append(paragraph(without_fix(problem)))
-        elif problem.offered[0].risk.is_costly and problem.rejected:
-            lines.append("These remedies do not resolve it alone:")
-        if not problem.offered or problem.offered[0].risk.is_costly:
-            lines += [
-                paragraph(one_line(f"  Tried: {change}. Then {why}."), indent="    ")
-                for change, why in problem.rejected
-            ]
+        lines += ["", f"== {one_line(problem.name)}", *_introduction(problem, fixes)]
         for stem, fix in named(number, problem):
             steps = _write_fix(stem, fix, fixes.base, directory)
             same = first.setdefault(fix.changes, stem)
             lines += steps if same == stem else ["", f"{stem} is the same as {same}."]
     if skipped:
-        lines += ["", f"== {one_line(sample([each.name for each in skipped]))}", paragraph(without_fix(skipped[0]))]
+        lines += ["", f"== {one_line(series([each.name for each in skipped]))}", paragraph(without_fix(skipped[0]))]
     write_text(directory / "README.txt", "\n".join(lines) + "\n")
+
+
+def _introduction(problem: Problem, fixes: Fixes) -> Iterator[str]:
+    """Yield what README.txt says about a problem before its fixes."""
+    if problem.only_waits and problem.fixes:
+        yield (
+            "This gang may or may not start. With these changes it is sure to."
+            if problem.is_outlook_unknown
+            else "This gang only waits, and needs no fix. These changes would start it now."
+        )
+    if not problem.offered and (others := fixes.also_resolving(problem)):
+        yield paragraph(f"A fix of another problem resolves this too. {describe(others[0])}")
+        return
+    if not problem.offered:
+        yield paragraph(without_fix(problem))
+    elif not problem.offered[0].risk.is_costly:
+        return
+    elif problem.rejected:
+        yield "These remedies do not resolve it alone:"
+    for change, why in problem.rejected:
+        yield paragraph(one_line(f"  Tried: {change}. Then {why}."), indent="    ")
 
 
 def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:

@@ -2,57 +2,74 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.pending import PendingReport
-from gangproof.render.causes import cause_key, outlook_in_words
+from gangproof.render.causes import about, by_outlook, cause_key, outlook_in_words
 from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
-from gangproof.render.text import paragraph
+from gangproof.render.text import counted, paragraph
 from reference.cluster import ReasonCode
-from reference.errors import sample
+from reference.errors import sample, series
 from solver_placement.explain import Explanation, Kind, Status
 
-_URGENCY: Final = (Outlook.STUCK, Outlook.NEVER, Outlook.EXTERNAL, Outlook.UNKNOWN, Outlook.WAIT)
+_MAX_LINES: Final = 48
+"""The release follows."""
 _SHOWN: Final = 3
 _OWN_CAUSES: Final = (ReasonCode.OTHER, ReasonCode.UNSUPPORTED, ReasonCode.REJECTED, ReasonCode.MISSING_OBJECT)
 """Gangs with one of these codes need not have anything in common."""
 
 
-def pending_text(report: PendingReport) -> str:
-    """Render the answer about one gang, or the summary of all."""
+class _Size(NamedTuple):
+    """How many causes each outlook shows, how many of them with advice, and how many caveats follow. None is all."""
+
+    causes: int | None
+    advised: int | None
+    caveats: int | None
+
+
+_SIZES: Final = (
+    *(_Size(count, None, None) for count in (4, 3)),
+    *(_Size(count, 1, 5) for count in (3, 2, 1)),
+    _Size(1, 0, 3),
+)
+
+
+def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
+    """Render the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
     with showing_owners(report.display_names):
-        return _text(report) + release_text(report.release)
+        for size in [_Size(None, None, None)] if verbose or report.explanation else _SIZES:
+            if (text := _text(report, size)).count("\n") < _MAX_LINES:
+                break
+        return text + release_text(report.release)
 
 
-def _text(report: PendingReport) -> str:
-    parts = list(_one(report, report.explanation) if report.explanation else _summary(report))
+def _text(report: PendingReport, size: _Size) -> str:
+    parts = list(_one(report, report.explanation) if report.explanation else _summary(report, size))
     if report.to_launch:
         parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
-    return "\n\n".join([*parts, caveats_text(report.caveats)] if report.caveats else parts)
+    return "\n\n".join([*parts, caveats_text(report.caveats, size.caveats)] if report.caveats else parts)
 
 
-def _summary(report: PendingReport) -> Iterator[str]:
+def _summary(report: PendingReport, size: _Size) -> Iterator[str]:
     if not report.pending and not report.starting and not report.to_launch:
         yield "UNKNOWN: objects that may have pods were skipped." if report.has_unread_work else "Nothing is waiting."
         return
     yield paragraph(f"{report.policy}: {len(report.pending)} pending, {len(report.starting)} can start")
-    groups: dict[tuple[Outlook, ReasonCode, str], list[Diagnosis]] = {}
-    for each in report.pending:
-        groups.setdefault((each.outlook, each.reason.code, outlook_in_words(each)), []).append(each)
-    for (_, code, heading), own in sorted(groups.items(), key=lambda pair: (_URGENCY.index(pair[0][0]), -len(pair[1]))):
-        items = list(_items(own))
-        yield _list(f"{code.value.replace('_', ' ').capitalize()} ({len(own)}): {heading}", items)
+    for own in by_outlook(report.pending):
+        yield "\n".join([f"{counted(len(own), 'gang')} {outlook_in_words(own[0], len(own))}:", *_items(own, size)])
     if reported := report.last_reported:
         items = [f"{gang}: {message}" for gang, message in reported[:_SHOWN]]
         items += [f"also {sample([gang for gang, _ in reported[_SHOWN:]])}"] if reported[_SHOWN:] else []
         yield _list("Predicted to start, but the cluster last reported:", items)
     if report.pending:
-        yield "Add a gang's name for details, or --json for every gang."
+        more = "; --verbose lists every cause" if size.causes else ""
+        yield f"Add a gang's name to see what would make it fit{more}."
 
 
 def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
@@ -109,33 +126,44 @@ def _constraints(found: Explanation) -> Iterator[str]:
 
 
 def _holders(gang: Diagnosis, count: int | None = None) -> str:
-    return ", ".join(f"{each.workload} ({in_words(each.resource, each.amount)})" for each in gang.holders[:count])
+    named = [f"{each.workload} ({in_words(each.resource, each.amount)})" for each in gang.holders[:count]]
+    return series(named, len(named))
 
 
-def _items(gangs: Sequence[Diagnosis]) -> Iterator[str]:
+def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
     """Explain each cause once, for its first gang."""
+    groups = _by_cause(gangs)
+    shown = groups[: size.causes]
+    for number, (first, *others) in enumerate(shown):
+        progress = "" if first.reason.startswith("holds ") else _progress(first)
+        yield paragraph(f"- {about(first.gang + progress, first.reason)}.", indent="  ")
+        lines = list(_advice(first)) if size.advised is None or number < size.advised else []
+        lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
+        if others:
+            lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
+        yield from (paragraph(f"  {line}", indent="  ") for line in lines)
+    if rest := Counter(each.reason.code.value.replace("_", " ") for own in groups[len(shown) :] for each in own):
+        yield paragraph(f"- Not shown: {', '.join(f'{code} ({n:,})' for code, n in rest.most_common())}.", indent="  ")
+
+
+def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
+    """Return the commonest cause of each code first, and then the others."""
     causes: dict[object, list[Diagnosis]] = {}
     for each in gangs:
         is_own = each.reason.code in _OWN_CAUSES or not each.reason.details
         causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message), []).append(each)
-    groups = list(causes.values())
-    for first, *others in groups[:_SHOWN]:
-        yield _item(first)
-        yield from [f"likewise {sample([each.gang for each in others])}"] if others else []
-    if rest := [each.gang for own in groups[_SHOWN:] for each in own]:
-        yield f"also {sample(rest)}"
+    groups, leading = sorted(causes.values(), key=len, reverse=True), dict[ReasonCode, Diagnosis]()
+    for own in groups:
+        leading.setdefault(own[0].reason.code, own[0])
+    return sorted(groups, key=lambda own: leading[own[0].reason.code] is not own[0])
 
 
-def _item(gang: Diagnosis) -> str:
-    text = f"{gang.gang}{_progress(gang)}: {gang.reason}"
-    has_timeout = gang.after_timeouts or gang.times_out
-    if gang.outlook is Outlook.UNKNOWN:
-        return " ".join([f"{text}. {gang.advice}", *evidence(gang)])
-    if gang.depends_on_order or has_timeout or gang.outlook is Outlook.STUCK:
-        return f"{text}. {gang.advice}"
-    if gang.holders and "holder" not in gang.reason.details:
-        return f"{text}. Held by {_holders(gang, 2)}."
-    return text
+def _advice(gang: Diagnosis) -> Iterator[str]:
+    """Advice that only repeats the heading is left out."""
+    if gang.after_timeouts or gang.times_out or Outlook.WAIT not in (gang.outlook, gang.likely):
+        yield f"Will waiting help? {gang.advice}"
+    elif gang.holders and "holder" not in gang.reason.details:
+        yield f"Held by {_holders(gang, 2)}."
 
 
 def _progress(gang: Diagnosis) -> str:

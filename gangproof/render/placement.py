@@ -9,6 +9,7 @@ from gangproof.render.text import WIDTH, counted, paragraph, table
 from gangproof.systems.releases import Release
 from reference.cluster import PODS, Caveat, Cluster, Placement, RunningPod
 from reference.cluster.progress import PartlyPlaced, below_minimum, partly_placed
+from reference.cluster.reasons import Effect
 from reference.errors import one_line, sample
 from reference.validate import Violation
 
@@ -103,11 +104,17 @@ def caveat_lines(caveats: Sequence[Caveat]) -> list[str]:
     return [f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()]
 
 
-def caveats_text(caveats: Sequence[Caveat]) -> str:
-    """Return one paragraph for each caveat."""
-    lines = caveat_lines(caveats)
-    rest = [f"... and {len(lines) - LONG:,} more; --json lists all"] if len(lines) > LONG else []
-    return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:LONG]), *rest])
+def caveats_text(caveats: Sequence[Caveat], limit: int | None = None) -> str:
+    """Return one paragraph for each caveat. With a ``limit``, those that can change an answer come first."""
+    lines = caveat_lines(doubts_first(caveats) if limit else caveats)
+    left = len(lines) - (limit := limit or LONG)
+    rest = [f"... and {counted(left, 'more caveat')}; --json lists all"] if left > 0 else []
+    return "\n".join([*(paragraph(one_line(line), indent="  ") for line in lines[:limit]), *rest])
+
+
+def doubts_first(caveats: Sequence[Caveat]) -> list[Caveat]:
+    """Put last the caveats that only name a default, or that change no answer."""
+    return sorted(caveats, key=lambda each: each.effects in (Effect.NONE, Effect.ASSUMES))
 
 
 def cut(head: Sequence[str], rows: Sequence[Sequence[object]]) -> str:

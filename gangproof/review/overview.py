@@ -60,6 +60,13 @@ def main_resource(cluster: Cluster) -> str:
     return gpus.most_common(1)[0][0] if gpus else VCORE
 
 
+def queue_resource(cluster: Cluster) -> str:
+    """Return the resource that the bars show: the main one, or CPUs if no work asks for it."""
+    asked = (group.min_resource for app in cluster.applications for group in app.task_groups)
+    resource, held = main_resource(cluster), (pod.resources for pod in cluster.running)
+    return resource if any(each.amount(resource) for each in (*asked, *held)) else VCORE
+
+
 def with_unit(resource: str, amount: int) -> str:
     """Return an amount such as ``1 GPU`` or ``2.5 CPUs``."""
     number = show(resource, amount)
@@ -70,11 +77,8 @@ def with_unit(resource: str, amount: int) -> str:
 
 def queue_bars(cluster: Cluster) -> list[QueueBar]:
     """Return the queues that have work or a quota, in the order of the tree. Of many, only the busiest."""
-    resource, usage, waiting, gangs = main_resource(cluster), queue_usage(cluster), Counter[str](), Counter[str]()
-    for app in cluster.applications:
-        for queue in cluster.queues.path(app.queue):
-            waiting[queue.name] += sum(g.min_resource.amount(resource) * g.max_pods for g in app.task_groups)
-            gangs[queue.name] += 1
+    resource, usage = queue_resource(cluster), queue_usage(cluster)
+    waiting, gangs = _waiting_by_queue(cluster, resource)
     used = {queue.name: usage.get(queue.name, NOTHING).amount(resource) for queue in cluster.queues}
     queues = [
         q
@@ -102,6 +106,16 @@ def queue_bars(cluster: Cluster) -> list[QueueBar]:
             QueueBar(name.rpartition(".")[2], name.count(".") - 1, share(used[name]), more, guaranteed, maximum, text)
         )
     return bars
+
+
+def _waiting_by_queue(cluster: Cluster, resource: str) -> tuple[Counter[str], Counter[str]]:
+    """Return how much the waiting gangs ask for in and below each queue, and how many they are."""
+    amounts, gangs = Counter[str](), Counter[str]()
+    for app in cluster.applications:
+        for queue in cluster.queues.path(app.queue):
+            amounts[queue.name] += sum(g.min_resource.amount(resource) * g.max_pods for g in app.task_groups)
+            gangs[queue.name] += 1
+    return amounts, gangs
 
 
 def pools(cluster: Cluster) -> list[Pool]:

@@ -26,20 +26,18 @@ from gangproof.review.actions import actions
 from gangproof.review.build import MAX_EXPLAINED, Review
 from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
-from gangproof.review.overview import main_resource, pools, queue_bars
+from gangproof.review.overview import pools, queue_bars, queue_resource
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
 from gangproof.review.problems import Problem, problems, remedies
-from gangproof.review.summary import answers, headline, lasting_summary, placement_summary
+from gangproof.review.summary import answers, lasting_summary, placement_summary, problem_count, system_name
 from model.display import environment
 from reference.cluster import Cluster, Placement
 from reference.cluster.amounts import resource_name
 from reference.cluster.progress import below_minimum, partly_placed
 from reference.errors import sample
-from reference.manifests import System
 
 ROWS = 60
 """The length of the lists on the page. The tables of gangs, queues and nodes are complete."""
-_NAMES = {System.YUNIKORN: "YuniKorn", System.KAI: "KAI"}
 
 
 def render(review: Review, changed: Changes | None = None) -> str:
@@ -66,16 +64,16 @@ def render(review: Review, changed: Changes | None = None) -> str:
         "report.html.j2",
         review,
         changed,
-        system=_NAMES.get(review.subject.system, review.subject.system.value.capitalize()),
+        system=system_name(review),
         colours=colours,
         problems=found,
         costs=_costs(review, found),
         remedies=remedies(found, review.fixes),
-        headline=headline(review, len(found)),
+        problem_count=problem_count(review, len(found)),
         placement_summary=placement_summary(review),
         caveats=[each for each in review.caveats if each.subject != POD_LOSS],
         inventory=inventory,
-        main_resource=main_resource(snapshot),
+        queue_resource=queue_resource(snapshot),
         queue_bars=queue_bars(snapshot),
         pools=pools(snapshot),
         lasting_summary=lasting_summary(review),

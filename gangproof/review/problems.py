@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
@@ -12,17 +12,18 @@ from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Violation
 from gangproof.fixes import Fix, Fixes
 from gangproof.fixes.report import without_fix
-from gangproof.render.causes import cause_key
+from gangproof.render.causes import about, cause_key, cause_sentence, is_same_quota
 from gangproof.review.build import Review
 from gangproof.review.deadlock import Deadlock, deadlock_of
 from reference.cluster import Reason
-from reference.dynamics.events import listed
+from reference.dynamics.events import Step, listed
+from reference.errors import series
 
 _SERIOUS_FIRST: Final = (Question.DEADLOCK, Question.NEVER_STARTS, Question.BELOW_MINIMUM, Question.QUOTA)
 _OUTCOMES: Final = {
-    Question.DEADLOCK: "can deadlock",
     Question.NEVER_STARTS: "can be left waiting",
     Question.BELOW_MINIMUM: "can run below the minimum",
+    Question.QUOTA: "can exceed a quota",
 }
 
 
@@ -35,6 +36,9 @@ class Problem:
     gangs: tuple[str, ...] = ()
     questions: list[Question] = field(default_factory=list)
     deadlock: Deadlock | None = None
+    reasons: Mapping[str, Reason] = field(default_factory=dict)
+    steps: Sequence[Step] = ()
+    """The run that leads to a deadlock."""
 
 
 @dataclass(slots=True)
@@ -47,8 +51,8 @@ class Remedy:
 
     @property
     def label(self) -> str:
-        """For example, ``Fix for 1 and 2``."""
-        numbers = " and ".join(", ".join(map(str, self.numbers)).rsplit(", ", 1))
+        """For example, ``Fix for problems 1 and 2``."""
+        numbers = series(map(str, self.numbers), 9)
         return f"{'Fix' if self.fixes else 'No fix'} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
 
 
@@ -56,10 +60,9 @@ def problems(review: Review) -> list[Problem]:
     """Return the problems, the most serious first. Waiting in turn is not one of them."""
     diagnoses = {row.diagnosis.gang: row.diagnosis for row in review.waiting if row.diagnosis}
     violations = {check.result.question: check.result.violations for check in review.checks}
-    deadlocks = [(each, _deadlock(each)) for each in violations.get(Question.DEADLOCK, ())]
-    found = [problem for _, problem in deadlocks]
+    found = [_deadlock(each) for each in violations.get(Question.DEADLOCK, ())]
     for question in _SERIOUS_FIRST[1:]:
-        found += _of_check(question, violations.get(question, ()), deadlocks, diagnoses)
+        found += list(_of_check(question, violations.get(question, ()), found, diagnoses))
     waiting = (violations.get(question, ()) for question in _SERIOUS_FIRST[:2])
     covered = {gang for own in waiting for each in own for gang in each.reasons}
     found += _blocked([each for name, each in diagnoses.items() if name not in covered])
@@ -68,62 +71,70 @@ def problems(review: Review) -> list[Problem]:
 
 def _deadlock(violation: Violation) -> Problem:
     picture = deadlock_of(violation)
-    why = picture.sentences() if picture and picture.limit else _example(violation.reasons)
-    return Problem(violation.summary, why, tuple(violation.reasons), [Question.DEADLOCK], picture)
+    why = picture.sentences() if picture and picture.limit else _cause(violation.reasons)
+    gangs = tuple(violation.reasons)
+    return Problem(violation.summary, why, gangs, [Question.DEADLOCK], picture, violation.reasons, violation.steps)
 
 
-def _follows_from(deadlock: Violation, violation: Violation, gang: str) -> bool:
-    """Return whether the gang is in the deadlock, or waits for what the deadlocked gangs hold."""
+def _explains(problem: Problem, violation: Violation, gang: str) -> bool:
+    """Return whether the problem already has this gang with this cause, or is a deadlock that the gang waits behind."""
     reason = violation.reasons[gang]
-    if gang in deadlock.reasons:
-        return cause_key(reason) == cause_key(deadlock.reasons[gang])
-    return violation.steps == deadlock.steps and reason.details.get("holder") in deadlock.reasons
+    if gang in problem.reasons:
+        return cause_key(reason) == cause_key(problem.reasons[gang])
+    is_same_run = Question.DEADLOCK in problem.questions and violation.steps == problem.steps
+    return is_same_run and reason.details.get("holder") in problem.reasons
 
 
 def _of_check(
-    question: Question,
-    violations: Sequence[Violation],
-    deadlocks: Sequence[tuple[Violation, Problem]],
-    diagnoses: Mapping[str, Diagnosis],
+    question: Question, violations: Sequence[Violation], earlier: Sequence[Problem], diagnoses: Mapping[str, Diagnosis]
 ) -> Iterator[Problem]:
-    """Yield a problem for each new cause. What follows from a deadlock is added to that problem."""
+    """Yield a problem for each new cause. What an ``earlier`` problem explains is added to that one."""
     groups: dict[Hashable, dict[str, Reason]] = {}
     results: dict[int, list[str]] = {}
     for violation in violations:
         for gang, reason in violation.reasons.items():
-            known = next((i for i, (own, _) in enumerate(deadlocks) if _follows_from(own, violation, gang)), None)
+            known = next((i for i, each in enumerate(earlier) if _explains(each, violation, gang)), None)
             if known is None:
                 outlook = diagnoses[gang].outlook if question is Question.NEVER_STARTS and gang in diagnoses else None
                 groups.setdefault((cause_key(reason), outlook is Outlook.NEVER), {}).setdefault(gang, reason)
             else:
                 results.setdefault(known, []).append(gang)
     for known, gangs in results.items():
-        _add_result(deadlocks[known][1], question, gangs, violations)
+        _add_result(earlier[known], question, list(dict.fromkeys(gangs)), violations)
     for reasons in groups.values():
-        yield _of_cause(question, reasons, violations, diagnoses)
+        yield _of_cause(question, reasons, violations, earlier, diagnoses)
     yield from _of_queues(question, [each for each in violations if not each.reasons])
 
 
 def _add_result(problem: Problem, question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> None:
-    opening = "Also" if problem.questions[1:] else "As a result"
+    opening = "As a result" if problem.questions == [Question.DEADLOCK] else "Also"
     problem.questions.append(question)
-    problem.why.append(f"{opening}, {_title(question, gangs, violations)}.")
+    text, names = _summary(gangs, violations) or f"{listed(gangs)} {_OUTCOMES[question]}", f"{listed(gangs)} "
+    if gangs[1:] and set(gangs) == set(problem.gangs) and text.startswith(names):
+        text = f"they {text.removeprefix(names)}"
+    problem.why.append(f"{opening}, {text}.")
 
 
-def _title(question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> str:
+def _summary(gangs: Collection[str], violations: Sequence[Violation]) -> str:
     """A violation's own summary is the most exact, if it is about just these gangs."""
-    own = (each.summary for each in violations if each.reasons.keys() == set(gangs))
-    return next(own, f"{listed(list(dict.fromkeys(gangs)))} {_OUTCOMES.get(question, 'can exceed a quota')}")
+    return next((each.summary for each in violations if each.reasons.keys() == set(gangs)), "")
 
 
 def _of_cause(
-    question: Question, reasons: Mapping[str, Reason], violations: Sequence[Violation], known: Mapping[str, Diagnosis]
+    question: Question,
+    reasons: Mapping[str, Reason],
+    violations: Sequence[Violation],
+    earlier: Sequence[Problem],
+    diagnoses: Mapping[str, Diagnosis],
 ) -> Problem:
-    first, title = next(iter(reasons)), _title(question, list(reasons), violations)
-    why = [] if len(reasons) == 1 and title.endswith(reasons[first]) else _example(reasons)  # Ray's title has it
-    if question is Question.NEVER_STARTS and first in known and known[first].outlook in BLOCKED:
-        why.append(f"Will waiting help? {known[first].advice}")
-    return Problem(title, why, tuple(reasons), [question])
+    own = [diagnoses.get(gang) if question is Question.NEVER_STARTS else None for gang in reasons]
+    is_final = all(each and each.outlook in (Outlook.STUCK, Outlook.NEVER) and not each.after_timeouts for each in own)
+    title = _summary(reasons, violations) or f"{listed(reasons)} {'cannot start' if is_final else _OUTCOMES[question]}"
+    reason = next(iter(reasons.values()))
+    why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
+    if own[0] and own[0].outlook in BLOCKED:
+        why.append(f"Will waiting help? {own[0].advice}")
+    return Problem(title, why, tuple(reasons), [question], reasons=reasons)
 
 
 def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[Problem]:
@@ -137,9 +148,15 @@ def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[
         )
 
 
-def _example(reasons: Mapping[str, Reason]) -> list[str]:
-    opening = "For example, " if len(reasons) > 1 else ""
-    return [f"{opening}{gang}: {reason}." for gang, reason in list(reasons.items())[:1]]
+def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = ()) -> list[str]:
+    """Give the reason of the first gang, or refer to a deadlock that has described the same quota."""
+    if not reasons:
+        return []
+    (gang, reason), *others = reasons.items()
+    for number, each in enumerate(earlier, 1):
+        if each.deadlock and each.deadlock.limit and is_same_quota(reason, next(iter(each.reasons.values()))):
+            return [f"{'They lack' if others else 'It lacks'} the same quota as the gangs of problem {number}."]
+    return [f"For example, {about(gang, reason)}." if others else cause_sentence(reason)]
 
 
 def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
@@ -149,7 +166,7 @@ def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
             groups.setdefault((each.outlook, cause_key(each.reason)), []).append(each)
     for own in groups.values():
         reasons = {each.gang: each.reason for each in own}
-        why = [*_example(reasons), f"Will waiting help? {own[0].advice}"]
+        why = [*_cause(reasons), f"Will waiting help? {own[0].advice}"]
         why += [f"The cluster reports: {own[0].message}"] if own[0].message else []
         yield Problem(f"{listed(reasons, 'is', 'are')} blocked", why, tuple(reasons))
 

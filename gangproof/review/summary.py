@@ -10,13 +10,16 @@ from gangproof._aliases import moved_names
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Verdict
 from gangproof.render.messages import evidence
-from gangproof.render.placement import caveats_text, snapshot_text
+from gangproof.render.placement import snapshot_text
 from gangproof.render.text import paragraph, percent, table
 from gangproof.review.build import Review
 from gangproof.review.difference import Changes
+from gangproof.review.effects import doubts_text, effects_text
+from gangproof.review.placing import Placed
 from model.display import counted
 from model.verdict import Outcome
 from reference.cluster import EvictionRule
+from reference.errors import series
 from reference.manifests import System
 from reference.manifests.assembly.gangs import WEIGHT
 from solver_placement import Status
@@ -54,8 +57,7 @@ def answers(review: Review) -> Iterator[Answer]:
         yield Answer(each.question.title, "NOT CHECKED", each.summary, None, "verdicts")
     placed, best = review.placed, review.placed.solution
     gangs, on_hold = counted(len(placed.cluster.applications), "gang"), len(placed.cluster.on_hold())
-    phase = placed.result.standing.open_phase if placed.result else None
-    where = f" in {phase.name}" if phase and phase.name != "admission" else ""
+    where = f" in {phase}" if (phase := _open_phase(placed)) else ""
     is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
 
     def detail(text: str, weight: int, launched: Mapping[str, int]) -> str:
@@ -82,6 +84,12 @@ def answers(review: Review) -> Iterator[Answer]:
     yield Answer("lint", counted(len(findings), "finding"), rules, tone, "lint")
 
 
+def _open_phase(placed: Placed) -> str:
+    """Return the objective in which the scheduler falls short, unless that is the admitted weight."""
+    phase = placed.result.standing.open_phase if placed.result else None
+    return phase.name if phase and phase.name != "admission" else ""
+
+
 def _launches(launched: Mapping[str, int]) -> str:
     return "; launches " + ", ".join(f"{count} {name}" for name, count in launched.items()) if launched else ""
 
@@ -94,19 +102,28 @@ def lasting_summary(review: Review) -> str:
         (Verdict.UNKNOWN, ("is unknown", "are unknown")),
     ):
         if titles := [f"'{each.question.title}'" for each in review.lasting if each.verdict is verdict]:
-            parts.append(f"{', '.join(titles)} {verbs[len(titles) > 1]}")
+            parts.append(f"{series(titles)} {verbs[len(titles) > 1]}")
     return f"With any number of such gangs, {'; '.join(parts)}." if parts else ""
 
 
-def headline(review: Review, problems: int) -> str:
-    """Name the cluster, and say how many problems it has. Finding none means little if a check has no answer."""
-    cluster, system = review.placed.cluster, review.subject.system
-    name = _SYSTEMS.get(system, system.value.capitalize())
-    size = f"{counted(len(cluster.nodes), 'node')}, " if system is not System.RAY else ""
+def system_name(review: Review) -> str:
+    """Return the scheduler's name as its project writes it."""
+    return _SYSTEMS.get(review.subject.system, review.subject.system.value.capitalize())
+
+
+def problem_count(review: Review, problems: int) -> str:
+    """Say how many problems there are. Finding none means little if a check has no answer."""
     text = counted(problems, "problem") if problems else "no problem found"
-    if unknown := sum(check.outcome is Outcome.UNKNOWN for check in review.checks) + len(review.not_checked):
-        text += f", {'and' if problems else 'but'} {counted(unknown, 'check')} without an answer"
-    return f"{name}, {size}{counted(len(cluster.applications), 'waiting gang')}: {text}"
+    unknown = sum(check.outcome is Outcome.UNKNOWN for check in review.checks) + len(review.not_checked)
+    return f"{text}, {counted(unknown, 'check')} unanswered" if unknown else text
+
+
+def headline(review: Review, problems: int) -> str:
+    """Name the cluster, and say how many problems it has."""
+    cluster = review.placed.cluster
+    size = f"{counted(len(cluster.nodes), 'node')}, " if review.subject.system is not System.RAY else ""
+    gangs = counted(len(cluster.applications), "waiting gang")
+    return f"{system_name(review)}, {size}{gangs}: {problem_count(review, problems)}"
 
 
 def placement_summary(review: Review) -> str:
@@ -128,7 +145,7 @@ def placement_summary(review: Review) -> str:
     if placed.run is None:
         return f"{better} and launches {sum(best.launched.values())}."
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
-        better += " and ranks higher by the objectives"
+        better += f" and does better in {_open_phase(placed) or 'weight'}" if placed.gap else " on fewer nodes"
     return f"{better}, but ignores queue order and fair shares."
 
 
@@ -185,31 +202,11 @@ def _pending_and_notes(review: Review, line: Callable[[str, str], str]) -> list[
     return parts
 
 
-def changes_text(changed: Changes) -> str:
-    """Return the changed settings and their effects."""
+def changes_text(changed: Changes, *, verbose: bool = False) -> str:
+    """Return the changed settings, their effects, and what may hide others."""
     parts = [f"{counted(len(changed.settings), 'difference')} in the input"]
     parts += _first_lines([f"- {c.name}: {c.before} -> {c.after}" for c in changed.settings])
-    return "\n".join([*parts, effects_text(changed)])
-
-
-def effects_text(changed: Changes) -> str:
-    """Return the effects of a change, and what may hide others."""
-    parts = [f"{counted(len(changed.effects), 'effect')}, {counted(len(changed.regressions), 'regression')}"]
-    parts += _first_lines(
-        [
-            f"{'!' if c.regression else '-'} {c.kind} {c.name}: {c.before} -> {c.after}"
-            + (f": {c.why}" if c.why else "")
-            for c in changed.effects
-        ]
-    )
-    for side, review in (("before", changed.before), ("after", changed.after)):
-        undecided = [] if review.decided else ["a check or the optimum is undecided"]
-        parts += _first_lines([f"caution, {side}: {each}" for each in (*undecided, *review.cautions)])
-    if skipped := changed.after.not_checked:
-        parts.append(paragraph(f"not checked: {skipped[0].summary}"))
-    if changed.after.caveats:
-        parts.append(caveats_text(changed.after.caveats))
-    return "\n".join(parts)
+    return "\n".join(filter(None, (*parts, effects_text(changed, verbose=verbose), doubts_text(changed))))
 
 
 def _first_lines(lines: list[str]) -> list[str]:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from typing import Final
 
@@ -10,8 +9,8 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Result, Verdict
 from gangproof.fixes.report import describe, fixes_text
-from gangproof.render.causes import outlook_in_words
-from gangproof.render.placement import caveat_lines
+from gangproof.render.causes import by_outlook, outlook_in_words
+from gangproof.render.placement import caveat_lines, doubts_first
 from gangproof.render.text import counted, paragraph
 from gangproof.review.build import Review
 from gangproof.review.problems import Problem, remedies
@@ -69,9 +68,12 @@ def _fixes(review: Review, found: Sequence[Problem], count: int) -> Iterator[str
     for each in (each for each in known if each.numbers[0] <= count):
         yield _wrapped(f"{each.label}: {describe(each.fixes[0]) if each.fixes else each.why_none}")
     yield from _other_fixes(review, found)
-    is_searched = review.fixes is not None and not review.fixes.is_quick
-    if found and not (known or is_searched) and isinstance(review.subject.question, Cluster):
+    if not found or known or not isinstance(review.subject.question, Cluster):
+        return
+    if review.fixes is None or review.fixes.is_quick:
         yield "To search for fixes, add --fixes DIR."
+    elif not review.fixes.problems and any(each.questions for each in found):
+        yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
 
 
 def _other_fixes(review: Review, found: Sequence[Problem]) -> Iterator[str]:
@@ -90,7 +92,8 @@ def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[str]:
         yield paragraph(row + one_line(_remark(result, found)), indent=" " * len(row))
     if findings := review.subject.findings:
         rules = ", ".join(dict.fromkeys(each.rule.value for each in findings))
-        yield paragraph(f"{'lint':<22}{counted(len(findings), 'finding')}: {rules}", indent=" " * 22)
+        text = f"{counted(len(findings), 'finding')}: {rules}; see gangproof lint"
+        yield paragraph(f"{'lint':<22}{text}", indent=" " * 22)
 
 
 def _remark(result: Result, found: Sequence[Problem]) -> str:
@@ -105,8 +108,12 @@ def _remark(result: Result, found: Sequence[Problem]) -> str:
 
 def _outlooks(review: Review) -> Iterator[str]:
     pending = [row.diagnosis for row in review.waiting if row.diagnosis]
-    if counts := Counter(map(outlook_in_words, pending)):
-        yield _wrapped(f"Pending gangs: {'; '.join(f'{words} ({n:,})' for words, n in counts.most_common())}.")
+    groups = by_outlook(pending)
+    if len(groups) == 1:
+        yield _wrapped(f"{counted(len(pending), 'pending gang')} {outlook_in_words(pending[0], len(pending))}.")
+    elif groups:
+        parts = (f"{len(own):,} {outlook_in_words(own[0], len(own))}" for own in groups)
+        yield _wrapped(f"Of {len(pending):,} pending gangs, {'; '.join(parts)}.")
     yield from _reported(review, pending)
     yield _wrapped(placement_summary(review))
 
@@ -123,7 +130,7 @@ def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
 def _notes(review: Review, count: int) -> Iterator[str]:
     """With a ``count`` of 0, the details follow and have them all."""
     caveats = [each for each in review.caveats if each.subject != POD_LOSS and each.text not in review.cautions]
-    notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(caveats)
+    notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(doubts_first(caveats))
     notes += [f"advisory for {each}" for each in review.advisories]
     yield from map(_wrapped, notes[:count])
     if count and notes[count:]:

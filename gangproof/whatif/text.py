@@ -6,51 +6,94 @@ from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from typing import Final
 
-from gangproof.analysis.diagnosis import Outlook
+from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question
+from gangproof.render.causes import cause_sentence, is_same_quota
 from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph
 from gangproof.whatif.results import GangAnswer, Moves, WhatIf
 from gangproof.whatif.timing import StartTime
-from reference.cluster import ReasonCode
-from reference.errors import one_line, sample
+from reference.cluster import Reason, ReasonCode
+from reference.errors import one_line, series
 
-_SHOWN: Final = 10
+_SHOWN: Final = 5
+_LISTED: Final = 10
+_NEXT_STEP: Final = "To search for a fix, run gangproof review --fixes DIR. To try one, use --patch or --add-nodes."
+_NO_EFFECT: Final = "The reviews before and after show no other effect."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
 
-def what_if_text(result: WhatIf) -> str:
-    """Return the answer for each gang, then the effects on the others."""
+def what_if_text(result: WhatIf, *, verbose: bool = False) -> str:
+    """Return the answer for each gang, the harm to others, the other effects, and what to try next."""
     with showing_owners(result.display_names):
-        return _text(result) + release_text(result.release)
+        parts = (
+            _line(f"If you {', and '.join(result.supposed)}:") if result.supposed else "",
+            *_answers(result, verbose),
+            "\n".join(_harms(result, verbose)),
+            _effects(result, verbose),
+            _line(_NEXT_STEP) if _needs_help(result) else "",
+            _doubts(result, verbose),
+        )
+        return "\n\n".join(filter(None, parts)) + release_text(result.release)
 
 
-def _text(result: WhatIf) -> str:
-    parts = [_line(f"If you {', and '.join(result.supposed)}:")] if result.supposed else []
+def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
+    """Yield first the gangs that do not start. A cause that has been given is only referred to."""
     checks = result.comparison.after.checks if result.comparison else ()
     may_starve = {
         name for each in checks if each.result.question is Question.NEVER_STARTS for name in each.result.gangs
     }
-    groups = _alike(result.gangs)
-    parts += ["\n".join(_gang(each, may_starve)) for each in groups[:_SHOWN]]
-    parts += [f"... and {sum(map(len, groups[_SHOWN:]))} more gangs; --json lists all"] * (len(groups) > _SHOWN)
-    effects = (
-        (result.unanswered, "No answer for {}: its kind is not read, or this scheduler does not get all its pods."),
-        (result.delays, "No longer starts now: {}."),
-        (result.requeued, "Loses pods, which are created again: {}."),
-        (result.lost, "Loses pods that nothing creates again: {}."),
-        (result.may_be_lost, "In some orders of events, loses pods that nothing creates again: {}."),
-    )
-    parts += [_line(text.format(sample(list(names), _SHOWN))) for names, text in effects if names]
-    if result.comparison is not None:
-        from gangproof.review.summary import effects_text
+    groups = sorted(_alike(result.gangs), key=lambda own: own[0].starts)
+    shown, explained = groups if verbose else groups[:_SHOWN], list[Diagnosis]()
+    for own in shown:
+        if (pending := own[0].diagnosis) is None:
+            opening = [_starting(own, may_starve)]
+        else:
+            opening = list(_pending(own, pending, explained))
+            explained += [] if verbose else [pending]
+        yield "\n".join([*map(_line, opening), *_consequences(own)])
+    if rest := [each for own in groups[len(shown) :] for each in own]:
+        waiting = sum(not each.starts for each in rest)
+        yield _line(f"... and {counted(len(rest), 'more gang')} ({waiting:,} not starting now); --verbose lists all")
 
-        parts.append(effects_text(result.comparison))
-    elif result.caveats:
-        parts.append(caveats_text(result.caveats))
-    return "\n\n".join(parts)
+
+def _harms(result: WhatIf, verbose: bool) -> Iterator[str]:
+    harms = (
+        (result.lost, "{} lose{s} pods that nothing creates again."),
+        (result.may_be_lost, "In some orders of events, {} lose{s} pods that nothing creates again."),
+        (result.delays, "{} no longer start{s} now."),
+        (result.requeued, "{} lose{s} pods, which are created again."),
+        (result.unanswered, "No answer for {}: its kind is not read, or this scheduler does not get all its pods."),
+    )
+    for names, text in harms:
+        if names:
+            yield _line(text.format(series(names, len(names) if verbose else _SHOWN), s="" if names[1:] else "s"))
+
+
+def _effects(result: WhatIf, verbose: bool) -> str:
+    if result.comparison is None:
+        return ""
+    from gangproof.review.effects import effects_text
+
+    return effects_text(result.comparison, verbose=verbose) if result.comparison.effects else _NO_EFFECT
+
+
+def _needs_help(result: WhatIf) -> bool:
+    """Return whether a gang may never start, or the change makes something worse."""
+    pending = (each.diagnosis for each in result.gangs if each.diagnosis)
+    is_worse = bool(result.comparison and result.comparison.regressions)
+    return is_worse or any(each.outlook in (Outlook.STUCK, Outlook.NEVER) or each.depends_on_order for each in pending)
+
+
+def _doubts(result: WhatIf, verbose: bool) -> str:
+    limit = None if verbose else _SHOWN
+    if result.comparison is None:
+        return caveats_text(result.caveats, limit)
+    from gangproof.review.effects import doubts_text
+
+    return doubts_text(result.comparison, limit)
 
 
 def _line(text: str) -> str:
@@ -67,26 +110,41 @@ def _alike(answers: Sequence[GangAnswer]) -> list[list[GangAnswer]]:
     return list(groups.values())
 
 
-def _gang(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> Iterator[str]:
-    answer = alike[0]
-    name, s = (f"{answer.gang} and {len(alike) - 1} more like it", "") if alike[1:] else (answer.gang, "s")
-    if answer.diagnosis is None and answer.nodes:
-        nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), answer.pods
-        part = f" with {placed} of its {size} pods" * (placed < size)
-        is_lucky = any(each.gang in may_starve for each in alike)
-        doubt = " That relies on the order in which the waiting workloads are submitted." * is_lucky
-        yield _line(f"{name} start{s} now{part}, on {sample(list(nodes))}.{doubt}")
-    elif answer.diagnosis is None:
-        yield _line(f"{name} {'is' if s else 'are'} running.")
-    elif answer.diagnosis.reason.code is ReasonCode.UNSUPPORTED:
-        yield _line(f"It is unknown whether {name} start{s} now: {answer.diagnosis.reason}.")
-        yield _line(answer.diagnosis.advice.removeprefix("Unknown. "))
+def _subject(alike: Sequence[GangAnswer]) -> tuple[str, str]:
+    """Return the name of these gangs, and the ending of their verb."""
+    return (f"{alike[0].gang} and {len(alike) - 1} more like it", "") if alike[1:] else (alike[0].gang, "s")
+
+
+def _starting(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> str:
+    name, s = _subject(alike)
+    if not alike[0].nodes:
+        return f"{name} {'is' if s else 'are'} running."
+    nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), alike[0].pods
+    part = f" with {placed} of its {size} pods" * (placed < size)
+    is_lucky = any(each.gang in may_starve for each in alike)
+    doubt = " That relies on the order in which the waiting workloads are submitted." * is_lucky
+    return f"{name} start{s} now{part}, on {series(nodes)}.{doubt}"
+
+
+def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[Diagnosis]) -> Iterator[str]:
+    (name, s), reason = _subject(alike), gang.reason
+    if reason.code is ReasonCode.UNSUPPORTED:
+        yield f"It is unknown whether {name} start{s} now: {reason}."
+        yield gang.advice.removeprefix("Unknown. ")
     else:
-        yield _line(f"{name} {'does' if s else 'do'} not start now: {answer.diagnosis.reason}.")
-        yield _line(f"Will waiting help? {answer.diagnosis.advice}")
-    if answer.diagnosis and answer.diagnosis.outlook is Outlook.UNKNOWN:
-        yield from map(_line, evidence(answer.diagnosis))
-    yield from _consequences(alike)
+        yield f"{name} {'does' if s else 'do'} not start now. {_cause(reason, explained)}"
+        yield f"Will waiting help? {gang.advice}"
+    if gang.outlook is Outlook.UNKNOWN:
+        yield from evidence(gang)
+
+
+def _cause(reason: Reason, explained: Sequence[Diagnosis]) -> str:
+    for each in explained:
+        if reason == each.reason:
+            return f"The cause is the same as for {each.gang}."
+        if is_same_quota(reason, each.reason):
+            return f"It lacks the same quota as {each.gang}."
+    return cause_sentence(reason)
 
 
 def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
@@ -96,11 +154,11 @@ def _consequences(alike: Sequence[GangAnswer]) -> Iterator[str]:
         lost[victim.name, victim.running] += victim.pods
     if lost or answer.nodes:
         victims = [f"{victim} ({pods} of {counted(running, 'pod')})" for (victim, running), pods in lost.items()]
-        yield _line(f"{'It evicts' if is_one else 'They evict'} {sample(victims, _SHOWN) or 'nobody'}.")
+        yield _line(f"{'It evicts' if is_one else 'They evict'} {series(victims, _LISTED) or 'nobody'}.")
     if needed := answer.waits_for:
         names = list(needed.workloads)
         doubt = " Other work may do as well." if needed.is_minimal else " Less may be enough: the time ran out."
-        yield _line(f"It starts once {sample(names, _SHOWN)} {'has' if len(names) == 1 else 'have'} finished.{doubt}")
+        yield _line(f"It starts once {series(names, _LISTED)} {'has' if len(names) == 1 else 'have'} finished.{doubt}")
         if answer.why_no_time:
             yield _line(f"No time is given, as {answer.why_no_time}.")
     if answer.start_time:
@@ -115,7 +173,7 @@ def _start(time: StartTime) -> str:
     used = " and ".join(f"{_SOURCES[name]} ({counted(count, 'workload')})" for name, count in sources.items())
     text = f"It starts {when} after the snapshot if no new gang arrives, by the durations from {used}."
     if time.assumed_running:
-        text += f" Work without a known duration is assumed to keep running: {sample(list(time.assumed_running), 3)}."
+        text += f" Work without a known duration is assumed to keep running: {series(time.assumed_running, 3)}."
     return text
 
 
@@ -135,4 +193,4 @@ def _moves(found: Moves) -> str:
         (found.restarts, "That restarts {}, with pods that are not moved."),
         (found.lost, "That ends {} for good."),
     )
-    return "\n".join([*lines, *(_line(each.format(sample(list(names)))) for names, each in effects if names)])
+    return "\n".join([*lines, *(_line(each.format(series(names))) for names, each in effects if names)])

@@ -6,7 +6,7 @@ import enum
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from reference.errors import sample
+from reference.errors import series
 
 
 class Event(enum.Enum):
@@ -68,8 +68,7 @@ class Step:
 
 def listed(names: Collection[str], singular: str = "", plural: str = "") -> str:
     """Return the first few names, followed by the verb that agrees with them."""
-    text = " and ".join(names) if len(names) == 2 else sample(list(names), 3)
-    return f"{text} {singular if len(names) == 1 else plural}".rstrip()
+    return f"{series(names, 3)} {singular if len(names) == 1 else plural}".rstrip()
 
 
 def finishing(names: Collection[str]) -> tuple[Step, ...]:

@@ -50,12 +50,8 @@ class NamedQueues:
 
 def assumed_queue(name: str, source: Field, notices: Notices) -> Declared:
     """Return a queue without limits, for an input that has no Queue objects."""
-    notices.caveat(
-        source,
-        Caveat(
-            "Queue", f"the input has no Queue objects: assuming that {name!r} has no limits", effects=Effect.ASSUMES
-        ),
-    )
+    text = f"the input has no Queue objects: assuming that {name!r} has no limits but the size of the cluster"
+    notices.caveat(source, Caveat("Queue", text, effects=Effect.ASSUMES))
     return Declared(name, Queue(name), None, source)
 
 

@@ -6,16 +6,19 @@ from pathlib import Path
 import pytest
 from fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volcano_queue
 
+import gangproof
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import main
 from gangproof.fixes import Fix, Fixes, Problem, describe
 from gangproof.fixes.report import fixes_text
+from gangproof.render.pending import pending_text
 from gangproof.review import review, with_fixes
 from gangproof.review.actions import actions
 from gangproof.review.overview import pools, queue_bars
 from gangproof.review.problems import problems, remedies
 from gangproof.review.terminal import review_text
+from gangproof.whatif.text import what_if_text
 from reference.cluster import Caveat
 from reference.cluster.amounts import exact, show
 
@@ -79,6 +82,36 @@ def test_gangs_that_start_and_then_fail_are_one_problem():
     failing = tuple(Caveat(POD_LOSS, f"job-{i} fails", f"job-{i}") for i in range(11))
     found = replace(found, caveats=failing)
     assert (len(problems(found)[-1].gangs), "caveat" in review_text(found)) == (11, False)
+
+
+def test_the_summary_of_pending_gangs_fits_one_screen_and_verbose_has_all(tmp_path):
+    names = [f"team{i:02}" for i in range(30)]
+    queues = [volcano_queue(name, capability={"cpu": "1"}) for name in names]
+    jobs = [volcano_job(name, 2, queue=name) for name in names]
+    report = gangproof.explain_pending(saved(tmp_path, [node(4), *queues, *jobs]))
+    short, full = pending_text(report), pending_text(report, verbose=True)
+    assert len(short.splitlines()) <= 50 < len(full.splitlines())
+    assert all(f"/{name}" in full for name in names)
+    assert f"({sum(f'/{name}' not in short for name in names)})" in short
+
+
+def test_what_if_gives_a_shared_cause_once():
+    result = gangproof.what_if(STUCK, gangs=["speech", "vision"])
+    short, full = (" ".join(what_if_text(result, verbose=each).split()) for each in (False, True))
+    assert [each.diagnosis.reason in short for each in result.gangs] == [True, False]
+    assert all(each.diagnosis.reason in full and each.diagnosis.advice in short for each in result.gangs)
+
+
+def test_what_if_counts_the_gangs_that_change_alike(tmp_path):
+    jobs = [volcano_job(f"job{i}", 1) for i in range(6)]
+    result = gangproof.what_if(saved(tmp_path, [node(8, "big"), node(1, "small"), *jobs]), drain=["big"])
+    texts = (" ".join(what_if_text(result, verbose=each).split()) for each in (False, True))
+    assert [text.count("admitted -> pending") for text in texts] == [1, 5]
+
+
+def test_queues_are_drawn_in_cpus_if_no_work_asks_for_a_gpu():
+    bars = queue_bars(gangproof.load(STUCK.with_name("spark-gangs")).cluster)
+    assert [each.name for each in bars if each.waiting] == ["spark", "pipelines", "retention"]
 
 
 def test_harm_comes_first_and_a_shared_fix_is_not_denied():

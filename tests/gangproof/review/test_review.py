@@ -140,7 +140,7 @@ def test_a_cluster_where_nothing_waits() -> None:
     found = build(Subject(cluster(applications=()), "idle"))
     assert [check.outcome for check in found.checks] == [Outcome.HOLDS] * 4
     assert found.decided
-    assert "no problem found" in render(found)
+    assert "No problem found" in render(found)
 
 
 def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
