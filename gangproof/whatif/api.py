@@ -24,6 +24,7 @@ from gangproof.whatif.gangs import answers_now, delayed_gangs, lost_victims, wit
 from gangproof.whatif.losses import lost_in
 from gangproof.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from reference.cluster import Cluster
+from reference.cluster.controller import EVICTION_OUTCOME
 from reference.dynamics import Model
 from reference.errors import InputError, sample
 from reference.manifests import System
@@ -128,15 +129,20 @@ def _consequences(
         delays = delayed_gangs(found, forecast.analysis, seconds)
         lost += tuple(each for each in lost_victims(forecast.analysis, answers) if each not in lost)
     lost, may_be_lost = _lost_in_any_order(forecast, lost) if is_changed else (lost, ())
+    hit = {*found.requeued, *(victim.name for each in answers for victim in each.evicts)}.difference(lost)
+    met = dict.fromkeys((*found.cluster.caveats, *(forecast.analysis.model.caveats if hit and names else ())))
+    doubts = [each for each in met if each.subject == EVICTION_OUTCOME and each.gang in hit]
+    may_be_lost = tuple(sorted({*may_be_lost, *(each.gang for each in doubts)}))
+    own = (each for each in caveats if not each.gang or each.gang in names)
     return WhatIf(
         supposed=found.texts,
         policy=default_policy(found.cluster),
         gangs=tuple(answers),
         delays=delays,
-        requeued=found.requeued,
+        requeued=tuple(name for name in found.requeued if all(each.gang != name for each in doubts)),
         lost=lost,
         comparison=None,
-        caveats=tuple(each for each in caveats if not each.gang or each.gang in names),
+        caveats=tuple(dict.fromkeys((*own, *doubts))),
         warnings=(),
         unanswered=found.unanswered,
         snapshot=found.cluster,

@@ -22,6 +22,8 @@ COPY_LABEL: Final = "gangproof.dev/copy"
 """Tells apart the imagined copies of a job, whose other labels are equal."""
 DRIVER_LABEL: Final = "gangproof.dev/spark-driver"
 """Added to a waiting Spark executor in client mode: the pod that owns it."""
+EVICTION_OUTCOME: Final = "eviction outcome"
+"""The subject of a caveat about work that may or may not get its evicted pods back."""
 
 
 class Needs(enum.Enum):
@@ -123,6 +125,8 @@ class Controller:
     """The reaction once ``restarts_left`` is used up."""
     deletes_failed_group: bool = False
     """Whether a pod that is not replaced fails the workload and ends its PodGroup, so that the rest leave the queue."""
+    backs_off_after: int = 0
+    """If not 0, it replaces this many or more pods that are lost at once only after their grace period."""
 
     @property
     def has_stages(self) -> bool:

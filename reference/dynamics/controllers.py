@@ -19,7 +19,7 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, most_severe
+from reference.cluster.controller import EVICTION_OUTCOME, RESTARTS, Controller, Needs, PodLoss, Reaction, most_severe
 from reference.cluster.edits import with_foreign, without_foreign
 from reference.cluster.resources import dominant_share
 from reference.cluster.status import Lifetime
@@ -67,7 +67,7 @@ class Controllers:
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
         self._charges_failed_jobs, self._has_placeholders = scheduler.charges_failed_jobs, scheduler.requests_race
-        self._has_admission = scheduler.has_admission
+        self._has_admission, self._counts_succeeded = scheduler.has_admission, scheduler.counts_succeeded_pods
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
         self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
@@ -272,7 +272,7 @@ class Controllers:
         elif reaction is PodLoss.UNKNOWN:
             text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
             effects = Effect.BLOCKS | Effect.FREES_ROOM
-            self._caveats[Caveat("eviction outcome", text, gangs[0].name if gangs else name, effects=effects)] = None
+            self._caveats[Caveat(EVICTION_OUTCOME, text, gangs[0].name if gangs else name, effects=effects)] = None
         elif reaction is PodLoss.IGNORE and self._workloads[name].may_need is Needs.ALL_PODS:
             loss.incomplete.append(name)
         if reaction is PodLoss.ABORT:
@@ -337,6 +337,9 @@ class Controllers:
                 return replace(gang.without_requests(), pods=pods, status=replace(gang.status, hold=_JOB_FAILED))
             if gang.lacks_pods and not gang.has_started:
                 gang = replace(gang, status=replace(gang.status, hold=gang.status.hold or _LOST_FOR_GOOD), left=None)
+        if counts and not self._counts_succeeded and _needs_succeeded_pods(gang):
+            text = f"succeeded pods do not count for {gang.name}: a new pod is bound only beside a terminating one"
+            self._caveats[Caveat(EVICTION_OUTCOME, text, gang.name)] = None
         if self._admission.quotas_of(gang.name):
             return refreshed(replace(gang, pods=pods, uncreated=Counter(gang.uncreated) + counts), self._labels)
         return refreshed(replace(gang, pods=pods, waiting=Counter(gang.waiting) + counts), self._labels)
@@ -431,6 +434,11 @@ def _without_end(state: State, workloads: Collection[str]) -> State:
     gangs = (replace(g, pods=tuple(map(waiting, g.pods))) for g in state.gangs.values() if g.workload in workloads)
     others = {name: (home, waiting(pod) if home in workloads else pod) for name, (home, pod) in state.others.items()}
     return replace(state.with_gangs(gangs), others=others)
+
+
+def _needs_succeeded_pods(gang: Gang) -> bool:
+    size = len(gang.pods) + sum(gang.waiting.values()) + sum(gang.uncreated.values())
+    return gang.definition.is_gang and gang.status.succeeded > 0 and size < gang.status.minimum
 
 
 def _is_replaced(pod: RunningPod) -> bool:

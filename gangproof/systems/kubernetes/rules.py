@@ -69,7 +69,7 @@ class KubernetesRules(Rules):
     def assumptions(self, question: Question) -> Iterator[Caveat]:
         whole = (name for name in self._together if question is Question.BELOW_MINIMUM and name in self.inventory.pods)
         if names := [name for name in whole if self.may_evict_priority(min(self.priorities(name)))]:
-            text = f"if {listed(names, 'is', 'are')} evicted, the old pods are assumed to end at the same time"
+            text = f"if {listed(names, 'is', 'are')} evicted, the old pods are assumed to end together and in time"
             yield Caveat("terminating pods", f"{text}; otherwise a new pod can be bound in the room of the first")
 
     def may_reserve(self, name: str) -> bool:

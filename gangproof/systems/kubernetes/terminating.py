@@ -12,8 +12,10 @@ from reference.dynamics.pods import first_pods
 
 
 def replaces_pods_at_once(gang: GangStatus) -> bool:
-    """Return whether the gang can get new pods before its evicted ones are gone. A restart waits for that."""
+    """Return whether the gang can get new pods before its evicted ones are gone. A restart or back-off prevents it."""
     controller = gang.controller or Controller()
+    if 0 < controller.backs_off_after <= gang.minimum - gang.succeeded:
+        return False
     reactions = {controller.on_pod_loss, *(reaction for _, reaction, _ in controller.by_task_group)}
     return controller.tolerated_losses > 0 or not reactions <= {PodLoss.RESTART, PodLoss.ABORT, PodLoss.IGNORE}
 

@@ -19,6 +19,8 @@ def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | 
     roles = {each.name for each in workload.pod_sets if each.starts_late}
     late = tuple(p.name for p in parts if p.pods and all(pod.is_template and pod.role in roles for pod in p.pods))
     controller = workload.controller
+    if controller.backs_off_after and any(pod.workload is not workload for pod in pods):
+        controller = replace(controller, backs_off_after=0)  # each Job counts its own failures
     if controller.depends_on:
         names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
         order = {job: position for position, job in enumerate(names.values())}

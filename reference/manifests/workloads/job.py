@@ -22,9 +22,14 @@ from reference.parsing.document import Field
 
 FAIL_JOB: Final = "podFailurePolicy: FailJob"
 MAX_FAILED_INDEXES: Final = "maxFailedIndexes"
+GROUP_TEMPLATE: Final = "scheduling.k8s.io/group-template-name"
 _PER_INDEX: Final = "backoffLimitPerIndex"
 _NO_LIMIT: Final = 2**31 - 1
 """The default ``backoffLimit`` of a Job with a limit for each index."""
+_BACK_OFF_SECONDS: Final = (10, 20, 40, 80, 160, 320, 600)
+"""The delay of new pods after one failure, two, and so on."""
+_KILL_SECONDS: Final = 5
+"""The time that a kubelet gets to end a pod after its grace period."""
 _WORK_QUEUE: Final = Controller(on_pod_loss=PodLoss.IGNORE, loss_rule="a work queue after its first success")
 
 
@@ -43,11 +48,23 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     if text_at(spec, "completionMode") == "Indexed" and text_at(spec, "template", "spec", "subdomain"):
         controller = replace(controller, may_need=Needs.ALL_PODS)  # its pods can address each other
     later = max(whole_number(spec.get("completions"), 0) - ended - whole_number(spec.get("parallelism"), 1), 0)
-    controller = replace(controller, has_later_pods=True) if later else controller
+    if later:
+        controller = replace(controller, has_later_pods=True)
+    elif request or at(spec, "template", "spec", "schedulingGroup"):
+        controller = replace(controller, backs_off_after=_losses_that_outlast_grace(spec))
     yield Workload(
         obj, obj.name, (pods,), request, selector, suspended=suspended, finished=finished, succeeded=succeeded,
         caveats=caveats, controller=controller, failed=failed, later=later,
     )  # fmt: skip
+
+
+def _losses_that_outlast_grace(spec: Field) -> int:
+    """Return the fewest lost pods whose back-off is longer than their grace period, or 0 if there is no such number."""
+    grace = whole_number(at(spec, "template", "spec", "terminationGracePeriodSeconds"), 30)
+    # The back-off grows only if all pods count as failed when they are deleted, and share one counter.
+    awaits_end = text_at(spec, "podReplacementPolicy") == "Failed" or spec.get("podFailurePolicy") is not None
+    delays = _BACK_OFF_SECONDS[:1] if awaits_end or spec.get(_PER_INDEX) else _BACK_OFF_SECONDS
+    return next((losses for losses, delay in enumerate(delays, 1) if delay >= grace + _KILL_SECONDS), 0)
 
 
 def _failed_indexes(status: Field) -> int:
@@ -64,9 +81,10 @@ def job_controller(spec: Field, failed: int = 0, *, is_draining: bool = False) -
     With ``is_draining``, the Job is a work queue that has had its first success, and so creates no more pods.
     """
     template = section(spec, "template")
-    has_task_groups = at(template, "metadata", "annotations", "yunikorn.apache.org/task-groups") is not None
+    keys = (key for each in ("labels", "annotations") for key in section(template, "metadata", each).mapping())
+    is_routed = any(key == "applicationId" or str(key).startswith("yunikorn.apache.org/") for key in keys)
     # YuniKorn deletes its victims without setting DisruptionTarget. The Eviction API always sets it.
-    is_marked = not has_task_groups and text_at(template, "spec", "schedulerName") != "yunikorn"
+    is_marked = not is_routed and text_at(template, "spec", "schedulerName") != "yunikorn"
     evicted, drained = (_after_loss(spec, failed, has_condition=each) for each in (is_marked, True))
     if is_draining:
         evicted, drained = (
@@ -125,24 +143,31 @@ def _matches_eviction(rule: Field, template: Field, exit_code: int, has_conditio
 def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Caveat, ...]]:
     gang, near = at(spec, "scheduling", "schedulingPolicy", "gang"), at(spec, "scheduling", "schedulingConstraints")
     mode = at(spec, "scheduling", "disruptionMode")
-    if gang is None and near is None and mode is None:
+    if gang is None and near is None and mode is None and at(spec, "scheduling", "schedulingPolicy", "basic") is None:
         return None, ()
-    if obj.kind == "CronJob" or any(kind == "CronJob" for kind, _ in obj.owners()):
-        return None, (
-            Caveat(
-                "spec.scheduling",
-                "the Job controller creates no PodGroup for the Jobs of a CronJob",
-                effects=Effect.NONE,
-            ),
-        )
+    if parent := _parent(obj):
+        text = f"the Job controller creates no PodGroup for the Jobs of a {parent}"
+        return None, (Caveat("spec.scheduling", text, effects=Effect.NONE),)
     parallelism = whole_number(spec.get("parallelism"), 1)
     minimum = whole_number(gang.get("minCount"), parallelism, 1) if gang else 1
     request = GangRequest("kubernetes", minimum, topology=near, disruption_mode=mode)
     completions = whole_number(spec.get("completions"), 0)
-    if completions > parallelism > 0 and 0 < (last := completions % parallelism) < minimum:
-        text = f"the last {last} of its {completions} completions are fewer than minCount {minimum} and may never start"
-        return request, (Caveat("spec.completions", text, effects=Effect.BLOCKS | Effect.ADDS_PODS),)
-    return request, ()
+    if not (completions > parallelism > 0 and minimum > 1):
+        return request, ()
+    # Pods do not end together, so any number of completions can be the last.
+    last = completions % parallelism
+    count = f"{last} " if 0 < last < minimum else ""
+    verb = "are" if count else "can be"
+    text = f"the last {count}of its {completions} completions {verb} fewer than minCount {minimum} and may never start"
+    return request, (Caveat("spec.completions", text, effects=Effect.BLOCKS | Effect.ADDS_PODS),)
+
+
+def _parent(obj: Object) -> str:
+    """Return the kind of the object that controls a Job, unless that asks for a PodGroup."""
+    if obj.kind == "CronJob" or any(kind == "CronJob" for kind, _ in obj.owners()):
+        return "CronJob"
+    owners = obj.metadata.list_of("ownerReferences") if GROUP_TEMPLATE not in obj.annotations() else ()
+    return next((text_at(each, "kind") for each in owners if each.optional("controller", Field.boolean, False)), "")
 
 
 def parallel_pods(spec: Field, succeeded: int = 0) -> int:

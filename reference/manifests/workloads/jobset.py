@@ -70,6 +70,9 @@ def _controller(definition: Field, pod_sets: Sequence[PodSet]) -> Controller:
         reaction = reaction if is_certain else (PodLoss.UNKNOWN, job.loss_rule)
         rules += [(own.name, *reaction) for own in pod_sets if own.selector[REPLICATED_JOB] == name]
     controller = Controller(may_need=Needs.ALL_PODS, by_task_group=tuple(rules), tolerated_losses=tolerated)
+    restarts_whole = [reaction for _, reaction, _ in rules] == [PodLoss.RESTART] * len(pod_sets)
+    if rules and restarts_whole and (is_one_job or text_at(policy, "restartStrategy") == "BlockingRecreate"):
+        controller = replace(controller, on_pod_loss=PodLoss.RESTART, loss_rule=rules[0][2])  # no old pod is left
     return replace(controller, restarts_left=left) if is_counted else controller
 
 

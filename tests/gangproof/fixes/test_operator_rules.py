@@ -28,6 +28,7 @@ from hypothesis import strategies as st
 import gangproof
 from gangproof.fixes import find_fixes
 from gangproof.review import review
+from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
 from reference.manifests import load
 
 QUEUE, SET = "scheduling.volcano.sh/queue-name", "leaderworkerset.sigs.k8s.io/"
@@ -566,3 +567,83 @@ def test_a_ray_job_loses_its_head(tmp_path, spec, is_lost, frees_room):
     objects = [node(1), node(2, "n2"), *STOCK, *running_ray_job(["n1", "n2"], **spec), volcano_job("next", 2)]
     result = answer(tmp_path, objects, drain=["n1"], gangs=["next"])
     assert (bool(result.lost), outlook(result) == "starts") == (is_lost, frees_room)
+
+
+def test_a_job_that_another_object_controls_gets_no_pod_group(tmp_path):
+    child = gang_job("w", 2)
+    child["metadata"]["ownerReferences"] = [{"apiVersion": "x.io/v1", "kind": "Flow", "name": "f", "controller": True}]
+    assert not gang(tmp_path, child).is_gang
+    child["metadata"]["annotations"] = {"scheduling.k8s.io/group-template-name": "t"}
+    assert gang(tmp_path, child).is_gang
+
+
+def test_a_job_can_ask_for_a_basic_group(tmp_path):
+    assert gang(tmp_path, gang_job("w", 2, schedulingPolicy={"basic": {}})).is_gang
+
+
+@pytest.mark.parametrize(("completions", "verdict"), [(4, "holds"), (8, "unknown")])
+def test_completions_that_are_a_multiple_of_parallelism_can_leave_pods_behind(tmp_path, completions, verdict):
+    owner = gang_job("w", 4)
+    owner["spec"]["completions"] = completions
+    assert review(saved(tmp_path, [node(4), owner])).checks[3].result.verdict.value == verdict
+
+
+@pytest.mark.parametrize(
+    ("pods", "spec", "grace", "verdict"),
+    [
+        (2, {}, 30, "violated"),
+        (2, {}, 0, "holds"),
+        (3, {}, 30, "holds"),
+        (3, {}, 60, "violated"),
+        (3, {"podReplacementPolicy": "Failed"}, 30, "violated"),
+    ],
+)
+def test_a_job_can_back_off_until_its_evicted_pods_are_gone(tmp_path, pods, spec, grace, verdict):
+    low, high = gang_job("low", pods, disruptionMode={"all": {}}), gang_job("high", pods, priority=9)
+    low["spec"] |= spec
+    low["spec"]["template"]["spec"]["terminationGracePeriodSeconds"] = grace
+    high["spec"]["template"]["spec"]["nodeSelector"] = {"pool": "a"}
+    path = saved(tmp_path, [node(pods, labels={"pool": "a"}), node(1, "n2"), low, high])
+    assert review(path).checks[1].result.verdict.value == verdict
+
+
+@pytest.mark.parametrize(
+    ("replicas", "strategy", "overlaps"),
+    [(1, "Recreate", False), (2, "Recreate", True), (2, "BlockingRecreate", False)],
+)
+def test_only_a_job_set_of_several_jobs_can_restart_beside_its_old_pods(tmp_path, replicas, strategy, overlaps):
+    spec = job("r", 2)["spec"] | {"backoffLimit": 0}
+    jobs = [{"name": "r", "replicas": replicas, "template": {"spec": spec}}]
+    policy = {"maxRestarts": 3, "restartStrategy": strategy}
+    owner = obj("jobset.x-k8s.io/v1alpha2", "JobSet", "w", spec={"replicatedJobs": jobs, "failurePolicy": policy})
+    (found,) = load(saved(tmp_path, [node(4), owner])).cluster.gangs().values()
+    assert replaces_pods_at_once(found) is overlaps
+
+
+def test_a_drained_pod_may_not_return_to_a_gang_with_succeeded_pods(tmp_path):
+    owner = stored(gang_job("w", 3)) | {"status": {"succeeded": 1}}
+    pods = pods_of(owner, ["n1", "n2"])
+    for each in pods:
+        each["spec"]["schedulingGroup"] = {"podGroupName": "g"}
+    spec = {"schedulingPolicy": {"gang": {"minCount": 3}}}
+    group = stored(obj(K8S, "PodGroup", "g", metadata=owned_by(owner), spec=spec))
+    result = answer(tmp_path, [node(1), node(3, "n2"), owner, *pods, group], drain=["n1"], gangs=["w"])
+    assert (outlook(result), result.may_be_lost) == ("unknown", ("default/g",))
+
+
+def test_a_job_whose_fate_depends_on_an_exit_code_may_be_lost(tmp_path):
+    old = stored(job("old", 2, schedulerName="volcano"))
+    rule = {"action": "FailJob", "onExitCodes": {"operator": "In", "values": [137]}}
+    old["spec"]["podFailurePolicy"] = {"rules": [rule]}
+    result = answer(tmp_path, [node(1), node(3, "n2"), *STOCK, old, *pods_of(old, ["n1", "n2"])], drain=["n1"])
+    assert (result.requeued, result.may_be_lost) == ((), ("default/old",))
+    assert [each.subject for each in result.caveats] == ["eviction outcome"]
+
+
+def test_yunikorn_does_not_mark_the_victims_that_its_admission_controller_has_claimed(tmp_path):
+    old = stored(job("old", 1, {"labels": {"applicationId": "old", "queue": "root.a"}}))
+    old["spec"]["podFailurePolicy"] = FAIL_ON_DISRUPTION
+    (pod,) = pods_of(old, ["n1"])
+    pod["spec"]["schedulerName"] = "yunikorn"
+    controller = load(saved(tmp_path, [node(2), old, pod])).cluster.running[0].controller
+    assert [each.reaction([""], 1)[0].value for each in (controller, controller.on_drain)] == ["replace", "abort"]

@@ -103,6 +103,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
     **_under("internal.yunikorn.apache.org", "placeholder", VALUE),
     **_under("scheduling.volcano.sh", "group-name queue-name", NAME),
     **_under("scheduling.volcano.sh", "group-min-member", VALUE),
+    **_under("scheduling.k8s.io", "group-template-name", NAME),
     **_under("volcano.sh", "task-spec job-name queue-name hierarchy", NAME),
     **_under("volcano.sh", "preemptable hierarchy-weights network-topology-mode network-topology-highest-tier", VALUE),
     **_under("volcano.sh", "task-index job-retry-count job-version closed-by-parent", VALUE),
