@@ -56,24 +56,9 @@ def idle_resources(cluster: Cluster, placement: Placement) -> Resources:
 
 def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
     """Return the metrics of a valid ``placement``, after its moves."""
-    if target := {move.pod: move.target for move in placement.moves}:
-        cluster = replace(cluster, running=tuple(replace(p, node=target.get(p.name, p.node)) for p in cluster.running))
-        nodes = {node.name: node for node in cluster.nodes}
-        for pod in (each for each in cluster.foreign if each.name in target):
-            for name, sign in ((pod.node, -1), (target[pod.name], 1)):
-                nodes[name] = replace(nodes[name], occupied=nodes[name].occupied + pod.resources * sign)
-        cluster = replace(cluster, nodes=tuple(nodes.values()))
+    cluster = _after_moves(cluster, placement)
     apps = {app.name: app for app in cluster.applications}
-    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
-    held: dict[str, list[Resources]] = {}
-    by_queue: dict[str, list[Resources]] = {app.queue: [] for app in cluster.applications}
-    for pod in cluster.running:
-        held.setdefault(pod.node, []).append(pod.resources)
-        by_queue.setdefault(pod.queue, []).append(pod.resources)
-    for a in placement.assignments:
-        amount = groups[a.application, a.task_group].pod_resource * a.count
-        held.setdefault(a.node, []).append(amount)
-        by_queue[apps[a.application].queue].append(amount)
+    held, by_queue = _usage(cluster, placement)
     capacity = total(node.available for node in cluster.nodes)
     used = total(node.counted(total(held[node.name])) for node in cluster.nodes if node.name in held)
     shares = {name: dominant_share(total(each).without_pods(), capacity) for name, each in sorted(by_queue.items())}
@@ -92,6 +77,33 @@ def measure(cluster: Cluster, placement: Placement) -> PlacementMetrics:
         nodes_used=placement.nodes_used(),
         cost=sum(price.get(node.node_type, 0) for node in cluster.nodes if node.name in held),
     )
+
+
+def _after_moves(cluster: Cluster, placement: Placement) -> Cluster:
+    if not (target := {move.pod: move.target for move in placement.moves}):
+        return cluster
+    nodes = {node.name: node for node in cluster.nodes}
+    for pod in (each for each in cluster.foreign if each.name in target):
+        for name, sign in ((pod.node, -1), (target[pod.name], 1)):
+            nodes[name] = replace(nodes[name], occupied=nodes[name].occupied + pod.resources * sign)
+    running = tuple(replace(pod, node=target.get(pod.name, pod.node)) for pod in cluster.running)
+    return replace(cluster, nodes=tuple(nodes.values()), running=running)
+
+
+def _usage(cluster: Cluster, placement: Placement) -> tuple[dict[str, list[Resources]], dict[str, list[Resources]]]:
+    """Return the requests of the running and the new pods, by node and by queue."""
+    apps = {app.name: app for app in cluster.applications}
+    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
+    held: dict[str, list[Resources]] = {}
+    by_queue: dict[str, list[Resources]] = {app.queue: [] for app in cluster.applications}
+    for pod in cluster.running:
+        held.setdefault(pod.node, []).append(pod.resources)
+        by_queue.setdefault(pod.queue, []).append(pod.resources)
+    for a in placement.assignments:
+        amount = groups[a.application, a.task_group].pod_resource * a.count
+        held.setdefault(a.node, []).append(amount)
+        by_queue[apps[a.application].queue].append(amount)
+    return held, by_queue
 
 
 def _fragmentation(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
@@ -123,11 +123,7 @@ def why_pending(
     """Explain one gang, or all, under ``policy``, by default the cluster's own scheduler. Raises InputError."""
     if gang is not None and (parts := _waiting_parts(cluster, gang))[1:]:
         time_limit /= 2
-        asked = get_policy(policy or default_policy(cluster)).name
-        stay = {
-            each.gang for each in prospects(cluster, asked, options=options, gangs=parts, time_limit=time_limit).pending
-        }
-        gang = next((each for each in parts if each in stay), parts[0])
+        gang = _first_pending(cluster, parts, get_policy(policy or default_policy(cluster)).name, options, time_limit)
     name = None if gang is None else waiting_gang(cluster, gang).name
     check_sizes([app for app in cluster.applications if app.name == name])
     chosen = get_policy(policy or default_policy(cluster)).name
@@ -138,7 +134,7 @@ def why_pending(
         return PendingReport(chosen, every.pending, starting, caveats=every.caveats, last_reported=reported)
     deadline = time.monotonic() + time_limit
     one = prospects(cluster, chosen, options=options, gangs={name}, time_limit=time_limit / 2)
-    pending, placement = one.pending, one.placement
+    pending = one.pending
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
     if pending and pending[0].reason.code is ReasonCode.UNSUPPORTED:
         return PendingReport(chosen, pending, (), _undecided(name), caveats)
@@ -148,11 +144,7 @@ def why_pending(
         if alone.explanation and alone.explanation.status is not Status.FITS:
             return alone
     if not pending:
-        own = tuple(each for each in placement.assignments if each.application == name)
-        evictions = tuple(each for each in placement.evictions if each.preemptor == name)
-        fits = _fits(name, Placement(own, (name,), evictions=evictions))
-        message, reported = cluster.gangs()[name].message, _messages(cluster, [name])
-        return PendingReport(chosen, (), (name,), fits, caveats, message=message, last_reported=reported)
+        return _starting(cluster, name, chosen, one.placement, caveats)
     explanation = _refused(pending[0], chosen)
     if any(app.name == name for app in cluster.applications):
         alone = _fit(settled(cluster, one.first_cycle, name), name, max(deadline - time.monotonic(), time_limit / 2))
@@ -163,6 +155,26 @@ def why_pending(
         else:
             explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
     return PendingReport(chosen, pending, (), explanation, caveats)
+
+
+def _first_pending(
+    cluster: Cluster, parts: Sequence[str], policy: str, options: Mapping[str, object] | None, time_limit: float
+) -> str:
+    """Of the gangs that one workload consists of, return the first that stays pending, or else the first."""
+    found = prospects(cluster, policy, options=options, gangs=parts, time_limit=time_limit)
+    pending = {each.gang for each in found.pending}
+    return next((each for each in parts if each in pending), parts[0])
+
+
+def _starting(
+    cluster: Cluster, gang: str, policy: str, placement: Placement, caveats: tuple[Caveat, ...]
+) -> PendingReport:
+    """Report a gang that the scheduler starts, with its nodes and victims."""
+    own = tuple(each for each in placement.assignments if each.application == gang)
+    evictions = tuple(each for each in placement.evictions if each.preemptor == gang)
+    fits = _fits(gang, Placement(own, (gang,), evictions=evictions))
+    message, reported = cluster.gangs()[gang].message, _messages(cluster, [gang])
+    return PendingReport(policy, (), (gang,), fits, caveats, message=message, last_reported=reported)
 
 
 def _waiting_parts(cluster: Cluster, owner: str) -> list[str]:

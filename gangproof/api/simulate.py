@@ -25,6 +25,7 @@ from reference.cluster.cards import device_resources, with_whole_cards
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.features import RULES, Feature, features, reduce_to
 from reference.cluster.flavors import Flavors
+from reference.cluster.settings.kueue import KueueSettings
 from reference.cluster.status import Lifetime
 from reference.errors import InputError, sample
 from reference.external.runs import monitored
@@ -332,7 +333,11 @@ def _may_lose_services(analysis: Analysis, workload: Workload, settings: Setting
         return True
     if (kueue := cluster.settings.kueue) is None or not rules.evicts_outside_queues:
         return False
-    # Kueue's rules ask only whether a gang of the snapshot can lose a part of its pods.
+    return _may_evict_services(cluster, kueue, workload)
+
+
+def _may_evict_services(cluster: Cluster, kueue: KueueSettings, workload: Workload) -> bool:
+    """Kueue's rules ask only whether a gang of the snapshot can lose a part of its pods, so check the services here."""
     services = [pod for pod in (*cluster.running, *cluster.foreign) if pod.lifetime is not Lifetime.BATCH]
     names, flavors = {pod.application for pod in services}, Flavors(kueue)
     queued = [each for each in kueue.workloads if each.name in names]

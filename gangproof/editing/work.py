@@ -99,13 +99,15 @@ class Work:
             elif (obj.group, obj.kind) == ("batch", "Job") and not obj.spec.mapping().get("manualSelector"):
                 yield remove(obj.spec, "selector")
                 yield from (remove(obj.spec, "template", "metadata", "labels", key) for key in _JOB_LABELS)
-        if not (self.group and self.group.group == _KUEUE and self.group.status.get("admission")):
-            return
-        # Kueue writes an admission into the templates, and fails the next Workload if that conflicts with its own.
-        selectors = (section(each, "template", "spec", "nodeSelector") for each in self.group.spec.list_of("podSets"))
+        if self.group and self.group.group == _KUEUE and self.group.status.get("admission"):
+            yield from self._without_admission(self.group.spec.list_of("podSets"))
+
+    def _without_admission(self, pod_sets: list[Field]) -> Iterator[Edit]:
+        """Kueue writes an admission into the templates, and fails the next Workload if that conflicts with its own."""
+        selectors = (section(each, "template", "spec", "nodeSelector") for each in pod_sets)
         own = {key for each in selectors for key in each.mapping()}
         for job in (each for each in self.owners if f"{_KUEUE}/job-min-parallelism" in each.annotations()):
-            for whole in self.group.spec.list_of("podSets")[:1]:  # a partial admission has lowered these
+            for whole in pod_sets[:1]:  # a partial admission has lowered these
                 is_synced = (
                     text_at(job.metadata, "annotations", f"{_KUEUE}/job-completions-equal-parallelism") == "true"
                 )

@@ -23,7 +23,7 @@ from model.explore.traces.steps import Numbers, Steps
 from model.language import Expr, Machine, PropertyKind
 from model.semantics import Semantics
 from model.trace import Trace
-from model.verdict import Outcome, typed
+from model.verdict import Outcome, Verdict, typed
 
 MAX_PAIRS = 20_000_000
 """The default limit of the search for a run, which takes about 100 bytes for each pair of states."""
@@ -92,12 +92,7 @@ def difference(
         for name in olds | news
     )
     warnings = [*dict.fromkeys((*old_verdict.warnings, *new_verdict.warnings)), *_other_parameters(old, new)]
-    if after.verdict.coverage.complete:
-        warnings += [
-            f"{name} never fires in the new spec"
-            for name in after.verdict.never_fired
-            if name not in before.verdict.never_fired
-        ]
+    warnings += _no_longer_firing(before.verdict, after.verdict)
     only_old = runs.inclusion("old", "new") if mapping is None else None
     only_new = runs.inclusion("new", "old")
     return Difference(
@@ -110,6 +105,11 @@ def difference(
         tuple(warnings),
         (old, new),
     )
+
+
+def _no_longer_firing(old: Verdict, new: Verdict) -> list[str]:
+    names = new.never_fired if new.coverage.complete else ()
+    return [f"{name} never fires in the new spec" for name in names if name not in old.never_fired]
 
 
 def _other_parameters(old: Machine, new: Machine) -> Iterator[str]:

@@ -200,20 +200,7 @@ class Cluster(Viewed, has_full_repr=True):
 
     def problems(self) -> list[str]:
         """Return a message for each inconsistency."""
-        found: list[str] = []
-        for kind, names in (
-            ("nodes", [n.name for n in self.nodes]),
-            ("queues", [q.name for q in self.queues]),
-            ("applications", [a.name for a in self.applications]),
-            ("running pods", [p.name for p in self.running]),
-            ("node types", [t.name for t in self.node_types]),
-            ("topologies", [t.name for t in self.topologies]),
-        ):
-            found += [f"two {kind} are named {name!r}" for name in _repeated(names)]
-        for queue in self.queues:
-            limited = [f"user {name!r}" for limit in queue.limits for name in limit.users]
-            limited += [f"group {name!r}" for limit in queue.limits for name in limit.groups]
-            found += [f"queue {queue.name!r} limits {who} twice" for who in _repeated(limited)]
+        found = self._repeated_names()
         leaves = {q.name for q in self.queues.leaves()}
         found += [
             f"application {a.name!r}: {a.queue!r} is not a leaf queue"
@@ -231,6 +218,23 @@ class Cluster(Viewed, has_full_repr=True):
             if n.node_type and n.node_type not in types
         ]
         return [*found, *self._device_problems()]
+
+    def _repeated_names(self) -> list[str]:
+        found: list[str] = []
+        for kind, names in (
+            ("nodes", [n.name for n in self.nodes]),
+            ("queues", [q.name for q in self.queues]),
+            ("applications", [a.name for a in self.applications]),
+            ("running pods", [p.name for p in self.running]),
+            ("node types", [t.name for t in self.node_types]),
+            ("topologies", [t.name for t in self.topologies]),
+        ):
+            found += [f"two {kind} are named {name!r}" for name in _repeated(names)]
+        for queue in self.queues:
+            limited = [f"user {name!r}" for limit in queue.limits for name in limit.users]
+            limited += [f"group {name!r}" for limit in queue.limits for name in limit.groups]
+            found += [f"queue {queue.name!r} limits {who} twice" for who in _repeated(limited)]
+        return found
 
     def _device_problems(self) -> Iterator[str]:
         """A resource that is allocated by device is requested as a share of one device, or as whole devices."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
@@ -125,33 +126,37 @@ def charge_admitted(cluster: Cluster, flavors: Flavors, tree: Mapping[str, Quota
     held = {name: w for name, w in flavors.workloads.items() if w.admission and w.queue in tree and name in gangs}
     for each in held.values():
         tree[each.queue].charge(usage_of(each.admission))
+    alike = _pods_without_admission(cluster, flavors, tree, held)
+    labels = {node.name: node.labels for node in cluster.nodes} if alike else {}
+
+    def admit(workload: Workload, queue: str, pod_set: PodSet, pods: Iterable[RunningPod]) -> None:
+        assignment = infer_assignment(flavors, tree[queue], pod_set, [labels[pod.node] for pod in pods])
+        pod_sets, admission = (*workload.pod_sets, pod_set), (*workload.admission, assignment)
+        held[workload.name] = replace(workload, pod_sets=pod_sets, admission=admission)
+
+    for (name, queue, group, resources), pods in alike.items():
+        pod_set = PodSet(group, (group,), len(pods), len(pods), resources.without_pods(), pods[0].constraints)
+        known = held.get(name) or Workload(name, queue, (), reserved_at=pods[0].started, is_queued=False)
+        admit(known, queue, pod_set, pods)
+    for app in cluster.applications:
+        if app.name in held and app.name not in flavors.workloads:  # Kueue admits all pods of a Workload at once
+            for pod_set in flavors.workload(app).pod_sets:
+                own = (pods for (name, _, group, _), pods in alike.items() if (name, group) == (app.name, pod_set.name))
+                admit(held[app.name], app.queue, pod_set, itertools.chain.from_iterable(own))
+    return list(held.values())
+
+
+def _pods_without_admission(
+    cluster: Cluster, flavors: Flavors, tree: Mapping[str, QuotaNode], admitted: Mapping[str, Workload]
+) -> dict[tuple[str, str, str, Resources], list[RunningPod]]:
+    """Return the other pods that use quota, by workload, queue, task group and request."""
     alike: dict[tuple[str, str, str, Resources], list[RunningPod]] = {}
     for pod in cluster.running:
         # Kueue does not charge a terminating or unmanaged pod, but the queues of other systems do.
         is_free = cluster.settings.kueue is not None and (pod.is_terminating or pod.queue not in flavors.queues)
-        if pod.application not in held and pod.queue in tree and not is_free:
+        if pod.application not in admitted and pod.queue in tree and not is_free:
             alike.setdefault((pod.application or pod.name, pod.queue, pod.task_group, pod.resources), []).append(pod)
-    labels = {node.name: node.labels for node in cluster.nodes} if alike else {}
-    for (name, queue, group, resources), pods in alike.items():
-        request = resources.without_pods()
-        pod_set = PodSet(group, (group,), len(pods), len(pods), request, pods[0].constraints)
-        assignment = infer_assignment(flavors, tree[queue], pod_set, [labels[pod.node] for pod in pods])
-        known = held.get(name) or Workload(name, queue, (), reserved_at=pods[0].started, is_queued=False)
-        held[name] = replace(known, pod_sets=(*known.pod_sets, pod_set), admission=(*known.admission, assignment))
-    for app in cluster.applications:
-        if app.name in held and app.name not in flavors.workloads:  # Kueue admits all pods of a Workload at once
-            for pod_set in flavors.workload(app).pod_sets:
-                nodes = [
-                    labels[pod.node]
-                    for key, pods in alike.items()
-                    if key[0] == app.name and key[2] == pod_set.name
-                    for pod in pods
-                ]
-                known, assignment = held[app.name], infer_assignment(flavors, tree[app.queue], pod_set, nodes)
-                held[app.name] = replace(
-                    known, pod_sets=(*known.pod_sets, pod_set), admission=(*known.admission, assignment)
-                )
-    return list(held.values())
+    return alike
 
 
 def infer_assignment(
@@ -185,20 +190,27 @@ def needs_flavors(cluster: Cluster) -> bool:
     if settings.transformations:
         return True
     flavors, tree = Flavors(settings), quota_tree(settings.queues)
-    for node in tree.values():
-        resources = [resource for _, resource in node.nominal]
-        if len(set(resources)) < len(resources) or any(
-            name.startswith(settings.excluded_prefixes) for name in resources
-        ):
-            return True
-        if PODS in resources and any(all(name != PODS for _, name in each.nominal) for each in node.children):
-            return True
+    if not all(_is_plain_sum(node, settings.excluded_prefixes) for node in tree.values()):
+        return True
     for app in cluster.applications:
         workload = flavors.workload(app)
         options = (flavors.options(tree[app.queue].spec, each) for each in workload.pod_sets if app.queue in tree)
         if workload.admission or not all(all(each.values()) for each in options):
             return True
     charge_admitted(cluster, flavors, tree)
+    return _differs_from_bound_pods(cluster, tree)
+
+
+def _is_plain_sum(node: QuotaNode, excluded_prefixes: tuple[str, ...]) -> bool:
+    """Return whether each resource has one flavor and is charged, and all children count pods if the node does."""
+    resources = [resource for _, resource in node.nominal]
+    if len(set(resources)) < len(resources) or any(name.startswith(excluded_prefixes) for name in resources):
+        return False
+    return PODS not in resources or all(any(name == PODS for _, name in each.nominal) for each in node.children)
+
+
+def _differs_from_bound_pods(cluster: Cluster, tree: Mapping[str, QuotaNode]) -> bool:
+    """Return whether the charged quota is not the sum of the bound pods, or exceeds what a cohort has."""
     bound = {name: Counter[str]() for name, node in tree.items() if not node.children}
     for pod in cluster.running:
         if pod.queue in bound:

@@ -65,7 +65,12 @@ def below_minimum(cluster: Cluster, placement: Placement) -> list[BelowMinimum]:
         staying = [pod for pod in pods if pod.name not in victims]
         counts = Counter(pod.task_group for pod in staying) + new.get(name, Counter())
         if name in new or not all(pod.is_placeholder for pod in staying):
-            has_roles = bool(status.succeeded) or is_whole(status.definition, counts)
-            if counts.total() + status.succeeded < status.minimum or not has_roles:
+            if not _has_minimum(status, counts):
                 found.append(BelowMinimum(name, counts.total(), status.minimum, evicted))
     return found
+
+
+def _has_minimum(status: GangStatus, counts: Counter[str]) -> bool:
+    """Succeeded pods count too. Their task groups are not known, so only the total is then checked."""
+    has_roles = bool(status.succeeded) or is_whole(status.definition, counts)
+    return has_roles and counts.total() + status.succeeded >= status.minimum

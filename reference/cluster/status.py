@@ -117,28 +117,47 @@ def remainder(
     counts = Counter({group.name: min(placed.get(group.name, 0), group.max_pods) for group in gang.task_groups})
     if not counts.total():
         return gang
-    definitions = {each.name: each for each in gang.composites}
     left = {g.name: _reduced(g, counts[g.name]) for g in gang.task_groups if g.max_pods > counts[g.name]}
     if not left:
         return None
+    groups, composites = _in_chosen_domains(gang, left, node_labels), _remaining_composites(gang, left)
+    rest = replace(gang, task_groups=groups, composites=composites, min_members=None)
+    missing = max((gang.min_members or 0) - counts.total(), 1)
+    if missing <= required_pods(rest):
+        return rest
+    if len(groups) == 1 and not composites:
+        size = groups[0].max_pods if groups[0].max_pods > missing else None
+        return replace(rest, task_groups=(replace(groups[0], min_member=missing, size=size),))
+    return replace(rest, min_members=missing)
+
+
+def _in_chosen_domains(
+    gang: Application, left: Mapping[str, TaskGroup], node_labels: Mapping[str, Mapping[str, str]]
+) -> tuple[TaskGroup, ...]:
+    """Return the groups in ``left`` with a node selector for each required domain that a placed pod has chosen."""
+    definitions, groups = {each.name: each for each in gang.composites}, dict(left)
 
     def leaves(name: str) -> list[str]:
-        return (
-            [leaf for child in definitions[name].children for leaf in leaves(child)] if name in definitions else [name]
-        )
+        if name not in definitions:
+            return [name]
+        return [leaf for child in definitions[name].children for leaf in leaves(child)]
 
-    scopes = [(gang.topology, list(counts))]
+    scopes = [(gang.topology, [each.name for each in gang.task_groups])]
     scopes += [(each.topology, leaves(each.name)) for each in gang.composites]
     scopes += [(each.topology, [each.name]) for each in gang.task_groups]
     for topology, names in scopes:
         labels = next((node_labels[name] for name in names if name in node_labels), {})
         domain = {(key, labels[key]) for near in topology if near.required for key in near.keys if key in labels}
-        for name in left.keys() & names if domain else ():
-            own = left[name].constraints
+        for name in groups.keys() & names if domain else ():
+            own = groups[name].constraints
             pinned = replace(own, node_selector=tuple(sorted({*own.node_selector, *domain})))
-            left[name] = replace(left[name], constraints=pinned)
+            groups[name] = replace(groups[name], constraints=pinned)
+    return tuple(groups.values())
 
-    composites: list[CompositeGroup] = []
+
+def _remaining_composites(gang: Application, left: Collection[str]) -> tuple[CompositeGroup, ...]:
+    """Return the composites that have one of the task groups ``left``. A complete child lowers their minimum."""
+    definitions, composites = {each.name: each for each in gang.composites}, list[CompositeGroup]()
 
     def survives(name: str) -> bool:
         if name not in definitions:
@@ -152,15 +171,7 @@ def remainder(
 
     for name in roots(gang):
         survives(name)
-    rest = replace(gang, task_groups=tuple(left.values()), composites=tuple(reversed(composites)), min_members=None)
-    missing = max((gang.min_members or 0) - counts.total(), 1)
-    if missing <= required_pods(rest):
-        return rest
-    if len(left) == 1 and not composites:
-        (group,) = rest.task_groups
-        size = group.max_pods if group.max_pods > missing else None
-        return replace(rest, task_groups=(replace(group, min_member=missing, size=size),))
-    return replace(rest, min_members=missing)
+    return tuple(reversed(composites))
 
 
 def without_groups(gang: Application, names: Collection[str]) -> Application:

@@ -37,11 +37,7 @@ def eviction_findings(cluster: Cluster, placement: Placement) -> Iterator[Findin
 
 def needless_evictions(cluster: Cluster, placement: Placement) -> Iterator[Finding]:
     """Yield victims that could all stay, with the same pods on the same nodes. A victim gang stays as a whole."""
-    pods, admitted = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}, set(placement.admitted)
-    victims: dict[str, list[RunningPod]] = {}
-    for each in placement.evictions:
-        if pod := pods.get(each.victim):
-            victims.setdefault(pod.application or pod.name, []).append(pod)
+    victims, admitted = _victims_by_gang(cluster, placement), set(placement.admitted)
     serving = {each.victim for each in placement.evictions if each.preemptor in admitted}
     if not serving or placement.moves:
         return
@@ -64,6 +60,16 @@ def needless_evictions(cluster: Cluster, placement: Placement) -> Iterator[Findi
             text = f"{preemptor} fits on the same nodes and within its limits without evicting"
             yield Finding(Check.NEEDLESS_EVICTION, name, f"{text} {sample(sorted(spared), 3)}")
             placement = fewer
+
+
+def _victims_by_gang(cluster: Cluster, placement: Placement) -> dict[str, list[RunningPod]]:
+    """A pod outside any gang is listed under its own name."""
+    pods = {pod.name: pod for pod in (*cluster.running, *cluster.foreign)}
+    victims: dict[str, list[RunningPod]] = {}
+    for each in placement.evictions:
+        if pod := pods.get(each.victim):
+            victims.setdefault(pod.application or pod.name, []).append(pod)
+    return victims
 
 
 def _free_after(cluster: Cluster, placement: Placement, victims: list[RunningPod]) -> dict[str, dict[str, int]]:

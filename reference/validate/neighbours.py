@@ -132,17 +132,22 @@ def _too_far(placed: Sequence[Pods], select: Select) -> Iterator[Broken]:
         elif terms:
             by_terms.setdefault(terms, []).append(mine)
     for terms, pods in by_terms.items():
-        keys = [term.topology_key for term in terms]
-        selector = [requirement for term in terms for requirement in term.selector]
-        others = [o for o in select(selector) if not o.where or o.neighbours.affinity != terms]
-        company = {domain for other in others for domain in _domains(other, keys)}
-        lonely = {domain for mine in pods for domain in _domains(mine, keys)} - company
-        if not any(not other.where and _domains(other, keys) for other in others):
-            firsts = (_domains(mine, keys) for mine in pods if mine.selected(selector))
-            lonely = min((lonely - first for first in firsts), key=len, default=lonely)
-        for mine in pods:
-            if _domains(mine, keys) & lonely:
-                yield False, mine.where, f"affinity: no matching pod is in the same {', '.join(keys)}"
+        yield from _without_match(terms, pods, select)
+
+
+def _without_match(terms: Sequence[PodAffinityTerm], pods: Sequence[Pods], select: Select) -> Iterator[Broken]:
+    """Yield those of the new pods with these terms whose domain has no other matching pod."""
+    keys = [term.topology_key for term in terms]
+    selector = [requirement for term in terms for requirement in term.selector]
+    others = [o for o in select(selector) if not o.where or o.neighbours.affinity != terms]
+    company = {domain for other in others for domain in _domains(other, keys)}
+    lonely = {domain for mine in pods for domain in _domains(mine, keys)} - company
+    if not any(not other.where and _domains(other, keys) for other in others):
+        firsts = (_domains(mine, keys) for mine in pods if mine.selected(selector))
+        lonely = min((lonely - first for first in firsts), key=len, default=lonely)
+    for mine in pods:
+        if _domains(mine, keys) & lonely:
+            yield False, mine.where, f"affinity: no matching pod is in the same {', '.join(keys)}"
 
 
 def _domains(pods: Pods, keys: Sequence[str]) -> set[tuple[str, str]]:

@@ -56,21 +56,8 @@ class NodeKind:
 
 def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
     """Return the kinds of nodes, ordered by their first node's name."""
-    constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
-    asked = {key for c in constraints for key, _ in c.node_selector}
-    asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
-    asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
-    if cluster.settings.kueue:
-        asked |= {key for flavor in cluster.settings.kueue.flavors for key, _ in flavor.node_labels}
-    used_on: dict[str, list[Resources]] = {node.name: [] for node in cluster.nodes}
-    shares: dict[str, dict[str, list[int]]] = {node.name: {name: [] for name in node.devices} for node in cluster.nodes}
-    for pod in cluster.running:
-        if pod.name in detail.lifted:
-            continue
-        used_on[pod.node].append(pod.resources)
-        for name, held in shares[pod.node].items():
-            if 0 < (amount := pod.resources.amount(name)) < DEVICE:
-                held.append(amount)
+    asked = _labels_that_matter(cluster, detail)
+    used_on, shares = _in_use(cluster, detail)
     alike: dict[object, tuple[NodeKind, list[str]]] = {}
     for node in sorted(cluster.nodes, key=lambda n: n.name):
         free = _free(node, total(used_on[node.name]))
@@ -93,6 +80,31 @@ def node_kinds(cluster: Cluster, detail: Detail = PLAIN) -> list[NodeKind]:
             found = alike[key] = NodeKind(node, free, held_here, (), key[-1], bool(crowded)), []
         found[1].append(node.name)
     return [replace(kind, names=tuple(names)) for kind, names in alike.values()]
+
+
+def _labels_that_matter(cluster: Cluster, detail: Detail) -> set[str]:
+    """Return the keys of the labels that any rule reads. Nodes that differ only in other labels are equal."""
+    constraints = {group.constraints for app in cluster.applications for group in app.task_groups}
+    asked = {key for c in constraints for key, _ in c.node_selector}
+    asked |= {requirement.key for c in constraints for term in c.affinity_terms for requirement in term}
+    asked |= {key for keys in detail.levels(cluster.applications) for key in keys}
+    if cluster.settings.kueue:
+        asked |= {key for flavor in cluster.settings.kueue.flavors for key, _ in flavor.node_labels}
+    return asked
+
+
+def _in_use(cluster: Cluster, detail: Detail) -> tuple[dict[str, list[Resources]], dict[str, dict[str, list[int]]]]:
+    """Return by node the requests of the pods that stay, and their shares of devices by resource."""
+    used_on: dict[str, list[Resources]] = {node.name: [] for node in cluster.nodes}
+    shares: dict[str, dict[str, list[int]]] = {node.name: {name: [] for name in node.devices} for node in cluster.nodes}
+    for pod in cluster.running:
+        if pod.name in detail.lifted:
+            continue
+        used_on[pod.node].append(pod.resources)
+        for name, held in shares[pod.node].items():
+            if 0 < (amount := pod.resources.amount(name)) < DEVICE:
+                held.append(amount)
+    return used_on, shares
 
 
 def _crowded(held: tuple[int, ...], free: int) -> bool:

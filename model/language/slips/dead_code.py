@@ -20,22 +20,13 @@ _MISTAKES = (BaseException, Exception, AttributeError, NameError, TypeError, Val
 
 def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findings:
     """Yield the places in ``node`` itself, not in its children, with their problems."""
-    for field in ("body", "orelse", "finalbody"):
-        block = getattr(node, field, None)
-        for before, statement in itertools.pairwise(block) if isinstance(block, list) else ():
-            if (way_out := _way_out(before)) is not None:
-                word = type(way_out).__name__.lower()
-                yield statement, f"this never runs, because it comes after the {word} in line {way_out.lineno}"
-                break
+    yield from _after_way_out(node)
     for test in _tests(node):
         if (why := _why_fixed(test, file)) is not None:
             yield test, f"{quoted(test)} is a test with a fixed result, so some code never runs: {why}"
     match node:
-        case ast.If(test=test):
-            later = node
-            while len(later.orelse) == 1 and isinstance(later := later.orelse[0], ast.If):  # type: ignore[assignment]
-                if ast.dump(later.test) == ast.dump(test):
-                    yield later, f"this branch never runs, because line {node.lineno} has the same test"
+        case ast.If():
+            yield from _repeated_tests(node)
         case ast.For(body=[*_, last]) if isinstance(way_out := _way_out(last), ast.Return | ast.Break):
             if not any(isinstance(each, ast.Continue) for each in ast.walk(node)):
                 yield way_out, f"this ends the loop of line {node.lineno} in its first round"
@@ -58,6 +49,26 @@ def findings(node: ast.AST, file: File, reached: Collection[Location]) -> Findin
                 yield from _swallowed(body, manager, manager, file, reached)
     if isinstance(node, ast.For | ast.comprehension) and _is_empty(node.iter, file):
         yield node.iter, f"{quoted(node.iter)} is always empty, so its loop never runs"
+
+
+def _after_way_out(node: ast.AST) -> Findings:
+    """Yield the first statement of each block that follows a return, raise, break or continue."""
+    for field in ("body", "orelse", "finalbody"):
+        block = getattr(node, field, None)
+        for before, statement in itertools.pairwise(block) if isinstance(block, list) else ():
+            if (way_out := _way_out(before)) is not None:
+                word = type(way_out).__name__.lower()
+                yield statement, f"this never runs, because it comes after the {word} in line {way_out.lineno}"
+                break
+
+
+def _repeated_tests(first: ast.If) -> Findings:
+    """Yield each elif that has the test of the ``first`` branch."""
+    branch = first
+    while len(branch.orelse) == 1 and isinstance(following := branch.orelse[0], ast.If):
+        branch = following
+        if ast.dump(branch.test) == ast.dump(first.test):
+            yield branch, f"this branch never runs, because line {first.lineno} has the same test"
 
 
 def _way_out(statement: ast.stmt) -> ast.stmt | None:

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from model.language.errors import Location
 from model.language.expressions import After, Expr, Lookup, Op, Quantified, Read
-from model.language.properties import PropertyKind
+from model.language.properties import Property, PropertyKind
 from model.language.slips.names import Names
 from model.language.walking import walk
 
@@ -20,21 +20,28 @@ if TYPE_CHECKING:
 def findings(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
     """Yield the lines of such declarations, with their problems."""
     for claim in machine.properties:
-        if claim.is_generated:
-            continue
-        parts = list(walk(claim.condition))
-        if not any(isinstance(each, Read | Lookup | Quantified) for each in parts):
-            if not claim.kind.is_liveness and _may_be_excluded(claim.at, names) is False:
-                yield claim.at, f"{claim.name} reads no variable, so it says nothing about the machine"
-        elif claim.kind is PropertyKind.STEP:
-            if not any(isinstance(each, After) and _reads(each) for each in parts):
-                yield claim.at, f"{claim.name} reads no variable with after(), so it says nothing about a step"
-            for each in filter(_compares_with_itself, parts):
-                yield each.at, f"both sides of {each!r} are read in the same state; put after() around one of them"
-        elif claim.kind is PropertyKind.SOMETIMES and _is_implication(claim.condition):
-            yield claim.condition.at, f"{claim.name} is reached wherever its premise is false; use & instead of implies"
-        elif claim.trigger is not None and repr(claim.trigger) == repr(claim.condition):
-            yield claim.at, f"{claim.name} says that a condition leads to itself"
+        if not claim.is_generated:
+            yield from _trivial_property(claim, names)
+    yield from _enum_aliases(machine, names)
+
+
+def _trivial_property(claim: Property, names: Names) -> Iterator[tuple[Location, str]]:
+    parts = list(walk(claim.condition))
+    if not any(isinstance(each, Read | Lookup | Quantified) for each in parts):
+        if not claim.kind.is_liveness and _may_be_excluded(claim.at, names) is False:
+            yield claim.at, f"{claim.name} reads no variable, so it says nothing about the machine"
+    elif claim.kind is PropertyKind.STEP:
+        if not any(isinstance(each, After) and _reads(each) for each in parts):
+            yield claim.at, f"{claim.name} reads no variable with after(), so it says nothing about a step"
+        for each in filter(_compares_with_itself, parts):
+            yield each.at, f"both sides of {each!r} are read in the same state; put after() around one of them"
+    elif claim.kind is PropertyKind.SOMETIMES and _is_implication(claim.condition):
+        yield claim.condition.at, f"{claim.name} is reached wherever its premise is false; use & instead of implies"
+    elif claim.trigger is not None and repr(claim.trigger) == repr(claim.condition):
+        yield claim.at, f"{claim.name} says that a condition leads to itself"
+
+
+def _enum_aliases(machine: Machine, names: Names) -> Iterator[tuple[Location, str]]:
     used = [(each.domain, each.at) for each in machine.variables]
     used += [(each.domain, each.at) for action in machine.actions for each in action.choices]
     enums = {cls: at for cls, at in used if isinstance(cls, type) and issubclass(cls, enum.Enum)}

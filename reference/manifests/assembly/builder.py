@@ -298,10 +298,7 @@ class ClusterBuilder:
         if hold is not None:
             blocked = {part.name for part in parts if any(pod.hold for pod in part.pods)}
             available = {part.name: part.size for part in parts if part.name not in blocked}
-            may_start = is_whole(gang, available) or (hold.code is ReasonCode.QUOTA and _needs_any_pod(gang, pods))
-            if hold.code is ReasonCode.QUOTA and pods[0].workload and pods[0].workload.controller.depends_on:
-                may_start = False  # without its later jobs, it would seem to finish with the first
-            if all(pod.hold for pod in pods if pod.is_waiting) or not may_start:
+            if all(pod.hold for pod in pods if pod.is_waiting) or not _may_start_with(gang, available, pods, hold):
                 return None, hold
             gang = without_groups(gang, blocked)
         labels = {
@@ -366,18 +363,7 @@ class ClusterBuilder:
 
     def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
         shape, status = self.shapes.of(pod), pod.source.get("status")
-        constraints = shape.constraints
-        # A pod that is moved must stay where its volumes are, and in the domains that its gang requires.
-        if (claimed := pod.claimed).terms:
-            constraints = replace(constraints, affinity_terms=both(constraints.affinity_terms, claimed.terms))
-        has_local_data = claimed.is_unlocated or any("hostPath" in each for each in pod.spec.mappings_of("volumes"))
-        if pod.is_daemon:  # its replacement is for the same node
-            constraints = replace(constraints, affinity_terms=on_node(pod.node))
-        if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
-            domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
-            constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
-        if constraints is not shape.constraints:
-            constraints = interned(constraints)
+        has_local_data = pod.claimed.is_unlocated or any("hostPath" in each for each in pod.spec.mappings_of("volumes"))
         inherited = gang.priority if gang else self.priorities.default
         return RunningPod(
             pod.full_name,
@@ -389,17 +375,29 @@ class ClusterBuilder:
             inherited if shape.priority is None else shape.priority,
             shape.neighbours,
             pod.namespace,
-            constraints,
+            self._constraints_if_moved(pod, shape.constraints, gang),
             gang.user if gang else NOBODY,
             is_terminating=pod.is_terminating,
             created=pod.created or 0,
             started=(timestamp(status.get("startTime")) if status else None) or 0,
             priority_class=text_at(pod.spec, "priorityClassName"),
             lifetime=self._lifetime(pod),
-            is_pinned=pod.is_daemon or has_local_data or bool(claimed.shared_volume),
+            is_pinned=pod.is_daemon or has_local_data or bool(pod.claimed.shared_volume),
             is_bare=pod.is_bare,
             controller=role_controller(pod.workload.controller, pod.role) if pod.workload and not group else None,
         )
+
+    def _constraints_if_moved(self, pod: Pod, stated: Constraints, gang: Application | None) -> Constraints:
+        """A bound pod must stay where its volumes are, and in the domains that its gang requires."""
+        constraints = stated
+        if pod.claimed.terms:
+            constraints = replace(constraints, affinity_terms=both(constraints.affinity_terms, pod.claimed.terms))
+        if pod.is_daemon:  # its replacement is for the same node
+            constraints = replace(constraints, affinity_terms=on_node(pod.node))
+        if gang and (keys := {key for near in gang.all_topology if near.required for key in near.keys}):
+            domain = {pair for pair in self.nodes[pod.node].labels.items() if pair[0] in keys}
+            constraints = replace(constraints, node_selector=tuple(sorted({*constraints.node_selector, *domain})))
+        return stated if constraints is stated else interned(constraints)
 
     def _lifetime(self, pod: Pod) -> Lifetime:
         """A terminating pod ends, unless newer pods show that its deadline passed long ago."""
@@ -425,6 +423,15 @@ def _needs_any_pod(gang: Application, pods: Sequence[Pod]) -> bool:
     if gang.is_gang or job is None or job.source.group != "batch":
         return False
     return job.controller.may_need is Needs.ANY_POD
+
+
+def _may_start_with(gang: Application, available: Mapping[str, int], pods: Sequence[Pod], hold: Reason) -> bool:
+    """Return whether a gang can start with the ``available`` pods, while its others are on hold."""
+    if hold.code is not ReasonCode.QUOTA:
+        return is_whole(gang, available)
+    if pods[0].workload and pods[0].workload.controller.depends_on:
+        return False  # without its later jobs, it would seem to finish with the first
+    return is_whole(gang, available) or _needs_any_pod(gang, pods)
 
 
 def replicas(pod: Pod) -> list[Pod]:

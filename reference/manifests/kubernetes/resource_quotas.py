@@ -195,11 +195,10 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
     refusals, admits_one = [], True
     first = next((group.pod_resource for group in gang.task_groups if group.min_member), Resources())
     for source in builder.index.in_namespace(CORE, "ResourceQuota", pods[0].namespace):
-        quota, own = _Quota(builder, source), Counter[str]()
+        quota = _Quota(builder, source)
         is_later = all(map(is_over_quota, pods))  # its pods come when other work has left the quota
         late = [pod for pod in pods if pod.is_template and _starts_late(pod) and quota.covers(pod)]
-        for pod in (pod for pod in pods if pod.is_template and pod not in late and quota.covers(pod)):
-            own.update(quota.amounts(pod) * pod.count)
+        own = _to_be_charged(quota, (pod for pod in pods if pod not in late))
         for key, hard in quota.hard.items() if quota.covers(pods[0]) else ():
             resource, left = base_name(_resource(key)), hard - quota.used[key] - own[key]
             if gang.placeholder_ask.amount(resource) > max(left, 0):
@@ -210,19 +209,32 @@ def note_placeholder_quota(builder: ClusterBuilder, gang: Application, pods: Seq
                 if any(quota.usage(pod, key) > left - ask + replaced for pod in late):
                     text = f"ResourceQuota {quota.name} has no room for its later pods beside their placeholders"
                     builder.notices.caveat(source.field, Caveat("late pods", text, gang.name))
-    for source, key in refusals[:1]:
-        cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
-        text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
-        builder.notices.caveat(
-            source.field, Caveat("ResourceQuota", text, gang.name, effects=Effect.BLOCKS_PLACEHOLDERS)
-        )
-        if admits_one:
-            text = (
-                f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
-                "them, and may then never schedule the pods that would have replaced them"
-            )
-            builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, gang.name))
+    if refusals:
+        _note_refused_placeholders(builder, gang, *refusals[0], admits_one=admits_one)
     return bool(refusals)
+
+
+def _to_be_charged(quota: _Quota, pods: Iterable[Pod]) -> Counter[str]:
+    """Return what those of the pods that do not exist yet will add to the quota's usage."""
+    amounts = Counter[str]()
+    for pod in pods:
+        if pod.is_template and quota.covers(pod):
+            amounts.update(quota.amounts(pod) * pod.count)
+    return amounts
+
+
+def _note_refused_placeholders(
+    builder: ClusterBuilder, gang: Application, source: Object, key: str, *, admits_one: bool
+) -> None:
+    cause = f"ResourceQuota {source.full_name} has no room in {key} for both the pods and their placeholders"
+    text = f"{cause}: if YuniKorn cannot create a placeholder, it schedules the pods one by one"
+    builder.notices.caveat(source.field, Caveat("ResourceQuota", text, gang.name, effects=Effect.BLOCKS_PLACEHOLDERS))
+    if admits_one:
+        text = (
+            f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
+            "them, and may then never schedule the pods that would have replaced them"
+        )
+        builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, gang.name))
 
 
 def note_placeholder_races(
