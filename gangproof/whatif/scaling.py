@@ -111,4 +111,6 @@ def _deletion(source: Source, owner: Object, pods: Sequence[Pod], *, is_whole: b
     objects += [below for each in objects for below in source.dependents(each)]
     if pods and is_whole and (owner.group == "kubeflow.org" or owner.kind == "RayJob"):
         objects += source.dependents(owner)
+    elif pods and is_whole and owner.group == "apps":  # Volcano deletes the PodGroup of a set without replicas
+        objects += [each for each in source.dependents(owner) if each.group == "scheduling.volcano.sh"]
     return [delete(each.field) for each in {each.number: each for each in objects}.values()]

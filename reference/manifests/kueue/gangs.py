@@ -273,13 +273,20 @@ class WorkloadReader:
         is_deleted, has_pods = each.metadata.get("deletionTimestamp"), any(pod.is_active for pod in pods)
         if is_orphan and not (is_deleted or has_pods):
             return Reason("its job was deleted, and left the Workload behind", ReasonCode.SHORT_OF_PODS, orphan=1)
-        if not (is_deleted or any(pod.is_active and not pod.is_template for pod in pods)) and self._is_long_evicted(
-            each
-        ):
+        is_empty = not (is_deleted or any(pod.is_active and not pod.is_template for pod in pods))
+        if is_empty and self._is_long_evicted(each):
             text = "it was evicted, but keeps its quota because Kueue still takes its job for active"
             return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1, evicted=1)
         if is_orphan or (is_deleted and not has_pods):
             text = f"Workload {each.full_name} has outlived its job, and may keep its quota"
+            self.builder.notices.caveat(each.field, Caveat(ABANDONED, text, each.full_name))
+        elif (
+            is_empty
+            and each.has_condition("Evicted")
+            and is_stored(each.field)
+            and not self.builder.collection.taken_at
+        ):
+            text = f"the input does not show how long Workload {each.full_name} has kept its quota since its eviction"
             self.builder.notices.caveat(each.field, Caveat(ABANDONED, text, each.full_name))
         return None
 

@@ -291,8 +291,10 @@ def test_the_pod_group_of_a_finished_ray_job_is_enqueued_again_and_keeps_its_quo
     assert "delete PodGroup default/ray-w-pg" in find_fixes(path).problems[0].fixes[0].changes[0]
 
 
-@pytest.mark.parametrize(("evicted", "waits"), [("11:59:50", True), ("07:00:00", False)])
-def test_no_timeout_runs_for_a_workload_that_was_evicted_long_ago(tmp_path, evicted, waits):
+@pytest.mark.parametrize(
+    ("evicted", "has_time", "waits"), [("11:59:50", True, True), ("07:00:00", True, False), ("07:00:00", False, False)]
+)
+def test_no_timeout_runs_for_a_workload_that_was_evicted_long_ago(tmp_path, evicted, has_time, waits):
     old = stored(kueue_job("old", 4))
     old["spec"]["suspend"] = True
     conditions = [
@@ -312,7 +314,8 @@ def test_no_timeout_runs_for_a_workload_that_was_evicted_long_ago(tmp_path, evic
         kueue_job("next", 1),
     ]
     path = tmp_path / "cluster.json"
-    path.write_text(json.dumps({"kind": "List", "metadata": {"gangproof.dev/taken-at": NOON}, "items": items}))
+    metadata = {"gangproof.dev/taken-at": NOON} if has_time else {}
+    path.write_text(json.dumps({"kind": "List", "metadata": metadata, "items": items}))
     assert (outlooks(path).get("default/next", "wait") == "wait") is waits
 
 
@@ -647,3 +650,10 @@ def test_yunikorn_does_not_mark_the_victims_that_its_admission_controller_has_cl
     pod["spec"]["schedulerName"] = "yunikorn"
     controller = load(saved(tmp_path, [node(2), old, pod])).cluster.running[0].controller
     assert [each.reaction([""], 1)[0].value for each in (controller, controller.on_drain)] == ["replace", "abort"]
+
+
+def test_a_set_that_is_scaled_to_zero_leaves_no_pod_group(tmp_path):
+    spec = {"replicas": 1, "selector": {"matchLabels": {"app": "w"}}, "template": template(restartPolicy="Always")}
+    owner = stored(obj("apps/v1", "StatefulSet", "w", spec=spec))
+    objects = [node(1), *STOCK, owner, bound("w-0", "n1", {"app": "w"}, "g", owner), pod_group("g", 1, owner)]
+    assert answer(tmp_path, objects, obj("apps/v1", "StatefulSet", "w", spec={"replicas": 0})).is_acceptable()
