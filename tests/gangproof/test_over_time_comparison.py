@@ -84,6 +84,16 @@ def test_three_shares_of_0_6_do_not_fit_on_two_cards(files, policy):
     assert not result.caveats
 
 
+def test_the_pods_of_openb_use_the_gpus_of_kubernetes_nodes(files):
+    status = {"allocatable": {"cpu": "8", "memory": "8Gi", "pods": "9", "nvidia.com/gpu": "2"}}
+    node = {"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n1"}, "status": status}
+    Path("node.json").write_text(json.dumps(node))
+    head = "name,cpu_milli,memory_mib,num_gpu,gpu_milli,creation_time,deletion_time\n"
+    Path("jobs.csv").write_text(head + "".join(f"p{i},1000,1024,1,600,0,100\n" for i in range(3)))
+    result = gangproof.simulate_cluster("node.json", "first-fit", trace="jobs.csv")
+    assert sorted(job.started for job in result.run.jobs) == [0, 0, 100_000]
+
+
 @pytest.mark.parametrize("others", [["first-fit"], ["easy"]])
 def test_the_own_scheduler_gets_the_same_jobs_as_the_others(others):
     rows = gangproof.compare_over_time(SPARK, ["yunikorn-current", *others]).rows

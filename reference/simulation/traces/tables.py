@@ -10,13 +10,15 @@ amounts is a member's request in base units, and ``cpu`` means ``vcore``. The re
 from __future__ import annotations
 
 import re
+from dataclasses import replace
 from typing import cast
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
 from reference.errors import InputWarning
-from reference.manifests.openb import Table, read_timed_pods
+from reference.framework.fragmentation import gpu_resource
+from reference.manifests.openb import GPU, Table, read_timed_pods
 from reference.manifests.quantity import INT64_MAX, base_name
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError
@@ -34,9 +36,17 @@ def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWar
     """Return the pods as jobs in creation order, with a warning if some never ran."""
     pods = sorted(read_timed_pods(table), key=lambda pod: pod.created)
     queues = round_robin_queues(cluster)
+    gpu = gpu_resource(cluster.nodes) or GPU
+
+    def on_these_nodes(group: TaskGroup) -> TaskGroup:
+        if gpu == GPU:
+            return group
+        request = {gpu if name == GPU else name: amount for name, amount in group.min_resource.items()}
+        return replace(group, min_resource=Resources(request))
+
     jobs = tuple(
         Job(
-            Application(pod.name, next(queues), (pod.group,), submitted=number),
+            Application(pod.name, next(queues), (on_these_nodes(pod.group),), submitted=number),
             pod.created * MS_PER_SECOND,
             (max(pod.deleted - (pod.created if pod.scheduled is None else pod.scheduled), 1) * MS_PER_SECOND,),
         )
