@@ -120,7 +120,7 @@ def ray_findings(nodes: RayNodes) -> Iterator[Finding]:
     """Check the node types of a Ray cluster."""
     workers = {name: each.min_workers for name, each in nodes.node_types.items() if each.min_workers}
     most = nodes.max_num_nodes - 1
-    if sum(workers.values()) > most:
+    if sum(workers.values()) > most and not nodes.is_inferred:
         shown = " + ".join(f"{name} {count}" for name, count in workers.items())
         yield Finding(
             Rule.MINIMUM,

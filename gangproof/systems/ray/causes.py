@@ -69,6 +69,8 @@ def why_infeasible(dynamics: Dynamics, reply: SchedulingReply, demand: Demand) -
 
 def _launch_limit(dynamics: Dynamics, reply: SchedulingReply, demand: Demand, types: dict[str, NodeTypeConfig]) -> str:
     """Say which limit keeps the autoscaler from launching more nodes of the types that fit."""
+    if dynamics.request.export.hides_node_types:
+        return "the cluster has a fixed size"
     most = dynamics.request.max_num_nodes
     if most is None or not _fits_without_maximum(dynamics, demand):
         limits = sample([f"{each.name} (max_workers {each.max_workers})" for each in types.values()])

@@ -173,7 +173,7 @@ class RayAnalysis:
 
     def _cause(self, demand: Demand) -> Reason:
         reason = why_infeasible(self.dynamics, self.reply, demand)
-        if self.export.autoscales or reason.code is not ReasonCode.QUOTA:
+        if self.export.autoscales or self.export.hides_node_types or reason.code is not ReasonCode.QUOTA:
             return reason
         return reworded(reason, f"{reason}; enableInTreeAutoscaling is off")
 

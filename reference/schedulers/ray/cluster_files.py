@@ -67,6 +67,8 @@ class RayNodes:
     instances: tuple[Instance, ...]
     source: Field
     autoscales: bool = True
+    is_inferred: bool = False
+    """Whether the types and their limits only describe the nodes of ``ray status``."""
 
 
 @dataclass(slots=True)
@@ -192,7 +194,7 @@ class _Reader:
         text = "the cluster is taken to have a fixed size: if it has an autoscaler, add its RayCluster or cluster YAML"
         self._notices.general_caveat(Caveat("fixed size", text), status.document.file)
         instances = tuple(self._node(kind, number) for kind in types.values() for number in range(kind.max_workers))
-        return RayNodes(types, len(listed), 300.0, instances, status, autoscales=False)
+        return RayNodes(types, len(listed), 300.0, instances, status, autoscales=False, is_inferred=True)
 
     # KubeRay
 

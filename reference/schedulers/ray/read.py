@@ -152,7 +152,10 @@ class Reader:
             recoverable_availabilities=root.optional("recoverable_resource_availabilities", _scores, {}),
             cloud_availabilities=root.optional("cloud_resource_availabilities", _scores, {}),
             arithmetic=self.arithmetic,
-            export=Export(autoscales=cluster is None or cluster.autoscales),
+            export=Export(
+                autoscales=cluster is None or cluster.autoscales,
+                hides_node_types=cluster is not None and cluster.is_inferred,
+            ),
         )
         _check(root, request)
         marked = {label for kind in node_types.values() for label, value in kind.labels.items() if value}

@@ -214,6 +214,8 @@ class Export:
     """The name, instance and resources of other work that may never end."""
     topologies: Mapping[str, str] = field(default_factory=dict)
     """The groups with a ``topology_strategy``, which is not modelled, each with its label."""
+    hides_node_types: bool = False
+    """Whether no configuration is given, so that the nodes are all that is known."""
 
 
 @dataclass(frozen=True, slots=True)

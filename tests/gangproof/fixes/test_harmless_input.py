@@ -133,6 +133,8 @@ def test_ray_status_alone_is_a_cluster_of_fixed_size(count, may_start, tmp_path)
     report = gangproof.explain_pending(file)
     assert ([each.outlook.value == "wait" for each in report.pending], report.to_launch) == ([may_start], ())
     assert run(["review", str(file), "--json"]) != 2
+    assert not any(word in each.reason for each in report.pending for word in ("max_workers", "InTree"))
+    assert not gangproof.lint(file).findings
 
 
 @pytest.mark.parametrize(("cores", "pending"), [(1, 0), (9, 1)])
