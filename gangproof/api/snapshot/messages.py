@@ -24,6 +24,11 @@ _KUBE_SCHEDULER: Final = """
     # node(s) didn't find available persistent volumes to bind | # node(s) did not have enough free storage
     # node(s) had no available disk | # node(s) had no available volume zone | # cannot allocate all claims
     pod has unbound immediate PersistentVolumeClaims | persistentvolumeclaim @ not found | no new claims to deallocate
+    persistentvolumeclaim @ is being deleted | persistentvolumeclaim @ bound to non-existent persistentvolume @
+    waiting for ephemeral volume controller to create the persistentvolumeclaim @
+    # node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)
+    # node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode
+    # node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod
     preemption: | # No preemption victims found | for incoming pod | # Preemption is not helpful for scheduling
     not eligible due to preemptionPolicy=Never | not eligible due to a terminating pod on the nominated node
     Scheduling is blocked due to non-empty scheduling gates | exceeded quota: @ | requested: @ | used: @ | limited: @
@@ -38,7 +43,7 @@ _VOLCANO: Final = """
     once resource is released and minAvailable is satisfied | queue resource quota insufficient
     Not enough valid tasks for gang-scheduling, valid: #, min: # | Not enough valid pods of each task
     Task @ with role spec @ has already predicated failed, skip | tasks in gang are ready to be scheduled
-    # hami-vgpuDeviceSharing error
+    # hami-vgpuDeviceSharing error | insufficient @ | resource in cluster is overused | overused @
 """
 _YUNIKORN: Final = """
     request is waiting for cluster resources become available | Scheduling has timed out due to insufficient resources
@@ -60,6 +65,7 @@ _KUEUE: Final = """
     flavor @ doesn't match node affinity | untolerated taint | in flavor @ | no topology domains at level: @
     topology @ allows to fit only # out of # pod(s) | topology @ doesn't allow to fit any of # pod(s)
     topology @ allows to fit only # out of # slice(s) | topology @ doesn't allow to fit any of # slice(s)
+    flavor @ not found | skipping flavor @ due to WorkloadAllowedResourceFlavorAnnotation annotation
     The admission check is active | Capacity is not found, CA will try to find it later
     Capacity is found in the cluster
     Total nodes: # | excluded: | nodeSelector: # | affinity: # | resource @: # | taint @: #
@@ -124,6 +130,8 @@ _KAI: Final = """
     Additional pods cannot be scheduled due to | Additional pods cannot be scheduled in this sub-group due to
     node-group @ can allocate only # of # required pods | topology @, requirement @ couldn't be satisfied for job <@>
     not enough resources in the cluster to allocate the job | not enough resources in @ to allocate the job
+    Queue '@' does not exist | QueueDoesNotExist | # Legacy MIG jobs cannot be scheduled on node @
+    # MIG job cannot be scheduled on node with legacy MIG jobs
     Requested topology @ does not exist | subgroup @ | # node(s) didn't have enough of mig profile: @
     # node-group(s) didn't have enough resources: GPUs | # node-group(s) didn't have enough resources: CPU cores
     # node-group(s) didn't have enough resources: @ | # node-group(s) didn't have enough resources: memory

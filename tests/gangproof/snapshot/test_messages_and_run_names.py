@@ -8,6 +8,10 @@ from reference.manifests.core.objects import RUN_SUFFIX
 
 WORDS = {"speech", "fpga", "acme", "io", "main", "ml", "w", "0"}
 MESSAGES = [
+    "Queue 'NAME' does not exist",
+    '0/1 nodes are available: persistentvolumeclaim "NAME" is being deleted.',
+    '0/1 nodes are available: waiting for ephemeral volume controller to create the persistentvolumeclaim "NAME-0".',
+    "queue resource quota insufficient: insufficient acme.io/NAME, insufficient acme.io/fpga",
     "NonPreemptibleOverQuota: Non-preemptible workload is over quota. Workload requested 1.5 CPU cores, but NAME quota "
     "is 1 cores, while 0 cores are already allocated for non-preemptible pods.",
     "OverLimit: NAME quota has reached the allowable limit of GPUs. Limit is 8 GPUs, currently 6 GPUs allocated and "
