@@ -147,8 +147,8 @@ def test_a_tighter_limit_of_a_group_is_a_regression() -> None:
     queues = shutil.copytree("examples/user-limits", Path("looser")) / "queues.yaml"
     queues.write_text(queues.read_text().replace("vcore: 4", "vcore: 40"))
     status, told = reported("review looser examples/user-limits --fail-on-regression")
-    # Under the tighter limit two gangs of the group can also deadlock, and one can then run below its minimum.
-    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression", *["property-regression"] * 2])
+    # Under the tighter limit two gangs of the group can deadlock. Both then wait for a timeout, and one runs short.
+    assert (status, [r["ruleId"] for r in told]) == (1, ["gang-regression", *["property-regression"] * 3])
     assert "exceeds the limit of group interns" in told[0]["message"]["text"]
     assert reported("review examples/user-limits looser --fail-on-regression") == (0, [])
 
