@@ -32,6 +32,15 @@ _SHORT_NAMES = {
     "localqueue.kueue.x-k8s.io": ("lq",),
     "resourceflavor.kueue.x-k8s.io": ("rf",),
 }
+_APPLIED_AGAIN = (
+    "Namespace",
+    "PriorityClass",
+    "ConfigMap",
+    "PersistentVolumeClaim",
+    "PersistentVolume",
+    "ResourceClaimTemplate",
+)
+"""The kinds that the file of a job often has beside it, and that outlive the job."""
 _DIFF = re.compile(rb"^(diff --git |--- \S.*\n\+\+\+ |@@ -\d)", re.MULTILINE)
 
 
@@ -100,5 +109,5 @@ def refuse_existing(source: Documents, manifests: Sequence[Field]) -> None:
     """Raise InputError if a manifest to submit names an object of the input."""
     for manifest in (each for root in manifests for each in objects_in(root)):
         for each in objects_like(source, manifest, "default"):
-            if each.kind not in ("Namespace", "PriorityClass", "ConfigMap"):
+            if each.kind not in _APPLIED_AGAIN:
                 raise manifest.invalid(f"{each.kind} {each.display_name} already exists: rename it, or use --patch")

@@ -207,3 +207,17 @@ def test_a_list_may_be_repeated_if_it_is_equal(tmp_path):
     file.write_text(text.replace("NAME", "d"))
     with pytest.raises(InputError, match="twice"):
         load(file)
+
+
+def test_a_job_is_submitted_with_the_manifest_of_its_bound_claim(tmp_path):
+    claim = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    bound = obj("v1", "PersistentVolumeClaim", "data", spec=claim | {"volumeName": "v"}, status={"phase": "Bound"})
+    on_ssd = {"nodeSelectorTerms": [{"matchExpressions": [{"key": "disk", "operator": "In", "values": ["ssd"]}]}]}
+    volume = obj("v1", "PersistentVolume", "v", spec={"local": {"path": "/d"}, "nodeAffinity": {"required": on_ssd}})
+    own = volcano_job("x", 1, volumes=[{"name": "d", "persistentVolumeClaim": {"claimName": "data"}}])
+    (file := tmp_path / "job.json").write_text(
+        json.dumps([obj("v1", "PersistentVolumeClaim", "data", spec=claim), own])
+    )
+    path = saved(tmp_path, [*NODES, stored(bound), stored(volume)])
+    [gang] = gangproof.to_json(gangproof.what_if(path, submit=[str(file)]))["gangs"]
+    assert (gang["starts"], gang["nodes"]) == (True, ["n2"])
