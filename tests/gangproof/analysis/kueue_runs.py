@@ -153,14 +153,19 @@ class World:
 
     def is_outranked(self, state, i):
         """Heads that wait together share a cycle. One that does not borrow goes first, then the higher priority."""
-        ranks = {}
-        for queue, quota in enumerate(self.quota if self.has_cohort else ()):
+
+        def rank(j):
+            job, flavor = self.jobs[j], self.flavor_for(state, j)
+            return self.used(state, job.queue, flavor) + job.count * job.size > self.quota[job.queue][
+                flavor
+            ], -job.priority
+
+        for queue in range(len(self.quota)) if self.has_cohort else ():
             line = [j for j in state.ages if j in state.queued and self.jobs[j].queue == queue]
-            for j in sorted(line, key=lambda j: -self.jobs[j].priority)[:1]:
-                job = self.jobs[j]
-                if flavor := self.flavor_for(state, j):
-                    ranks[j] = self.used(state, queue, flavor) + job.count * job.size > quota[flavor], -job.priority
-        return i in ranks and min(ranks.values()) < ranks[i]
+            for head in sorted(line, key=lambda j: -self.jobs[j].priority)[:1]:
+                if queue != self.jobs[i].queue and self.flavor_for(state, head) and rank(head) < rank(i):
+                    return True
+        return False
 
     def admissions(self, state, as_observed):
         is_blocked = self.blocks and any(each.waiting for each in state.admitted)
