@@ -42,9 +42,9 @@ def answers(path, question):
         (3, 10, "12:01:00", (["unknown"], "UNKNOWN")),
         (3, 31, "12:01:00", ([], "VIOLATED")),
         (3, 10, "12:00:00", ([], "VIOLATED")),
-        (2, 10, "12:01:00", ([], "VIOLATED")),
+        (2, 10, "12:01:00", (["unknown"], "VIOLATED")),
     ],
-    ids=["it times out first", "the delay is shorter", "its asks are old", "no placeholder fits before the evictions"],
+    ids=["it times out first", "the delay is shorter", "its asks are old", "a victim that ends may start its timer"],
 )
 def test_no_pod_preempts_after_the_timeout(tmp_path, cpu, timeout, created, expected):
     old = gang("old", "b", created="2026-01-31T12:01:00Z", nodeName="n1")
