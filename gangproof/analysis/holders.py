@@ -40,6 +40,16 @@ def in_words(resource: str, amount: int) -> str:
     return f"{number} of {resource}" if resource == MEMORY else f"{number} {resource}"
 
 
+def _identities(user: User) -> list[str]:
+    """Return the user and the user's groups, as a reason names them."""
+    return [f"user {user.name}", *(f"group {group}" for group in user.groups)]
+
+
+def _limited(user: User, reason: Reason) -> str:
+    """Return the user or group whose limit is the cause, or "" for the group ``*``, which all may share."""
+    return next((who for who in _identities(user) if f" {who} in " in reason or f" {who} has " in reason), "")
+
+
 class Holders:
     """The holders in one state."""
 
@@ -66,8 +76,8 @@ class Holders:
             asked = app.task_groups[0].pod_resource
         if resource not in asked:
             resource = PODS if reason.code is ReasonCode.MAX_APPLICATIONS else self._scarcest(dict(asked), constraints)
-        user = app.user if reason.code is ReasonCode.USER_LIMIT and "user" in reason.details else None
-        return [each for each in self._ranked(resource, queue, user, constraints) if each.workload != gang.workload]
+        who = _limited(app.user, reason) if reason.code is ReasonCode.USER_LIMIT else ""
+        return [each for each in self._ranked(resource, queue, who, constraints) if each.workload != gang.workload]
 
     def _admitting(self, constraints: frozenset[Constraints]) -> frozenset[str]:
         return frozenset(n.name for n in self._state.base.nodes if not constraints or any(map(n.admits, constraints)))
@@ -80,14 +90,15 @@ class Holders:
         return max((name for name in asked if name != PODS and asked[name]), key=pressure, default=PODS)
 
     def _load(self, resource: str, constraints: frozenset[Constraints]) -> tuple[int, int]:
-        names, used = self._nodes(constraints), self._ranked(resource, "", None, constraints)
+        names, used = self._nodes(constraints), self._ranked(resource, "", "", constraints)
         nodes = (node for node in self._state.base.nodes if node.name in names)
         return sum(each.amount for each in used), sum(node.capacity.amount(resource) for node in nodes)
 
-    def _rank(self, resource: str, queue: str, user: User | None, constraints: frozenset[Constraints]) -> list[Holder]:
+    def _rank(self, resource: str, queue: str, who: str, constraints: frozenset[Constraints]) -> list[Holder]:
         state, amounts, nodes = self._state, Counter[str](), self._nodes(constraints)
         for pod in (*state.pods.values(), *state.base.foreign):
-            if pod.node in nodes and f"{pod.queue}.".startswith(f"{queue}." * bool(queue)) and user in (None, pod.user):
+            is_counted = not who or who in _identities(pod.user)
+            if pod.node in nodes and f"{pod.queue}.".startswith(f"{queue}." * bool(queue)) and is_counted:
                 amounts[self._owners.get(pod.name) or f"pod {pod.name}"] += pod.resources.amount(resource)
         ranked = sorted(amounts.items(), key=lambda pair: (-pair[1], pair[0]))
         return [Holder(name, resource, amount) for name, amount in ranked if amount]
