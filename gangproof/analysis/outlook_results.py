@@ -56,6 +56,8 @@ class Diagnosis:
     """The outlook in the orders that were tried, if those were not all."""
     orders_tried: int = 0
     """How many orders ``likely`` rests on."""
+    starts_in_likeliest_order: bool = False
+    """Whether it starts at once in the likeliest order of events, and is listed only because there are others."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -82,7 +82,8 @@ class Outlooks:
         answer = self._answer(name, is_waiting) if not starts or name in self._racing_gangs else None
         is_delayed = name in self._overtaken and self._analysis.cluster.taken_at
         if answer and (not starts or answer.outlook is not Outlook.WAIT or is_delayed):
-            return self._diagnosis(name, self._cause(name), answer)
+            is_likely = starts and answer.outlook in (Outlook.WAIT, Outlook.UNKNOWN)
+            return replace(self._diagnosis(name, self._cause(name), answer), starts_in_likeliest_order=is_likely)
         if doubt := self._support.against_starting_now(name):
             answer = Answer(Outlook.UNKNOWN, "Unknown. In the model it starts now, but that answer is not supported.")
             return self._diagnosis(name, Reason(doubt, ReasonCode.UNSUPPORTED), answer)
@@ -137,7 +138,8 @@ class Outlooks:
         if hold is not None and (is_permanent(hold) or (hold.code is ReasonCode.QUOTA and gang and gang.uncreated)):
             return hold
         if gang is not None and not gang.lacks_pods and name not in self._present.looping:
-            return Reason("its pods compete one by one with those of other workloads", ReasonCode.QUEUE_ORDER)
+            text = "it gets its pods in the likeliest order of events, but other workloads compete for the room"
+            return Reason(text, ReasonCode.QUEUE_ORDER)
         if self._is_given_up(name):
             return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
         cause, first = cause_of(self._present, name), self._first[name]

@@ -20,7 +20,10 @@ from reference.errors import one_line, series
 
 _SHOWN: Final = 5
 _LISTED: Final = 10
-_NEXT_STEP: Final = "To search for a fix, run gangproof review --fixes DIR. To try one, use --patch or --add-nodes."
+_NEXT_STEP: Final = (
+    "To search for a fix, run gangproof review --fixes DIR on the snapshot and any submitted files. "
+    "To try one, use --patch or --add-nodes."
+)
 _NO_EFFECT: Final = "The reviews before and after show no other effect."
 _SOURCES: Final = {"file": "the file", "finished_jobs": "finished jobs in the snapshot", "deadline": "deadlines"}
 
@@ -52,7 +55,7 @@ def _answers(result: WhatIf, verbose: bool) -> Iterator[str]:
             opening = [_starting(own, may_starve)]
         else:
             opening = list(_pending(own, pending, explained))
-            explained += [] if verbose else [pending]
+            explained += [] if verbose or pending.starts_in_likeliest_order else [pending]
         yield "\n".join([*map(_line, opening), *_consequences(own)])
     if rest := [each for own in groups[len(shown) :] for each in own]:
         waiting = sum(not each.starts for each in rest)
@@ -131,6 +134,9 @@ def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[D
     if reason.code is ReasonCode.UNSUPPORTED:
         yield f"It is unknown whether {name} start{s} now: {reason}."
         yield gang.advice.removeprefix("Unknown. ")
+    elif gang.starts_in_likeliest_order:
+        yield f"{name} start{s} now in the likeliest order of events."
+        yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"
     else:
         yield f"{name} {'does' if s else 'do'} not start now. {_cause(reason, explained)}"
         yield f"Will waiting help? {gang.advice}"
