@@ -123,6 +123,8 @@ def headline(review: Review, problems: int) -> str:
     cluster = review.placed.cluster
     size = f"{counted(len(cluster.nodes), 'node')}, " if review.subject.system is not System.RAY else ""
     gangs = counted(len(cluster.applications), "waiting gang")
+    if on_hold := len(cluster.on_hold()):
+        gangs += f", {on_hold:,} on hold"
     return f"{system_name(review)}, {size}{gangs}: {problem_count(review, problems)}"
 
 
@@ -145,8 +147,16 @@ def placement_summary(review: Review) -> str:
     if placed.run is None:
         return f"{better} and launches {sum(best.launched.values())}."
     if len(best.placement.admitted) <= len(placed.greedy.admitted):
-        better += f" and does better in {_open_phase(placed) or 'weight'}" if placed.gap else " on fewer nodes"
+        better += _advantage(placed)
     return f"{better}, but ignores queue order and fair shares."
+
+
+def _advantage(placed: Placed) -> str:
+    """Say why a placement is better, although it admits no more gangs."""
+    if not placed.gap:
+        return " on fewer nodes"
+    phase = _open_phase(placed) or "weight"
+    return f" and serves gangs of {phase} better" if phase.startswith("priority ") else f" and does better in {phase}"
 
 
 def details_text(review: Review) -> str:

@@ -7,7 +7,7 @@ from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.one_order import POD_LOSS
-from gangproof.analysis.verification import Result, Verdict
+from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.fixes.report import describe, fixes_text
 from gangproof.render.causes import by_outlook, outlook_in_words
 from gangproof.render.placement import caveat_lines, doubts_first
@@ -17,7 +17,7 @@ from gangproof.review.problems import Problem, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.summary import details_text, headline, placement_summary
 from reference.cluster import Cluster
-from reference.errors import one_line
+from reference.errors import one_line, series
 
 _MAX_LINES: Final = 45
 """The command adds the release and the name of the page."""
@@ -114,6 +114,10 @@ def _outlooks(review: Review) -> Iterator[str]:
     elif groups:
         parts = (f"{len(own):,} {outlook_in_words(own[0], len(own))}" for own in groups)
         yield _wrapped(f"Of {len(pending):,} pending gangs, {'; '.join(parts)}.")
+    starving = (each.result for each in review.checks if each.result.question is Question.NEVER_STARTS)
+    may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
+    if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
+        yield _wrapped(f"For {series(lucky, 3)}, that relies on the order in which the gangs are submitted.")
     yield from _reported(review, pending)
     yield _wrapped(placement_summary(review))
 
