@@ -219,7 +219,7 @@ _CONSEQUENCES = {
     Feature.ELASTIC: "only the minimum of each group is placed",
     Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
     Feature.COMPOSITE: "the first sufficient groups become required, and their topology applies to the whole gang",
-    Feature.RESERVED: "other queues may use them",
+    Feature.RESERVED: "other queues may use them (Volcano's guarantees still lower the limit of each other queue)",
     Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
     Feature.NODE_TYPES: "only existing nodes are used",
     Feature.DEVICES: "a pod that asks for a share gets a whole device",

@@ -268,6 +268,8 @@ class _Search:
         code = ReasonCode.NO_TOPOLOGY_DOMAIN if request.required or request.slice_level else ReasonCode.NO_NODE_FITS
         where = f"no topology domain has room: the best {request.level} of " if request.required else "no room: "
         text = f"{where}flavor {flavor} holds {most} of the {count} pods of {self.pod_set.name}"
+        if request.slice_level and request.slice_size > 1:
+            text += f", in slices of {request.slice_size} that must each be in one {request.slice_level}"
         details = {"flavor": flavor, "pod_set": self.pod_set.name}
         if leaves.lacking:
             missing, nodes = min(leaves.lacking.items(), key=lambda each: (len(each[0]), -len(each[1])))

@@ -163,6 +163,8 @@ def _take(root: Field, found: RayFiles, arithmetic: Arithmetic) -> None:
             found.cluster = reader.cluster_yaml(root)
     elif (key := _EMBEDDED.get(str(members.get("kind")))) and (spec := at(root, "spec", key)):
         found.embedded = spec
+    elif members.get("kind") == "Node":
+        found.notices.add(root, "skipping a Kubernetes Node: Ray's autoscaler uses only its node types", "Node")
     elif "kind" in members:
         found.notices.add(root, f"skipping unsupported kind {members['kind']!r}", "other kind")
     elif found.request is not None:

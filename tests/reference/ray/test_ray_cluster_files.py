@@ -205,7 +205,7 @@ def test_the_example(capsys: pytest.CaptureFixture[str]) -> None:
     assert told["infeasible_gangs"] == ["huge:STRICT_PACK"]
     assert [w.split(": ", 1)[1] for w in told["warnings"]] == [
         "spec.autoscalerOptions.upscalingMode: ignoring these fields of autoscalerOptions: upscalingMode",
-        "items[0]: skipping unsupported kind 'Node' (and 1 more like this)",
+        "items[0]: skipping a Kubernetes Node: Ray's autoscaler uses only its node types (and 1 more like this)",
     ]
 
 
