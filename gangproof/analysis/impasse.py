@@ -60,7 +60,9 @@ class Impasse:
         if gang not in first.gangs or first.has_started(gang):
             return first if gang in first.failed else None
         workload = self._model.workloads[first.gangs[gang].workload]
-        admitted = (each.workload for each in first.gangs.values() if each.status.holds_quota)
+        # Under a ResourceQuota, the share of a gang's queue depends on how many of its pods are created.
+        fixed = (each for each in first.gangs.values() if not (each.uncreated and first.base.resource_quotas))
+        admitted = (each.workload for each in fixed if each.status.holds_quota)
         waiting = {*holders(self._model, first), *admitted} - first.running
         left = waiting & final.members.keys() - final.running if final else ()
         candidates = frozenset(name for name in left if self._stays(first, name, gang))

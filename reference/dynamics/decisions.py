@@ -131,7 +131,7 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
         if len(gang.pods) >= gang.status.minimum:
             size = "runs with a role below its minimum"
         if lost := next((victims[pod.name] for pod in old.pods if pod.name in victims), None):
-            if old.has_minimum:
+            if old.has_minimum or not old.runs_pods:
                 text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
                 yield name, Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
         else:

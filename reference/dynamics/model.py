@@ -380,6 +380,8 @@ class Model:
         after = self._decisions.apply(state, cycle)
         has_changed = len(after.steps) != len(state.steps)
         after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
+        if _victims(cycle) and self.controllers.retrying(after):  # those race with the victims for the freed quota
+            return after
         if self.controllers.competing(after) or (later := self.controllers.create(after)) is after:
             return after
         # A gang that gets more pods at once was only in the middle of its start.
@@ -464,7 +466,9 @@ class Model:
         cycle = bind_preferring(self.scheduler, cluster, first) if first else self.scheduler.bind(cluster)
         cells = (*cycle.placement.assignments, *cycle.placement.partial)
         placement = replace(cycle.placement, assignments=(), admitted=(), partial=cells)
-        state = self._decisions.apply(state, replace(cycle, placement=placement)).changed()
+        state = self._decisions.apply(state, replace(cycle, placement=placement))
+        victims = {name: why for name, why in state.broken.items() if why.code is ReasonCode.PREEMPTED}
+        state = replace(state.changed(), broken=victims)
         return state.with_gangs(in_node_order(state.gangs[app.name]) for app in apps if app.name in state.gangs)
 
     # Other events

@@ -150,7 +150,9 @@ def _unready(cluster: Cluster, pending: Iterable[str]) -> set[str]:
     gangs, left = cluster.gangs(), {app.name: [g.name for g in app.task_groups] for app in cluster.applications}
     staged = {name for name, gang in gangs.items() if gang.controller and gang.controller.has_stages}
     workloads = cluster.settings.kueue.workloads if cluster.settings.kueue else ()
-    unready = staged.intersection(each.name for each in workloads if each.has_uncreated_pods)
+    charged = gangs.keys() & {each.gang for quota in cluster.resource_quotas for each in quota.charges}
+    refused = {name for name in charged if not submitters(gangs[name].definition)}
+    unready = (staged | refused).intersection(each.name for each in workloads if each.has_uncreated_pods)
     return unready.union(
         cluster.on_hold(), (n for n in pending if delays_readiness(gangs[n].definition, left.get(n, ())))
     )
