@@ -172,3 +172,21 @@ def renamed_attribute(old: str, new: str) -> Any:
         return getattr(owner, new)
 
     return property(get, doc=f"Deprecated: use ``{new}``.")
+
+
+def retired_members(adapter: str, *names: str) -> Callable[[F], F]:
+    """Give a class its released members. They are those of ``adapter``, a ``module:Class`` that wraps an instance."""
+    module, _, wrapper = adapter.partition(":")
+
+    def get(name: str, owner: object) -> object:
+        _warn(f"{type(owner).__name__}.{name}", adapter)
+        if "_adapter" not in vars(owner):
+            vars(owner)["_adapter"] = getattr(import_module(module), wrapper)(owner)
+        return getattr(vars(owner)["_adapter"], name)
+
+    def decorate(cls: F) -> F:
+        for name in names:
+            setattr(cls, name, property(functools.partial(get, name), doc="Deprecated."))
+        return cls
+
+    return decorate

@@ -137,9 +137,12 @@ class Plan:
     def _has_patch(self, obj: Object | None) -> bool:
         return obj is not None and any(each.target == target(obj) for each in self.patches)
 
-    @cached_property
     def stages(self) -> list[Stage]:
-        """What differs after each step but the last. The scheduler does not wait for the remaining steps."""
+        """Return what differs after each step but the last. The scheduler does not wait for the remaining steps."""
+        return self._stages
+
+    @cached_property
+    def _stages(self) -> list[Stage]:
         paused = [*self._resubmitted, *(work for each in self.changes for work in each.requeues)]
         timeline = _Timeline(paused)
         patched = {each.target: (self._phase(each), i) for i, each in enumerate(self.patches)}

@@ -97,6 +97,8 @@ class Trial:
     """If it has a safeguard against a deadlock that the snapshot does not have: the fix without that."""
     harm: str = ""
     """Why it is no fix, though it meets its goal."""
+    race: object = None
+    """Deprecated, and not read: ``after`` covers what happens between the steps."""
     described: Fix | None = None
     fixes: dict[Question | None, Fix | None] = field(default_factory=dict)
     """``described`` for each problem, with whether it lasts."""
@@ -203,7 +205,7 @@ class Trials:
             cluster = self.remedies.remembering(source, cluster, paused - stage.to_stop)
             return Model(cluster, scheduler_of(default_policy(cluster), None))
 
-        between = (Version(partial(build, each), each.to_stop, each.waits, each.is_looser) for each in plan.stages)
+        between = (Version(partial(build, each), each.to_stop, each.waits, each.is_looser) for each in plan.stages())
         versions = [Version(lambda: self.before.analysis.model, paused), *between, Version(lambda: last)]
         restarts = any("restart" in step.words for step in plan.steps())
         return Rollout(versions, self.before.backing_off - paused, restarts=restarts)
@@ -271,14 +273,14 @@ class Trials:
         again = {work.gang for each in trial.plan.changes for work in each.resubmits}
         # YuniKorn does not look at a rejected application again, and a Job that replaces its pods may fail first.
         live = (name for name in before.rejected if name in trial.names and name not in again)
-        apart = self.remedies.set_aside(after.cluster) if trial.plan.stages else ()
+        apart = self.remedies.set_aside(after.cluster) if trial.plan.stages() else ()
         names = (*live, *(old for old, new in trial.names.items() if new in apart))
         return {name: found.reason for name in names if (found := before.diagnosis(name))}
 
     def _between_steps(self, goal: Goal, trial: Trial) -> Iterator[Obstacle]:
         """The forecast begins after the last step, so it leaves out the evictions before that."""
         before, after = self.before, trial.after
-        if (before.may_evict or after.may_evict) and trial.plan.stages:
+        if (before.may_evict or after.may_evict) and trial.plan.stages():
             states, is_complete = after.landings
             victims = after.victims_in(states) - after.victims - before.victims
             if victims and Question.BELOW_MINIMUM in goal.questions:  # these can be evicted without the fix too

@@ -165,11 +165,11 @@ class Meter:
         """Remove one pod from ``node``."""
         self.change([Pod(pod, "", node, resources, False)], queue, -1, now)
 
-    def run(self, resources: Resources, count: int, now: int) -> None:
-        """Record that ``count`` members of a running gang start working, or stop if it is negative."""
+    def run(self, resources: Resources, sign: int, now: int) -> None:
+        """Record that members of a running gang start working. ``sign`` is their number, negative if they stop."""
         pods = self._running[resources]
-        pods.count += count
-        pods.area -= count * now
+        pods.count += sign
+        pods.area -= sign * now
 
     def free(self, node: str) -> Mapping[str, int]:
         """Return the free resources of ``node``."""

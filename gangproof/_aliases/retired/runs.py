@@ -7,12 +7,11 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof._aliases.retired.jobs import staged_jobs
+from gangproof._aliases.retired.sampling import every_state
 from gangproof.analysis import questions, strategies
-from gangproof.analysis.questions import EVERY_ORDER
-from gangproof.analysis.regions import before_timeouts
 from gangproof.analysis.verification import runs as current
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, listed
 from gangproof.analysis.verification.results import Question, Result, Step, Verdict
 from gangproof.analysis.verification.rules import Rules
@@ -94,9 +93,7 @@ class Runs:
     def explore(self) -> Iterator[State]:
         """Yield every reachable state in which the scheduler is idle. Raises Exhausted if there are too many."""
         for region in self.analysis.starts_in_any_order.regions:
-            if not region.is_small:
-                raise Exhausted(current.TOO_LARGE)
-            states = (found.state for found in region.explore(object(), before_timeouts, self.budget))
+            states = every_state(region, self.budget)
             yield from (self._released(self.analysis.model, each) for each in states if each.is_idle)
 
     def alone(self, now: Inventory, name: str) -> State:
@@ -137,11 +134,8 @@ class Progress:
 
 
 def below_minimum(rules: Rules, runs: Runs, evicts_between_requests: Callable[[], bool]) -> Result:
-    """Decide whether a gang can run below its minimum, timeouts aside. Raises Exhausted."""
-    result = questions.gangs_keep_minimum(runs.analysis, runs.budget)
-    if result.summary == EVERY_ORDER and evicts_between_requests():
-        raise Exhausted("no order of arrival breaks a gang, but preemption between single requests is not explored")
-    return result
+    """Decide whether a gang can run below its minimum, also between single requests. Raises Exhausted."""
+    return questions.gangs_keep_minimum(runs.analysis, runs.budget)
 
 
 def quota(rules: Rules, runs: Runs) -> Result:
@@ -176,6 +170,20 @@ class Placeholders:
         """Decide a question other than that about quotas. Raises Exhausted."""
         others = questions.no_deadlock if question is Question.DEADLOCK else questions.every_gang_can_start
         return (questions.gangs_keep_minimum if question is Question.BELOW_MINIMUM else others)(self._analysis, budget)
+
+    def endangered(self, budget: Budget) -> list[str]:
+        """Return the gangs that are not proved to start. Raises Exhausted."""
+        return list(self._analysis.may_wait(budget))
+
+    def gap(self, budget: Budget) -> Caveat | None:
+        """Return what placeholders and reservations may do, unless counting rules that out. Raises Exhausted."""
+        names = self.endangered(budget)
+        return Caveat("placeholders", f"placeholders or reservations may block {listed(names)}") if names else None
+
+    def after_evictions(self, budget: Budget) -> Iterator[dynamics.State]:
+        """Yield the states that follow an eviction. Raises Exhausted."""
+        for region in self._analysis.starts_in_any_order.regions if self.may_preempt(budget) else ():
+            yield from (state for state in every_state(region, budget) if state.evictions)
 
     def may_preempt(self, budget: Budget) -> bool:
         """Return False only if no pod evicts another in any order of requests."""

@@ -3,20 +3,21 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final, Protocol
 
-from gangproof.analysis import advice, questions, strategies
+from gangproof.analysis import advice, questions, reductions, strategies
+from gangproof.analysis.regions import TOO_LARGE, Region, before_timeouts
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import listed, violation
 from gangproof.analysis.verification.parts import Part
 from gangproof.analysis.verification.results import Question, Result
 from gangproof.analysis.verification.runs import DefaultRuns
 from reference.cluster import Caveat, Reason
 from reference.cluster.status import Lifetime
-from reference.dynamics import Action, Event, Model, State
+from reference.dynamics import Action, Event, Model, State, Transitions
 
 NOT_SUBMITTED: Final = Reason("it is not submitted in this run")
 
@@ -123,6 +124,66 @@ class Runs:
             fired += due[0].subjects
             for state in self.play(self.step(state, due[0])):  # noqa: B020  # the run goes on from its last state
                 yield state, fired
+
+    def stuck_after_arrivals(self, state: State, names: list[str]) -> list[str]:
+        """Return those of the gangs that still do not start if the work that a run has left out arrives after it."""
+        if not (late := [name for name, why in state.failed.items() if why is NOT_SUBMITTED]):
+            return names
+        absent = {name: own for name, own in self.model.unsubmitted().absent.items() if own[0].name in late}
+        failed = {name: why for name, why in state.failed.items() if name not in late}
+        *_, last = self.play(self.submit(replace(state, absent=absent, failed=failed), late))
+        return [name for name in names if not last.has_started(name)]
+
+    def is_small(self, state: State, focus: Collection[str]) -> bool:
+        """Return whether every order of these workloads' events can be tried."""
+        return reductions.is_small(self.model, state, focus)
+
+    def explore(
+        self,
+        starts: Sequence[State],
+        focus: Collection[str],
+        is_open: Callable[[State], bool] = lambda state: True,
+        *,
+        as_observed: bool = False,
+        with_ties: bool = False,
+        with_pod_orders: bool = False,
+    ) -> Iterator[State]:
+        """Yield every reachable idle state. No gang times out, and runs end where ``is_open`` is false.
+
+        The workloads outside ``focus`` arrive together and finish together. With ``as_observed``, the scheduler runs
+        before any work ends. Ties and the orders of pods are always tried.
+        """
+
+        def is_relevant(state: State, action: Action) -> bool:
+            return before_timeouts(state, action) and is_open(state)
+
+        for start in starts:
+            if not self.is_small(start, focus):
+                raise Exhausted(TOO_LARGE)
+            first = replace(start, is_settling=as_observed and not start.is_idle)
+            others = reductions.acting(self.model, start, {*start.members, *start.absent}.difference(focus))
+            model = reductions.Reduced(Transitions(self.model, first, any_arrival=not as_observed), (), others)
+            found = Region(model, Part(), is_small=True).explore(self, is_relevant, self.budget)
+            yield from (each.state for each in found if each.state.is_idle)
+
+
+def every_run(
+    analysis: Analysis, runs: Runs, gangs: Collection[str], *, until_started: bool = True
+) -> Iterator[tuple[Iterator[State], set[str]]]:
+    """Yield the idle states of each part that has one of ``gangs``, with the part's gangs. Raises Exhausted.
+
+    Runs always go on after the gangs have started, because they can still be evicted.
+    """
+    for region in analysis.starts_in_any_order.regions:
+        if not region.gangs.isdisjoint(gangs):
+            yield (state for state in every_state(region, runs.budget) if state.is_idle), region.gangs
+
+
+def every_state(region: Region, budget: Budget) -> Iterator[State]:
+    """Return all states before a timeout. Raises Exhausted if some would be missing."""
+    if not (region.is_small and region.has_all_runs):
+        raise Exhausted(TOO_LARGE)
+    return (found.state for found in region.explore(object(), before_timeouts, budget))
 
 
 class Progress:
