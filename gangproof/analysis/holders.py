@@ -18,6 +18,7 @@ _NODES: Final = (
     ReasonCode.FAIR_SHARE, ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN, ReasonCode.NODE_RESERVED,
     ReasonCode.OVERCOMMIT,
 )  # fmt: skip
+_Identity = tuple[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,14 +41,14 @@ def in_words(resource: str, amount: int) -> str:
     return f"{number} of {resource}" if resource == MEMORY else f"{number} {resource}"
 
 
-def _identities(user: User) -> list[str]:
-    """Return the user and the user's groups, as a reason names them."""
-    return [f"user {user.name}", *(f"group {group}" for group in user.groups)]
+def _identities(user: User) -> list[_Identity]:
+    """Return the user and the user's groups, as items of a reason's details."""
+    return [("user", user.name), *(("group", group) for group in user.groups)]
 
 
-def _limited(user: User, reason: Reason) -> str:
-    """Return the user or group whose limit is the cause, or "" for the group ``*``, which all may share."""
-    return next((who for who in _identities(user) if f" {who} in " in reason or f" {who} has " in reason), "")
+def _limited(user: User, reason: Reason) -> _Identity | None:
+    """Return the user or group whose limit is the cause, or None for the group ``*``, which all may share."""
+    return next((who for who in _identities(user) if who in reason.details.items()), None)
 
 
 class Holders:
@@ -76,7 +77,7 @@ class Holders:
             asked = app.task_groups[0].pod_resource
         if resource not in asked:
             resource = PODS if reason.code is ReasonCode.MAX_APPLICATIONS else self._scarcest(dict(asked), constraints)
-        who = _limited(app.user, reason) if reason.code is ReasonCode.USER_LIMIT else ""
+        who = _limited(app.user, reason) if reason.code is ReasonCode.USER_LIMIT else None
         return [each for each in self._ranked(resource, queue, who, constraints) if each.workload != gang.workload]
 
     def _admitting(self, constraints: frozenset[Constraints]) -> frozenset[str]:
@@ -90,11 +91,13 @@ class Holders:
         return max((name for name in asked if name != PODS and asked[name]), key=pressure, default=PODS)
 
     def _load(self, resource: str, constraints: frozenset[Constraints]) -> tuple[int, int]:
-        names, used = self._nodes(constraints), self._ranked(resource, "", "", constraints)
+        names, used = self._nodes(constraints), self._ranked(resource, "", None, constraints)
         nodes = (node for node in self._state.base.nodes if node.name in names)
         return sum(each.amount for each in used), sum(node.capacity.amount(resource) for node in nodes)
 
-    def _rank(self, resource: str, queue: str, who: str, constraints: frozenset[Constraints]) -> list[Holder]:
+    def _rank(
+        self, resource: str, queue: str, who: _Identity | None, constraints: frozenset[Constraints]
+    ) -> list[Holder]:
         state, amounts, nodes = self._state, Counter[str](), self._nodes(constraints)
         for pod in (*state.pods.values(), *state.base.foreign):
             is_counted = not who or who in _identities(pod.user)

@@ -145,6 +145,18 @@ class Support:
         asks = any(_VGPU in group.min_resource for group in self._gangs[name].definition.task_groups)
         return asks and any(node.capacity.amount(_VGPU) for node in self._cluster.nodes)
 
+    def _may_lack_vgpu_share(self, name: str, reason: Reason) -> bool:
+        """If the reason names no resource, it is enough that a node could hold the rest of the pod's request."""
+        if "resource" in reason.details or reason.code is not ReasonCode.NO_NODE_FITS or name not in self._gangs:
+            return reason.details.get("resource") in _OF_A_VGPU
+        return any(
+            all(key in _OF_A_VGPU or asked <= node.capacity.amount(key) for key, asked in group.min_resource.items())
+            for group in self._gangs[name].definition.task_groups
+            if any(map(group.min_resource.amount, _OF_A_VGPU))
+            for node in self._cluster.nodes
+            if node.admits(group.constraints)
+        )
+
     def _has_waited(self, name: str) -> bool:
         """The remainder of an old gang may be new, unless the scheduler has refused it."""
         return bool(self._gangs[name].message) or name not in self._bound
@@ -157,7 +169,7 @@ class Support:
         """Return why we cannot say that the gang stays pending for this reason. If hopeless, it does so alone too."""
         if reason.code is ReasonCode.UNSUPPORTED:
             return f"{name} is not modelled: {reason}"
-        if any(each in reason for each in _OF_A_VGPU) and self._uses_vgpus(name):
+        if self._may_lack_vgpu_share(name, reason) and self._uses_vgpus(name):
             return f"{_VGPU_RULES}, and may count the memory and cores of cards that nodes do not list as resources"
         return (
             self._held_blocker(name, reason)

@@ -84,11 +84,18 @@ class UserGroupManager:
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str]
     ) -> Iterator[tuple[str, str, Limit, Tracker]]:
         """Yield each limit that applies, with its owner (``user ann``), queue and usage."""
+        for kind, name, queue, limit, tracker in self.limits_by_owner(path, application, user, groups):
+            yield f"{kind} {name}", queue, limit, tracker
+
+    def limits_by_owner(
+        self, path: Sequence[str], application: str, user: str, groups: Sequence[str]
+    ) -> Iterator[tuple[str, str, str, Limit, Tracker]]:
+        """Yield the same as ``limits_on``, with the owner as its kind (``user`` or ``group``) and its name."""
         for queue, limit in self._limits_of_user(user, path).items():
-            yield f"user {user}", queue, limit, self._user(user)
+            yield "user", user, queue, limit, self._user(user)
         group = self._group_of.get(application, self._resolve(path, groups))
         for queue, limit in self._limits_of_group(group, path).items():
-            yield f"group {group}", queue, limit, self._group(group)
+            yield "group", group, queue, limit, self._group(group)
 
     def add_lasting(
         self, path: Sequence[str], application: str, user: str, groups: Sequence[str], resources: Resources

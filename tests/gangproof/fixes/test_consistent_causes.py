@@ -5,7 +5,10 @@ from pathlib import Path
 from fix_objects import job, kueue_job, kueue_queues, node, saved, yunikorn_conf
 
 from gangproof.analysis.diagnosis import prospects
+from gangproof.analysis.holders import Holders
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.cli import run
+from reference.framework.reasons import reworded
 from reference.manifests import load
 
 USER_LIMITS = Path(__file__).parents[3] / "examples" / "user-limits"
@@ -15,6 +18,14 @@ def test_only_the_limited_user_or_group_holds_a_limit():
     pending = prospects(load([USER_LIMITS]).cluster, "yunikorn-current").pending
     holders = {each.gang: [holder.workload for holder in each.holders] for each in pending}
     assert holders == {"ann-tune": ["ann-train"], "eve-train": ["bob-train"]}
+
+
+def test_the_holders_of_a_limit_do_not_depend_on_the_wording():
+    state = Analysis(load([USER_LIMITS]).cluster, "yunikorn-current").present()
+    assert state.causes["ann-tune"].details["user"] == "ann"
+    for gang, holder in (("ann-tune", "ann-train"), ("eve-train", "bob-train")):
+        found = Holders(state).of(state.gangs[gang], reworded(state.causes[gang], "over a limit"))
+        assert [each.workload for each in found] == [holder]
 
 
 def test_pods_that_start_in_the_likeliest_order_are_not_said_to_wait(tmp_path, capsys):

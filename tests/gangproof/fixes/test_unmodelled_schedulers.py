@@ -34,3 +34,12 @@ def test_the_memory_of_a_vgpu(offered, is_refused, expected, tmp_path):
     own["status"]["allocatable"] |= offered
     waiting["spec"]["containers"][0]["resources"]["limits"] = {NUMBER: 1, MEMORY: 3000}
     assert outlooks(tmp_path, [own, volcano_queue("default")], waiting, is_refused) == expected
+
+
+@pytest.mark.parametrize(("cards", "expected"), [(1, ["unknown"]), (11, ["never"])])
+def test_a_vgpu_that_fits_in_the_cluster_but_on_no_node(cards, expected, tmp_path):
+    nodes, waiting = [node(4), node(4, "n2")], pod("x", "volcano", {})
+    for each in nodes:
+        each["status"]["allocatable"] |= {NUMBER: "10", MEMORY: "2000"}
+    waiting["spec"]["containers"][0]["resources"]["limits"] = {NUMBER: cards, MEMORY: 3000}
+    assert outlooks(tmp_path, [*nodes, volcano_queue("default")], waiting, False) == expected

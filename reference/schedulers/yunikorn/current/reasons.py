@@ -95,17 +95,18 @@ def _obstacle(partition: PartitionState, app: Application, ask: Request) -> Obst
 
 
 def _why_limited(partition: PartitionState, app: Application, ask: Request, group: str) -> Reason | None:
-    for who, queue, limit, tracker in partition.users.limits_on(
+    for kind, owner, queue, limit, tracker in partition.users.limits_by_owner(
         partition.path_names(app), app.id, app.user, app.groups
     ):
         running = tracker.running.get(queue, set())
         if app.state is ApplicationState.ACCEPTED and app.id not in running and 0 < limit.applications <= len(running):
-            text = f"cannot start: {who} has reached maxapplications {limit.applications} in queue {queue}"
-            return Reason(text, ReasonCode.USER_LIMIT, queue=queue, limit=limit.applications)
+            text = f"cannot start: {kind} {owner} has reached maxapplications {limit.applications} in queue {queue}"
+            return Reason(text, ReasonCode.USER_LIMIT, queue=queue, limit=limit.applications, **{kind: owner})
         needed = tracker.usage.get(queue, NOTHING) + ask.resources
         for name, most in () if limit.resources.is_zero() else limit.resources.items():
             if ask.resources.amount(name) and needed[name] > most:
                 shortage = Shortage(queue, name, needed[name], most, ask.resources[name])
-                opening = f"one more {pod_of(group)} exceeds the limit of {who} in"
-                return exceeded(opening, shortage, ReasonCode.USER_LIMIT, partition.nodes.system)
+                opening = f"one more {pod_of(group)} exceeds the limit of {kind} {owner} in"
+                cause = exceeded(opening, shortage, ReasonCode.USER_LIMIT, partition.nodes.system)
+                return reworded(cause, cause, **{kind: owner})
     return None
