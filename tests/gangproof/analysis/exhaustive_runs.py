@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import functools
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, NamedTuple
 
@@ -35,6 +35,8 @@ class Pod(NamedTuple):
     group: str
     node: str
     name: str = ""
+    peers: int = 0
+    """If its gang is ending, how many pods that had."""
 
 
 class Job(NamedTuple):
@@ -57,6 +59,8 @@ class Job(NamedTuple):
     """Whether YuniKorn has all its requests, and they are old enough to reserve a node."""
     spent: tuple[str, ...] = ()
     """The requests that have preempted. Under YuniKorn each does so only once."""
+    is_nominated: bool = False
+    """Whether it has evicted pods and still waits. kube-scheduler then keeps its room from lower priorities."""
 
     @property
     def lacks(self) -> int:
@@ -73,6 +77,8 @@ class State(NamedTuple):
     reservations: frozenset[Pod] = frozenset()
     is_busy: bool = False
     has_timed_out: bool = False
+    without_first: frozenset[str] = frozenset()
+    """The gangs that have outlived their first pod, which YuniKorn evicts last."""
 
     @property
     def pods(self) -> tuple[Pod, ...]:
@@ -243,13 +249,9 @@ class Runs:
             yield from map(self.after_ending, self.endings(state))
 
     def endings(self, state: State) -> Iterator[State]:
-        """The scheduler may run after any of the pods has ended. One workload ends at a time."""
-        if state.ending:
-            yield state._replace(ending=())
-            for i in {(pod.group, pod.node): i for i, pod in enumerate(state.ending)}.values():
-                yield state._replace(ending=state.ending[:i] + state.ending[i + 1 :])
-            return
-        for job in state.jobs:
+        """The scheduler may run after any of the pods has ended. In a required run, one workload ends at a time."""
+        yield from self.pod_endings(state, 0)
+        for job in state.jobs if self.is_free or not state.ending else ():
             may_end = self.is_free and job.pods and self.controllers[job.name].has_stages  # with only some of its pods
             if not (self.can_end(job) or may_end):
                 continue
@@ -263,7 +265,21 @@ class Runs:
                 after = self.with_job(state, job._replace(pods=(), waiting=(), uncreated=later, backs_off=True))
             else:
                 after = self.without(state, job._replace(has_started=True))
-            yield from self.endings(after._replace(ending=job.pods))
+            yield from self.pod_endings(after._replace(ending=state.ending + self.last_pods(job)), len(state.ending))
+
+    def pod_endings(self, state: State, first: int) -> Iterator[State]:
+        """End one of the ending pods from position ``first`` on, or all of them."""
+        single = {pod[:3]: [i] for i, pod in enumerate(state.ending) if i >= first}
+        for gone in (range(first, len(state.ending)), *single.values()) if single else ():
+            left = sorted((pod for i, pod in enumerate(state.ending) if i not in gone), key=lambda pod: pod.gang)
+            yield self.outlived(state._replace(ending=tuple(left)), state.ending, gone)
+
+    def last_pods(self, job: Job) -> tuple[Pod, ...]:
+        return job.pods
+
+    def outlived(self, state: State, pods: Sequence[Pod], gone: Collection[int]) -> State:
+        """Note that the ``pods`` at these positions are no longer in the state."""
+        return state
 
     def after_ending(self, state: State) -> State:
         return state

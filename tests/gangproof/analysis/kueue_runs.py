@@ -221,10 +221,20 @@ class World:
         return self.search(as_observed=True)
 
     def in_any_order(self, *, is_free):
-        """The required runs already have every freedom."""
-        yield from () if is_free else [self.search(as_observed=False)]
+        """The required runs have every freedom but timeouts."""
+        if self.blocks or not is_free:
+            yield self.search(as_observed=False, has_timeouts=is_free)
 
-    def search(self, *, as_observed):
+    def timeouts(self, state):
+        """waitForPodsReady evicts a Job that lacks pods. It backs off, and then returns as the youngest."""
+        for each in (each for each in state.admitted if each.waiting):
+            yield state._replace(
+                absent=state.absent | {each.job},
+                ages=tuple(i for i in state.ages if i != each.job),
+                admitted=tuple(other for other in state.admitted if other != each),
+            )
+
+    def search(self, *, as_observed, has_timeouts=False):
         starts = [self.snapshot]
         if not as_observed:
             queued = self.snapshot.queued
@@ -246,6 +256,8 @@ class World:
             )
             following = quick if is_opening else [*quick, *self.endings(state), *arrivals]
             final += [] if following else [state]
+            if has_timeouts and not quick and not any(self.endings(state)):
+                following += self.timeouts(state)
             new = {(each, is_opening) for each in following} - seen
             seen |= new
             stack += new

@@ -8,7 +8,8 @@ from __future__ import annotations
 
 import functools
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import replace
 
 from exhaustive_runs import MINIMUM, Job, Pod, Runs, State, amount, limits, minus
 
@@ -85,6 +86,11 @@ class Placeholders(Runs):
 
     def after_ending(self, state: State) -> State:
         return state._replace(is_busy=any(job.has_waited for job in state.jobs))
+
+    def outlived(self, state: State, pods: Sequence[Pod], gone: Collection[int]) -> State:
+        firsts = {pod.gang: i for i, pod in reversed(list(enumerate(pods))) if self.may_evict}
+        names = state.without_first.union(name for name, i in firsts.items() if i in gone)
+        return state._replace(without_first=names.intersection(pod.gang for pod in state.pods))
 
     def timeouts(self, state: State) -> Iterator[State]:
         for job in (job for job in state.jobs if job.is_reserving and job.pods):
@@ -188,7 +194,9 @@ class Placeholders(Runs):
 
     def cycle(self, state: State, action: Callable[[Gangs], None]) -> State:
         seen = (job._replace(has_started=False, backs_off=False, has_waited=False) for job in state.jobs)
-        jobs, ending, reservations = self.core(self.in_relevant_order(seen), state.ending, state.reservations, action)
+        jobs, ending, reservations, evicted = self.core(
+            self.in_relevant_order(seen), state.ending, state.reservations, state.without_first, action
+        )
         after = state._replace(ending=ending, reservations=reservations, is_busy=False)
         for old in state.jobs:
             job, lost = jobs[old.name]
@@ -196,16 +204,22 @@ class Placeholders(Runs):
             after = self.evicted(state, after, job, lost) if lost else self.with_job(after, job)
             if lost:
                 after = after._replace(is_busy=not self.is_free)
-        return after
+        return self.outlived(after, state.pods, evicted)
 
     def run_core(
-        self, jobs: tuple[Job, ...], ending: tuple[Pod, ...], reservations: frozenset[Pod], action: Callable
-    ) -> tuple[dict[str, tuple[Job, list[str]]], tuple[Pod, ...], frozenset[Pod]]:
-        """Return each job with the pods that it has lost, the pods that are still ending, and the reservations."""
+        self,
+        jobs: tuple[Job, ...],
+        ending: tuple[Pod, ...],
+        reservations: frozenset[Pod],
+        without_first: frozenset[str],
+        action: Callable,
+    ) -> tuple[dict[str, tuple[Job, list[str]]], tuple[Pod, ...], frozenset[Pod], list[int]]:
+        """Return each job with the pods that it has lost, the ending pods, the reservations and the real victims."""
         holders = (*jobs, Job("", ending, (), ()))
         pods = [[pod._replace(name=f"{job.name}-{i}") for i, pod in enumerate(job.pods)] for job in holders]
         kinds = (job.is_reserving for job in holders)
         running = [self.running_pod(p, is_placeholder=kind) for own, kind in zip(pods, kinds, strict=True) for p in own]
+        running = [replace(pod, outlives_first=True) if pod.application in without_first else pod for pod in running]
         run = start(self.seen_cluster(jobs, running))
         restore(run, jobs, reservations)
         action(run)
@@ -221,7 +235,8 @@ class Placeholders(Runs):
             for ask in run.pending(name)
             if (node := run.partition.applications[name].reservations.get(ask.key))
         )
-        return after, tuple(staying[-1]), frozenset(held)
+        evicted = [i for i, pod in enumerate(running) if pod.name in gone and not pod.is_placeholder]
+        return after, tuple(staying[-1]), frozenset(held), evicted
 
 
 def restore(run: Gangs, jobs: tuple[Job, ...], reservations: frozenset[Pod]) -> None:

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from exhaustive_runs import MINIMUM, QUOTA, Job, Pod, Runs, State, minus, over_maximum
 from small_clusters import with_units
 
-from reference.cluster import Cluster, Reason, Settings
+from reference.cluster import Cluster, GangState, GangStatus, Reason, Settings
 from reference.framework.choices import Choices, every_outcome
 from reference.framework.kept import Kept
 from reference.schedulers.kubernetes import batch as kubernetes
@@ -34,6 +34,7 @@ class Decisions(NamedTuple):
     evicted: frozenset[str]
     enqueued: frozenset[str]
     is_over_maximum: bool
+    preemptors: frozenset[str]
 
 
 class Sessions(Runs):
@@ -99,6 +100,13 @@ class Sessions(Runs):
                 self.found.violated.add(MINIMUM)
         return after
 
+    def ending_gangs(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> Iterator[GangStatus]:
+        """A PodGroup outlasts its pods, and counts those that have succeeded."""
+        for (name, peers), left in Counter((pod.gang, pod.peers) for pod in ending if pod.peers).items():
+            if all(job.name != name for job in jobs):
+                minimum = self.statuses[name].minimum
+                yield GangStatus(self.gangs[name], GangState.RUNNING, minimum, peers - left, holds_quota=True)
+
     def run_scheduler(
         self, jobs: tuple[Job, ...], ending: tuple[Pod, ...], choice: Choice, draws: Choices | None = None
     ) -> Decisions:
@@ -112,6 +120,7 @@ class Sessions(Runs):
             names.update(zip(order, reversed(order), strict=True))
         running = [self.running_pod(pod._replace(node=nodes[pod.node], name=names[pod.name])) for pod in pods]
         cluster = self.with_settings(self.seen_cluster(jobs, running[:: -1 if choice.reverses_victims else 1]), jobs)
+        cluster = replace(cluster, statuses=(*cluster.statuses, *self.ending_gangs(jobs, ending)))
         if choice.winners:
             cluster = replace(cluster, nodes=tuple(replace(node, name=nodes[node.name]) for node in cluster.nodes))
         is_volcano, kept = self.cluster.system == "volcano", Kept()
@@ -127,7 +136,8 @@ class Sessions(Runs):
         if is_volcano and "enqueue" not in self.cluster.settings.volcano.actions:  # allocate makes them all Inqueue
             enqueued = frozenset(app.name for app in cluster.applications)
         staying = [self.running_pod(pod) for pod in (*pods, *bound) if pod.name not in evicted]
-        return Decisions(bound, evicted, enqueued, bool(bound) and over_maximum(self.cluster, staying))
+        preemptors = frozenset(each.preemptor for each in result.placement.evictions)
+        return Decisions(bound, evicted, enqueued, bool(bound) and over_maximum(self.cluster, staying), preemptors)
 
 
 class Volcano(Sessions):
@@ -153,9 +163,11 @@ class Volcano(Sessions):
 
     def draw_victims(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> list[Decisions]:
         """An eviction visits nodes and their pods in random order."""
-        if not self.decisions(jobs, ending, Choice()).evicted:
-            return []
-        return list(dict.fromkeys(every_outcome(functools.partial(self.run_scheduler, jobs, ending, Choice()))))
+        outcomes = dict.fromkeys(every_outcome(functools.partial(self.run_scheduler, jobs, ending, Choice())))
+        return list(outcomes) if any(each.evicted for each in outcomes) else []
+
+    def last_pods(self, job: Job) -> tuple[Pod, ...]:
+        return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)
 
     def optional_steps(self, state: State) -> Iterator[State]:
         return self.random_cycles(state) if self.cycle(state, Choice()) != state else iter(())
@@ -228,6 +240,11 @@ class Kubernetes(Sessions):
                     yield more
                     yield from self.early_replacements(before, more)
 
+    def applied(self, state: State, decisions: Decisions, *, binds: bool = True) -> State:
+        after, bound = super().applied(state, decisions, binds=binds), {pod.gang for pod in decisions.bound}
+        names = decisions.preemptors.union(job.name for job in state.jobs if job.is_nominated) - bound
+        return after._replace(jobs=tuple(job._replace(is_nominated=job.name in names) for job in after.jobs))
+
     def outranks_a_pod(self, state: State, name: str) -> bool:
         return any(self.gangs[pod.gang].priority < self.gangs[name].priority for pod in state.pods)
 
@@ -237,9 +254,11 @@ class Kubernetes(Sessions):
             return jobs, ending
         own = next(job for job in jobs if job.name == only)
         own = own._replace(waiting=own.waiting[: None if self.gangs[only].is_gang else 1], uncreated=())
-        if self.outranks_a_pod(state, only):
-            others = (job._replace(waiting=(), uncreated=()) for job in jobs if job.pods and job.name != only)
-            return (*others, own), ending
+        nominated = (job.name for job in state.jobs if job.is_nominated and not self.is_free)
+        ahead = {name for name in nominated if self.gangs[name].priority > self.gangs[only].priority}
+        if ahead or self.outranks_a_pod(state, only):
+            others = (job if job.name in ahead else job._replace(waiting=(), uncreated=()) for job in jobs)
+            return (*(job for job in others if (job.pods or job.waiting) and job.name != only), own), ending
         nameless = sorted(Pod(*pod[:3]) for pod in state.pods if pod.gang != only or pod in ending)
         return (own._replace(pods=tuple(sorted(Pod(*pod[:3]) for pod in own.pods))),), tuple(nameless)
 
