@@ -29,7 +29,7 @@ from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, variants
 from reference.dynamics.pods import is_held
-from reference.dynamics.stranded import mark_stranded
+from reference.dynamics.stranded import stranded
 from reference.framework import PolicyRun
 
 COVERED_RACES: Final = frozenset(
@@ -66,7 +66,8 @@ class Facts:
         self.cluster, self.policy, self._known = cluster, policy, known
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
-        mark_stranded(self.model)
+        if uncertain := stranded(self.model):
+            self.model = Model(cluster, self.model.scheduler, known, uncertain=uncertain)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
         self.admits_in_order = True
         """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 
 from gangproof.analysis.facts import Facts
-from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.impasse import ImpasseProof
 from gangproof.analysis.inquiry import Inquiry
 from gangproof.analysis.regions import Found, Region, before_timeouts
 from gangproof.analysis.search import Node
@@ -90,7 +90,7 @@ class Fates(Inquiry):
 class Starts(Fates):
     """The fates of the snapshot's gangs, which a proof can decide too."""
 
-    def __init__(self, facts: Facts, regions: Sequence[Region], impasse: Impasse) -> None:
+    def __init__(self, facts: Facts, regions: Sequence[Region], impasse: ImpasseProof) -> None:
         super().__init__(facts, regions)
         self._impasse = impasse
         self.hopeless: set[str] = set()

@@ -16,23 +16,16 @@ from gangproof.analysis.verification.inventory import listed, may_stay
 from gangproof.analysis.verification.parts import Part
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import Reason
-from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics import Gang, Model, State, Transitions, variants
 
-_PLAIN_JOB: Final = frozenset({"job-name", "batch.kubernetes.io/job-name", "volcano.sh/job-name"})
 _EVICTED_AGAIN: Final = "The scheduler evicts its pods again whenever they return"
 
 
 def is_independent(model: Model, gang: Gang) -> bool:
     """Return whether it is a plain Job of several pods, which finish one by one and so make room for the rest."""
-    workload, groups = model.workloads[gang.workload], gang.definition.task_groups
-    if not groups or workload.may_need is Needs.ALL_PODS or workload.lifetime is Lifetime.SERVICE:
-        return False
-    is_uniform = len({group.role or group.name for group in groups}) == 1
     is_free = not gang.definition.is_gang or gang.status.minimum <= max(len(gang.pods), 1)
-    has_several = sum(group.max_pods for group in groups) > 1
-    return is_uniform and is_free and has_several and not _PLAIN_JOB.isdisjoint(groups[0].neighbours.label_map)
+    return is_free and model.workloads[gang.workload].ends_by_pod
 
 
 def leaves_loop(analysis: Analysis, name: str, budget: Budget) -> Answer:

@@ -8,7 +8,9 @@ beside them then waits for a timeout, or for ever. A workload that a third one m
 from __future__ import annotations
 
 from functools import cached_property
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.opening import Opening
@@ -19,7 +21,7 @@ from gangproof.analysis.verification.runs import DefaultRuns
 from reference.dynamics import State, variants
 
 
-class Impasse:
+class ImpasseProof:
     """The proof for one snapshot."""
 
     def __init__(self, facts: Facts) -> None:
@@ -126,3 +128,7 @@ class Impasse:
             state = variants.served_first(self._model, first, workload, staying)
             self._finishes[key] = state, runs.past_stages(state, workload)
         return self._finishes[key]
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

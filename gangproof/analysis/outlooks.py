@@ -144,7 +144,9 @@ class Outlooks:
             return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
         cause, first = cause_of(self._present, name), self._first[name]
         if gang and first.pods and first.pods == gang.pods and all(pod.is_placeholder for pod in gang.pods):
-            return prefixed(f"holds {len(gang.pods)} of {gang.status.minimum} placeholders", cause)
+            return prefixed(
+                f"holds {len(gang.pods)} of {gang.status.minimum} placeholders", cause, placeholders=len(gang.pods)
+            )
         return cause
 
     def _is_given_up(self, name: str) -> bool:

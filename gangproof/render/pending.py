@@ -135,7 +135,7 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
     groups = _by_cause(gangs)
     shown = groups[: size.causes]
     for number, (first, *others) in enumerate(shown):
-        progress = "" if first.reason.startswith("holds ") else _progress(first)
+        progress = "" if "placeholders" in first.reason.details else _progress(first)
         yield paragraph(f"- {about(first.gang + progress, first.reason)}.", indent="  ")
         lines = list(_advice(first)) if size.advised is None or number < size.advised else []
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []

@@ -61,6 +61,8 @@ class RunningPod:
     """Whether it is known to have no controller, so that nothing creates it again."""
     controller: Controller | None = field(default=None, kw_only=True)
     """That of a pod in no task group, if the input has its workload."""
+    outlives_first: bool = field(default=False, kw_only=True)
+    """Whether the first pod of its application is known to be gone, so that it is not YuniKorn's originator."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -66,6 +66,7 @@ class Controllers:
         caveats: dict[Caveat, None],
     ) -> None:
         self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
+        self._survivors = scheduler.survivors
         self._charges_failed_jobs, self._has_placeholders = scheduler.charges_failed_jobs, scheduler.requests_race
         self._has_admission, self._counts_succeeded = scheduler.has_admission, scheduler.counts_succeeded_pods
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
@@ -84,7 +85,9 @@ class Controllers:
         if not (short := [gang for gang in gangs if gang.lacks_pods]):
             return True
         real = [pod for pod in state.pods_of(workload.name) if not pod.is_placeholder]
-        if workload.has_stages and not real:  # the pods of earlier stages count towards a minimum, but do no more work
+        if not real and (
+            workload.has_stages or workload.ends_by_pod
+        ):  # succeeded pods may make a minimum, but do no work
             return False
         if workload.kind == SPARK:
             is_reserved = all(g.definition.is_gang and g.status.minimum > 1 and g.has_minimum for g in gangs)
@@ -114,6 +117,14 @@ class Controllers:
         pods = state.pods_of(workload.name)
         has_executor = any(pod.is_placeholder or workload.is_essential(pod) for pod in pods)
         return has_executor or not pods or _has_room_for_another(state, pods[0])
+
+    def has_pods_to_run(self, state: State, name: str) -> bool:
+        """Return whether a Job goes on after its bound pods have succeeded."""
+        workload = self._workloads[name]
+        if not (workload.ends_by_pod and self.is_sure_to_finish(state, workload)):
+            return False
+        gangs = state.members[name][0]
+        return len(gangs) == 1 and gangs[0].lacks_pods and not is_held(gangs[0])
 
     def stage(self, state: State, workload: str) -> Stage | None:
         """Return the pods of a workload that can end next, if later ones wait for that."""
@@ -326,8 +337,7 @@ class Controllers:
         """Return a gang without these pods, and with the requests for those that replace them."""
         known = {group.name for group in gang.definition.task_groups}
         counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
-        gone = {pod.name for pod in lost}
-        pods = tuple(pod for pod in gang.pods if pod.name not in gone)
+        pods = self._survivors(gang.pods, {pod.name for pod in lost})
         if self._has_placeholders and gang.definition.is_gang and gang.runs_pods and not pods:
             gang = replace(gang, is_resumed=True)  # the application lives on, and placeholders are created only once
         if reaction is PodLoss.IGNORE:

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Placement, RunningPod
+from reference.cluster import GangState, GangStatus, Placement, RunningPod
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.decisions import gang_names
 from reference.dynamics.events import Event, Step, finishing, listed
 from reference.dynamics.pods import Labels
 from reference.dynamics.scheduler import Cycle, Scheduler
-from reference.dynamics.stages import after_stage
+from reference.dynamics.stages import after_stage, after_success
 from reference.dynamics.state import State
 
 MAX_ENDING_STEPS: Final = 8
@@ -37,26 +37,53 @@ class Endings:
             text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
             before, state = state, after_stage(state, name, stage, self.labels)
             kept = [each for each in gangs if each in state.gangs]
-            settings = self.scheduler.settings_after(before, state, Cycle(Placement((), ())), kept)
-            state = self.scheduler.after_stage(
-                replace(state, base=replace(state.base, settings=settings)), stage.groups
-            )
+            state = self.scheduler.after_stage(self._with_settings(before, state, kept), stage.groups)
             nodes = tuple(pod.node for pod in stage.pods) if kept else ()
             state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
         return state
 
     def end_pods(self, state: State, workloads: tuple[str, ...], node: str, pod: str) -> State:
-        """End the next pods of the workload that is ending, or the first pods of another."""
+        """End the next pods of the workloads that are ending, or the first pods of another."""
         if workloads and self.controllers.stage(state, workloads[0]):
             return self.finish(state, workloads)
-        if workloads:
-            ending = in_steps(state.pods_of(workloads[0]))
-            state = replace(state.without_workloads(workloads, keep_pods=True), ending=ending)
-        now = next((pods for pods in state.ending if pods[0].node == node or pods[0].name == pod), state.ending[0])
+        steps = in_steps(state.pods_of(workloads[0])) if workloads else state.ending
+        now = next((pods for pods in steps if pods[0].node == node or pods[0].name == pod), steps[0])
         name = now[0].application or now[0].name
         text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
-        return state.without_pods({pod.name for pod in now}).changed(step)
+        if workloads and self.controllers.has_pods_to_run(state, workloads[0]):
+            return self._succeed(state, workloads[0], now).changed(step)
+        if workloads:
+            gangs = (*state.finishing, *state.members[workloads[0]][0])
+            state = state.without_workloads(workloads, keep_pods=True)
+            state = replace(state, ending=(*state.ending, *steps), finishing=gangs)
+        return self._without_ending(state, now).changed(step)
+
+    def _without_ending(self, state: State, pods: Sequence[RunningPod]) -> State:
+        gone = {pod.name for pod in pods}
+        peers = [pod for own in state.ending for pod in own if pod.application == pods[0].application]
+        left = {pod.name: pod for pod in self.scheduler.survivors(peers, gone) if pod.name in state.pods}
+        ending = tuple(tuple(left.get(pod.name, pod) for pod in own) for own in state.ending)
+        return replace(state, pods={**state.pods, **left}, ending=ending).without_pods(gone)
+
+    def _succeed(self, before: State, workload: str, pods: Sequence[RunningPod]) -> State:
+        """End some pods of a Job. Its waiting pods compete with all others for their room."""
+        (gang,), gone = before.members[workload][0], {pod.name for pod in pods}
+        gang = after_success(gang, (), self.scheduler.survivors(gang.pods, gone), self.labels)
+        state = before.with_gangs([gang]).without_pods(gone & before.others.keys())
+        state = self.scheduler.after_success(self._with_settings(before, state, [gang.name]), gang.name, pods)
+        return state if state.pods_of(workload) else replace(state, running=state.running - {workload})
+
+    def _with_settings(self, before: State, after: State, changed: Collection[str]) -> State:
+        settings = self.scheduler.settings_after(before, after, Cycle(Placement((), ())), changed)
+        return replace(after, base=replace(after.base, settings=settings))
+
+
+def finishing_statuses(state: State) -> Iterator[GangStatus]:
+    """Yield the gangs whose last pods are ending. Volcano protects those pods as long as their PodGroup exists."""
+    for gang in state.finishing:
+        succeeded = gang.status.succeeded + sum(pod.name not in state.pods for pod in gang.pods)
+        yield replace(gang.status, state=GangState.RUNNING, succeeded=succeeded, hold=None)
 
 
 def in_steps(pods: Sequence[RunningPod]) -> tuple[tuple[RunningPod, ...], ...]:

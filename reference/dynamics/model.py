@@ -26,7 +26,7 @@ from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
 from reference.dynamics.decisions import Decisions
 from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
-from reference.dynamics.endings import Endings
+from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step, arriving, listed
 from reference.dynamics.first_state import read_state, without_uncreated
 from reference.dynamics.pods import first_pods, in_node_order, is_held
@@ -55,9 +55,12 @@ _NOTHING_PLACED: Final = Placement((), ())
 class Model:
     """The runs that start from one snapshot. ``known`` is the policy's result on it, if the caller has that."""
 
-    def __init__(self, cluster: Cluster, scheduler: Scheduler, known: PolicyRun | None = None) -> None:
+    def __init__(
+        self, cluster: Cluster, scheduler: Scheduler, known: PolicyRun | None = None, *, uncertain: Iterable[str] = ()
+    ) -> None:
+        """The ``uncertain`` workloads may or may not finish, whatever their kind."""
         self.cluster, self.scheduler, self._known = cluster, scheduler, known
-        self.workloads = workloads_of(cluster)
+        self.workloads = workloads_of(cluster, uncertain)
         self.caveats: dict[Caveat, None] = {}
         """The caveats of all cycles so far."""
         self.before_cycle: Callable[[], None] = lambda: None
@@ -115,7 +118,7 @@ class Model:
             state.base,
             applications=tuple(gang.left for gang in state.gangs.values() if gang.left),
             running=tuple(state.pods.values()),
-            statuses=tuple(gang.status for gang in state.gangs.values()),
+            statuses=(*(gang.status for gang in state.gangs.values()), *finishing_statuses(state)),
             settings=self.scheduler.visible_settings(state),
         )
 
@@ -143,17 +146,12 @@ class Model:
 
     def interleaved(self, state: State) -> list[str]:
         """Return the workloads whose pods need each other, and can be placed between those of another workload."""
-        names = [
-            gang.workload
-            for gang in state.gangs.values()
-            if gang.left and not gang.has_started and self.scheduler.places_singly(gang)
-            if self.workloads[gang.workload].is_interdependent
-            and self.workloads[gang.workload].lifetime is not Lifetime.SERVICE
-        ]
+        short = [gang for gang in state.gangs.values() if gang.left and gang.workload not in state.running]
+        loose = (self.workloads[gang.workload] for gang in short if self.scheduler.places_singly(gang))
+        names = [each.name for each in loose if each.is_interdependent and each.lifetime is not Lifetime.SERVICE]
         rivals = set(names)
         if names and self.scheduler.interleaves:  # they can also pass the late pods of a gang
-            begun = (g for g in state.gangs.values() if g.left and g.pods and not g.has_started)
-            rivals.update(gang.workload for gang in begun if self.workloads[gang.workload].kind)
+            rivals.update(gang.workload for gang in short if gang.pods and self.workloads[gang.workload].kind)
         return list(dict.fromkeys(names)) if len(rivals) > 1 else []
 
     def next_state(self, state: State, action: Action) -> State:

@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from reference.cluster import Application, Caveat, Cluster, Placement, Reason, Settings
+from reference.cluster import Application, Caveat, Cluster, Placement, Reason, RunningPod, Settings
 from reference.dynamics.events import Action, Event
 from reference.dynamics.state import Gang, State
 from reference.framework import Policy, PolicyRun
@@ -199,6 +199,14 @@ class Scheduler:
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
         """Release what it has kept for these gangs' task groups, whose pods have succeeded."""
         return state
+
+    def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
+        """Release what it has kept for these pods, which have succeeded while others of the gang have yet to run."""
+        return state
+
+    def survivors(self, pods: Sequence[RunningPod], gone: Collection[str]) -> tuple[RunningPod, ...]:
+        """Return the bound pods of one application after some have ended or been evicted."""
+        return tuple(pod for pod in pods if pod.name not in gone)
 
     def shared(self, state: State, gang: Gang) -> Collection[Hashable]:
         """Return what connects the gang with others, apart from nodes and the maxima of queues."""

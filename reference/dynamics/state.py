@@ -117,7 +117,7 @@ class State:
     absent: Mapping[str, tuple[Gang, ...]] = field(default_factory=dict)
     """The workloads that have not been submitted."""
     ending: tuple[tuple[RunningPod, ...], ...] = ()
-    """The remaining pods of a workload that ends gradually."""
+    """The remaining pods of the workloads that end gradually, in the groups in which they end."""
     failed: Mapping[str, Reason] = field(default_factory=dict)
     """The gangs that have ended without starting."""
     steps: tuple[Step, ...] = ()
@@ -140,6 +140,8 @@ class State:
     """Whether the scheduler becomes idle before any work ends."""
     decisions: tuple[Cycle, ...] | None = None
     """The cycles that have added steps, unless they are not recorded."""
+    finishing: tuple[Gang, ...] = ()
+    """The gangs of the pods in ``ending``, as they were before the first one ended."""
 
     @cached_property
     def members(self) -> Mapping[str, tuple[list[Gang], list[RunningPod]]]:
@@ -215,13 +217,15 @@ class State:
         if not names:
             return self
         base = self.base if all(name in self.pods for name in names) else without_foreign(self.base, names)
-        ending = (tuple(pod for pod in pods if pod.name not in names) for pods in self.ending)
+        ending = [tuple(pod for pod in pods if pod.name not in names) for pods in self.ending]
+        unfinished = {pod.application for pods in ending for pod in pods}
         return replace(
             self,
             base=base,
             pods={name: pod for name, pod in self.pods.items() if name not in names},
             others={name: each for name, each in self.others.items() if name not in names},
             ending=tuple(filter(None, ending)),
+            finishing=tuple(gang for gang in self.finishing if gang.name in unfinished),
         )
 
     def without_workloads(self, names: Collection[str], *, keep_pods: bool = False) -> State:
@@ -275,7 +279,7 @@ _GANG_PARTS: Final[_Parts] = {
     "definition": lambda gang: gang.name,  # its age is in the state's key, and its admission in the scheduler's
     "status": lambda gang: (gang.status.holds_quota, gang.status.succeeded, gang.status.hold is None),
     "left": lambda gang: gang.left is None,
-    "pods": lambda gang: frozenset((pod.name, pod.node, pod.is_placeholder) for pod in gang.pods),
+    "pods": lambda gang: frozenset((p.name, p.node, p.is_placeholder, p.outlives_first) for p in gang.pods),
     "waiting": lambda gang: frozenset(gang.waiting.items()),
     "uncreated": lambda gang: frozenset(gang.uncreated.items()),
     "was_admitted": None,
@@ -287,7 +291,8 @@ _STATE_PARTS: Final[_Parts] = {
     "pods": lambda state: tuple(dict.fromkeys([pod.application for pod in state.pods.values()])),  # victims go by age
     "others": lambda state: frozenset(state.others),
     "absent": lambda state: frozenset(state.absent),
-    "ending": lambda state: tuple((pod.name, pod.node) for pods in state.ending for pod in pods),
+    "ending": lambda state: frozenset(tuple((p.name, p.node, p.outlives_first) for p in own) for own in state.ending),
+    "finishing": lambda state: frozenset((g.name, len(g.pods) + g.status.succeeded) for g in state.finishing),
     "failed": lambda state: frozenset(state.failed),
     "broken": lambda state: frozenset(state.broken),
     "timed_out": lambda state: frozenset(state.timed_out),
@@ -299,6 +304,7 @@ _STATE_PARTS: Final[_Parts] = {
 _WITHOUT_EVICTIONS: Final[_Parts] = {
     "gangs": lambda state: tuple([gang.key_without_evictions for gang in _by_age(state)]),
     "pods": None,
+    "finishing": None,
     "ending": lambda state: frozenset(Counter(map(_counted, state.ending)).items()),
 }
 _BY_PRIORITY: Final[_Parts] = {

@@ -13,13 +13,19 @@ from reference.dynamics.model import Model
 from reference.dynamics.pods import refreshed
 from reference.dynamics.state import Gang, State
 from reference.dynamics.variants import after_bound_pods, services, without
+from reference.dynamics.workloads import workloads_of
 
 _MAX_CYCLES: Final = 64
 """Services that evict each other could take more. There is no time limit, so that load changes no answer."""
 
 
 def mark_stranded(model: Model) -> None:
-    """Make the lifetime of such work uncertain, unless the scheduler places its next pods beside the services."""
+    """Deprecated: pass ``stranded(model)`` to a new model as ``uncertain``."""
+    model.workloads.update(workloads_of(model.cluster, stranded(model)))
+
+
+def stranded(model: Model) -> set[str]:
+    """Return the started workloads whose next pods the scheduler does not place beside the services."""
     first, left = model.snapshot, list(_next_pods(model))
     idle = _settled(model, without(first, first.members.keys() - services(model, first))) if left else first
     while left and idle.is_idle:  # pods that find room together also find it one by one
@@ -28,8 +34,7 @@ def mark_stranded(model: Model) -> None:
         if len(unplaced) == len(left):
             break
         left = unplaced
-    for gang in left:
-        model.workloads[gang.workload] = replace(model.workloads[gang.workload], lifetime=Lifetime.UNCERTAIN)
+    return {gang.workload for gang in left}
 
 
 def _settled(model: Model, state: State) -> State:

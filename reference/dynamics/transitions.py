@@ -76,8 +76,7 @@ class Transitions:
         found = _together(Event.RETRY, controllers.retrying(state))
         if not state.is_idle:
             found += self._scheduling(state)
-        if state.ending:
-            return [*found, *_pod_endings((), state.ending)]
+        found += _pod_endings((), state.ending)
         found += self._submissions(state)
         if state.is_settling:
             return found
@@ -87,7 +86,7 @@ class Transitions:
         found += _together(Event.FINISH, [each.subjects[0] for each in endings if not each.is_certain], False)
         for each in endings:
             pods = state.pods_of(name := each.subjects[0])
-            if len(pods) > 1 and not controllers.stage(state, name):
+            if pods and (pods[1:] or controllers.has_pods_to_run(state, name)) and not controllers.stage(state, name):
                 found += _pod_endings(each.subjects, in_steps(pods), each.is_certain)
         return [*found, *(rest.timeouts if rest else ())]
 
@@ -123,7 +122,7 @@ class Transitions:
     def _scheduling(self, state: State) -> Iterator[Action]:
         model = self.model
         yield Action(Event.CYCLE)
-        if not state.ending and model.controllers.is_between_stages(state):
+        if model.controllers.is_between_stages(state):
             yield Action(Event.CREATE)
         yield from model.scheduler.actions(model, state)
         if state.timed_out:  # the pods that a timeout deletes go one by one, so any gang may get their room
@@ -167,7 +166,9 @@ def _together(event: Event, names: Sequence[str], is_certain: bool = True) -> li
 def _pod_endings(
     subjects: tuple[str, ...], steps: Sequence[Sequence[RunningPod]], is_certain: bool = True
 ) -> list[Action]:
-    firsts = {tuple((pod.node, pod.resources) for pod in pods): pods[0].name for pods in reversed(steps)}
+    firsts = {
+        tuple((p.application, p.queue, p.node, p.resources) for p in pods): pods[0].name for pods in reversed(steps)
+    }
     names = (pods[0].name for pods in steps if pods[0].name in firsts.values())
     return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in names]
 

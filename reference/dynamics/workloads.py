@@ -19,7 +19,8 @@ SPARK: Final = "Spark driver"
 _LAUNCHERS: Final = {**dict.fromkeys(SUBMITTERS, "RayJob"), "launcher": "MPIJob"}
 _OPERATOR_LABELS: Final = {"RayJob": "ray.io/cluster", "MPIJob": "training.kubeflow.org/job-name"}
 _ESSENTIAL_PODS: Final = {SPARK: "executor", "RayJob": "submitter", "MPIJob": "launcher"}
-_JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job-name", "ray.io/cluster")
+_BATCH_JOB_NAMES: Final = ("batch.kubernetes.io/job-name", "job-name", "volcano.sh/job-name")
+_JOB_NAMES: Final = (*_BATCH_JOB_NAMES, "ray.io/cluster")
 _ORDER: Final = list(Needs)
 _Key = tuple[str, str]
 """How the members of a workload were recognised, and its name."""
@@ -50,6 +51,8 @@ class Workload:
     """Whether its late pods wait for particular replicated jobs, and not for all other pods."""
     has_stages: bool = False
     """Whether some of its late pods wait until others have ended."""
+    ends_by_pod: bool = False
+    """Whether it is a Job of equal pods, each of which must run, and can succeed while others wait."""
 
     @property
     def essential_pod(self) -> str:
@@ -135,7 +138,7 @@ def split_pods(cluster: Cluster) -> tuple[dict[str, list[RunningPod]], list[Runn
     return members, others
 
 
-def workloads_of(cluster: Cluster) -> dict[str, Workload]:
+def workloads_of(cluster: Cluster, uncertain: Iterable[str] = ()) -> dict[str, Workload]:
     """Return the workloads by name. Pods outside the queues that never end are in none."""
     grouping, found = _Grouping(cluster), dict[str, Workload]()
     bound = grouping.bound
@@ -148,8 +151,18 @@ def workloads_of(cluster: Cluster) -> dict[str, Workload]:
         needs_peers = any(pod.controller and pod.controller.may_need is not Needs.ANY_POD for pod in members.pods)
         if members.gangs or members.is_spark or members.is_labelled or needs_peers:
             workload = _with_needs(cluster, workload, members, bound, grouping.clients)
-        found[name] = replace(workload, job=job) if (job := _plain_job(members, bound)) else workload
-    return found
+        found[name] = replace(workload, job=_plain_job(members, bound), ends_by_pod=_ends_by_pod(workload, members))
+    return found | {name: replace(found[name], lifetime=Lifetime.UNCERTAIN) for name in uncertain}
+
+
+def _ends_by_pod(workload: Workload, members: _Members) -> bool:
+    groups = [group for _, group in members.task_groups]
+    if workload.may_need is Needs.ALL_PODS or workload.lifetime is Lifetime.SERVICE or len(members.gangs) != 1:
+        return False
+    is_uniform = len({group.role or group.name for group in groups}) == 1
+    if not is_uniform or sum(group.max_pods for group in groups) < 2:
+        return False
+    return members.gangs[0].kind == "Job" or any(key in groups[0].neighbours.label_map for key in _BATCH_JOB_NAMES)
 
 
 class _Grouping:

@@ -83,7 +83,8 @@ def test_too_many_runs_are_refused(budget):
 
 @pytest.mark.parametrize(("pods", "is_blocked"), [(3, False), (4, True)])
 def test_a_gang_that_one_run_leaves_waiting(pods, is_blocked, budget):
-    from gangproof._aliases.retired.forecast import Impasse, Outcomes
+    from gangproof.analysis.impasse import Impasse
+    from gangproof.analysis.verification.forecast import Outcomes
     from gangproof.analysis.verification.runs import Runs
 
     analysis, outcomes = analysis_of(a=pods, b=1), Outcomes()

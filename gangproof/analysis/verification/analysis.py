@@ -8,7 +8,7 @@ from typing import Final
 from gangproof._aliases import retired_members
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.fates import Starts
-from gangproof.analysis.impasse import Impasse
+from gangproof.analysis.impasse import ImpasseProof
 from gangproof.analysis.opening import Opening
 from gangproof.analysis.reductions import Reduced
 from gangproof.analysis.regions import Region, regions_of
@@ -26,9 +26,9 @@ class Analysis(Facts):
     """Each search is resumed by the next question that needs it."""
 
     @cached_property
-    def impasse(self) -> Impasse:
+    def impasse(self) -> ImpasseProof:
         """The proof that a gang starts in no run."""
-        return Impasse(self)
+        return ImpasseProof(self)
 
     @cached_property
     def starts(self) -> Starts:

@@ -206,7 +206,7 @@ def _has_executor(pods: Iterable[RunningPod]) -> bool:
     return {"driver", "executor"} <= {spark_role(pod) for pod in pods if not pod.is_placeholder}
 
 
-def prefixed(text: str, reason: str) -> Reason:
+def prefixed(text: str, reason: str, **details: int) -> Reason:
     """Return the reason with ``text`` in front, keeping its code and figures."""
     typed = Reason.of(reason)
-    return Reason(f"{text}; {typed}", typed.code, **typed.details)
+    return Reason(f"{text}; {typed}", typed.code, **{**typed.details, **details})

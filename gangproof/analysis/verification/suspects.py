@@ -160,6 +160,15 @@ class Counting(Proof):
         has_more = gang.uncreated or self._model.workloads[gang.workload].late
         return bool(has_more and self._model.admission.quotas_of(gang.name))
 
+    def _may_strand(self, gang: Gang, rivals: Collection[Gang]) -> bool:
+        """Return whether the last pods of a Job may find no node after its others have succeeded."""
+        model = self._model
+        if not (gang.name in self._now.left and model.workloads[gang.workload].ends_by_pod):
+            return False
+        if gang.definition.is_gang and gang.status.minimum > 1 and not model.scheduler.counts_succeeded_pods:
+            return gang.status.minimum < sum(group.max_pods for group in gang.definition.task_groups)
+        return gang.has_started and not self.can_grow(gang.name, {each.workload for each in rivals})
+
     def _refused(self, entries: Collection[_Entry], blocked: Collection[str]) -> set[str]:
         """Return the gangs whose pods a ResourceQuota may refuse for ever."""
         state, admission, workloads = self._state, self._model.admission, self._model.workloads
@@ -168,7 +177,7 @@ class Counting(Proof):
             return set()
         keeping = {gang.workload for gang in own if gang.name in blocked or workloads[gang.workload].is_interdependent}
         keeping.update(name for name in state.members if may_stay(self._model, name))
-        keeping.update(gang.workload for gang in state.gangs.values() if is_held(gang))
+        keeping.update(gang.workload for gang in state.gangs.values() if is_held(gang) or self._may_strand(gang, own))
         found = set()
         for gang in waiting:
             last = state.without_workloads(state.members.keys() - keeping - {gang.workload})

@@ -24,9 +24,9 @@ def early_replacements(
     cluster: Cluster, placement: Placement, place: Callable[[Cluster], Placement]
 ) -> Iterator[tuple[Assignment, ...]]:
     """For each gang that loses all its pods, yield the new pods that fit beside the old ones, if the rest never fit."""
-    victims, gangs = {each.victim for each in placement.evictions}, cluster.gangs()
-    if not victims:
+    if not (victims := {each.victim for each in placement.evictions}):
         return
+    gangs = cluster.gangs()
     during = replace(cluster, running=(*cluster.running, *_bound(cluster, placement)))
     for name, pods in cluster.pods_by_gang().items():
         gang = gangs.get(name)

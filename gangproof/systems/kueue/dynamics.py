@@ -16,13 +16,15 @@ from reference.cluster import (
     Placement,
     Reason,
     ReasonCode,
+    Resources,
+    RunningPod,
     Settings,
     TaskGroup,
 )
 from reference.cluster.controller import PodLoss
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.flavors import Flavors, with_flavors
-from reference.cluster.settings.kueue import KueueSettings, WaitForPodsReady, Workload
+from reference.cluster.settings.kueue import KueueSettings, PodSetAssignment, WaitForPodsReady, Workload
 from reference.cluster.status import Lifetime, required_pods, without_groups
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
 from reference.dynamics.pods import is_transient, refreshed
@@ -62,14 +64,14 @@ class KueueScheduler(Scheduler):
     races = frozenset({"sleeping workloads", "waking queues", "tied nodes"})
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
-        yield from super().actions(model, state)
+        """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""
+        yield Action(Event.ENQUEUE)
+        loose = dict.fromkeys(gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang))
+        yield from (Action(Event.BIND, (name,)) for name in (loose if len(loose) > 1 else model.interleaved(state)))
         if state.is_settling and not state.steps and (names := _without_set_aside(model, state)):
             yield Action(Event.CYCLE, names)
         if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
-            # The jobs that are admitted together create their pods in any order.
-            loose = [gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang)]
-            yield from (Action(Event.BIND, (name,)) for name in loose if loose[1:])
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         """Its memory is whether it has yet to return to all its queues after a change."""
@@ -143,12 +145,15 @@ class KueueScheduler(Scheduler):
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
         """The pods of a completed Job are reclaimable, and count against no quota."""
-        if (kueue := state.base.settings.kueue) is None:
+        own = filter(None, map(_workloads(state).get, {name for name, _ in groups}))
+        return _with_records(state, (_reclaimed(each, _completed_pods(each, groups)) for each in own))
+
+    def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
+        """So is each pod of a Job that has no more to create."""
+        if (workload := _workloads(state).get(gang)) is None:
             return state
-        names = {name for name, _ in groups}
-        workloads = tuple(_reclaimed(each, groups) if each.name in names else each for each in kueue.workloads)
-        settings = replace(state.base.settings, kueue=replace(kueue, workloads=workloads))
-        return replace(state, base=replace(state.base, settings=settings))
+        counts = Counter(each.name for each in workload.pod_sets for pod in pods if pod.task_group in each.task_groups)
+        return _with_records(state, [_reclaimed(workload, counts)])
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
         settings, flavors = _settings(state.base), Flavors(_settings(state.base))
@@ -282,11 +287,30 @@ def _without_set_aside(model: Model, state: State) -> tuple[str, ...]:
     return tuple(n for n, gang in state.gangs.items() if gang.left and n not in aside) if aside else ()
 
 
-def _reclaimed(workload: Workload, groups: Collection[tuple[str, str]]) -> Workload:
-    done = {each.name for each in workload.pod_sets if all((workload.name, g) in groups for g in each.task_groups)}
-    pod_sets = (replace(each, count=0, min_count=0) if each.name in done else each for each in workload.pod_sets)
-    held = (replace(a, count=0, usage=NOTHING, domains=()) if a.name in done else a for a in workload.admission)
-    return replace(workload, pod_sets=tuple(pod_sets), admission=tuple(held))
+def _completed_pods(workload: Workload, groups: Collection[tuple[str, str]]) -> Counter[str]:
+    done = (each for each in workload.pod_sets if all((workload.name, name) in groups for name in each.task_groups))
+    return Counter({each.name: each.count for each in done})
+
+
+def _reclaimed(workload: Workload, counts: Counter[str]) -> Workload:
+    """Return the Workload without the quota for this many pods of each pod set."""
+
+    def smaller(held: PodSetAssignment) -> PodSetAssignment:
+        if (left := held.count - counts[held.name]) <= 0:
+            return replace(held, count=0, usage=NOTHING, domains=())
+        return replace(held, count=left, usage=Resources({r: n * left // held.count for r, n in held.usage.items()}))
+
+    sizes = ((each, max(each.count - counts[each.name], 0)) for each in workload.pod_sets)
+    pod_sets = (replace(each, count=size, min_count=min(each.min_count, size)) for each, size in sizes)
+    return replace(workload, pod_sets=tuple(pod_sets), admission=tuple(map(smaller, workload.admission)))
+
+
+def _with_records(state: State, changed: Iterable[Workload]) -> State:
+    if (kueue := state.base.settings.kueue) is None:
+        return state
+    workloads = tuple((_workloads(state) | {each.name: each for each in changed}).values())
+    settings = replace(state.base.settings, kueue=replace(kueue, workloads=workloads))
+    return replace(state, base=replace(state.base, settings=settings))
 
 
 def _is_managed(gang: Gang) -> bool:
@@ -355,9 +379,7 @@ def _with_workloads(state: State, changed: Collection[Workload]) -> State:
     limited = {each.gang for quota in state.base.resource_quotas for each in quota.charges}
     own = [each for each in changed if each.name in state.gangs]
     gangs = [_restarted(state.gangs[each.name], each, flavors, each.name in limited) for each in own]
-    workloads = tuple((flavors.workloads | {each.name: each for each in own}).values())
-    base = replace(state.base, settings=replace(settings, kueue=replace(settings.kueue, workloads=workloads)))
-    return replace(state.with_gangs(gangs), base=base)
+    return _with_records(state.with_gangs(gangs), own)
 
 
 def _restarted(gang: Gang, workload: Workload, flavors: Flavors, is_limited: bool) -> Gang:

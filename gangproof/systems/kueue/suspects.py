@@ -33,7 +33,10 @@ class KueueCounting(Proof):
         self._entries = {
             name: each
             for name, each in self._contest.entries.items()
-            if each.is_victim or name in self._services or self._gangs[name].workload not in model.snapshot.running
+            if each.is_victim
+            or name in self._services
+            or self._gangs[name].workload not in model.snapshot.running
+            or model.controllers.has_pods_to_run(model.snapshot, self._gangs[name].workload)
         }
         config = self._contest.settings.pods_ready
         self._blocks = config is not None and config.block_admission

@@ -10,7 +10,18 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from gangproof.systems.yunikorn.reservations import Reservations, after_evictions, reserve_by_age, seen_gangs
-from reference.cluster import Application, Assignment, Caveat, Cluster, Effect, GangStyle, Placement, Reason, ReasonCode
+from reference.cluster import (
+    Application,
+    Assignment,
+    Caveat,
+    Cluster,
+    Effect,
+    GangStyle,
+    Placement,
+    Reason,
+    ReasonCode,
+    RunningPod,
+)
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.settings.yunikorn import DEFAULT_PROPERTIES, YuniKornSettings
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
@@ -54,7 +65,7 @@ class YuniKornScheduler(Scheduler):
         Once an ask has waited, the core serves it first.
         """
         memory = state.memory
-        if state.ending or not isinstance(memory, Reservations) or memory.waited or memory.nodes or memory.counted:
+        if not isinstance(memory, Reservations) or memory.waited or memory.nodes or memory.counted:
             return
         gangs = self._unordered(model, state, memory)
         requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
@@ -239,6 +250,12 @@ class YuniKornScheduler(Scheduler):
 
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         return cluster.settings.yunikorn.without_placeholders if cluster.settings.yunikorn else ()
+
+    def survivors(self, pods: Sequence[RunningPod], gone: Collection[str]) -> tuple[RunningPod, ...]:
+        """Preemption spares the first pod of an application, and no other pod inherits that."""
+        first = min((pod for pod in pods if not pod.is_placeholder), key=lambda pod: pod.created, default=None)
+        is_gone = any(pod.outlives_first for pod in pods) or (first is not None and first.name in gone)
+        return tuple(replace(pod, outlives_first=is_gone) for pod in super().survivors(pods, gone))
 
     def places_singly(self, gang: Gang) -> bool:
         return gang.is_resumed or not gang.definition.is_gang

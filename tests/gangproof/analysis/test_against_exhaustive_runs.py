@@ -102,6 +102,15 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kueue", "controllers", 2594, id="a job with refused pods blocks admission"),
         pytest.param("kueue", "controllers", 6, id="the next pod is created at once"),
         pytest.param("kueue", "plain", 49, id="another flavor if less quota is free"),
+        pytest.param("kueue", "plain", 2592, id="the pods of a plain Job pass those of a gang"),
+        pytest.param("kueue", "plain", 2635, id="a plain Job frees quota before its last pods run"),
+        pytest.param("kueue", "plain", 2662, id="two jobs end at the same time"),
+        pytest.param("kueue", "oversold", 2708, id="a victim returns and deadlocks"),
+        pytest.param("kueue", "plain", 2455, id="a gang runs short after another's timeout"),
+        pytest.param("kubernetes", "controllers", 2811, id="a nomination keeps a victim from its old node"),
+        pytest.param("yunikorn", "evictions", 2878, id="no pod inherits the originator's protection"),
+        pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
+        pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:

@@ -421,6 +421,8 @@ class Gangs:
         return True
 
     def _recover(self, name: str, pods: Sequence[RunningPod], gang: Gang | None) -> None:
+        if any(pod.outlives_first for pod in pods):
+            self._has_originator.add(name)
         for pod in sorted(pods, key=lambda pod: pod.created):
             is_later = gang is not None and 0 < gang.application.created < pod.created  # younger than a pending pod
             message = Allocation(
