@@ -19,8 +19,10 @@ from reference.external.supervisor import reported
 T = TypeVar("T")
 
 
-def call_user_code(policy: str, function: Callable[[], T], seconds: float, hint: str = "") -> T:
-    """Call a part of a policy. Raises PolicyError if it crashes or hangs, with ``hint`` in the second case."""
+def call_user_code(
+    policy: str, function: Callable[[], T], seconds: float, hint: str = "", *, kind: str = "policy"
+) -> T:
+    """Call a policy or a property. Raises PolicyError if it crashes or hangs, with ``hint`` in the second case."""
     try:
         with reported(policy, seconds), output_to_stderr():
             return _with_alarm(function, seconds)
@@ -28,9 +30,21 @@ def call_user_code(policy: str, function: Callable[[], T], seconds: float, hint:
         raise
     except _Alarm as error:
         place = f", and was stopped at {user_line(error)}" if error.was_running else ""
-        raise PolicyTimeout(f"the policy {policy} did not answer in {seconds:g} s{place}{hint}") from None
+        raise PolicyTimeout(f"the {kind} {policy} did not answer in {seconds:g} s{place}{hint}") from None
     except BaseException as error:
-        raise PolicyError(f"the policy {policy} crashed at {user_line(error)}: {describe(error)}") from error
+        raise PolicyError(f"the {kind} {policy} crashed at {user_line(error)}: {describe(error)}") from error
+
+
+def load_user_code(file: str, run: Callable[[], object], seconds: float, hint: str) -> None:
+    """Run the top level of a file. Raises InputError if it crashes or hangs, with ``hint`` in the second case."""
+    try:
+        with reported(file, seconds, hint), output_to_stderr():
+            _with_alarm(run, seconds)
+    except _Alarm as error:
+        place = f", and was stopped at {user_line(error)}" if error.was_running else ""
+        raise InputError(f"did not load in {seconds:g} s{place}{hint}", "", file) from None
+    except (Exception, SystemExit) as error:
+        raise InputError(f"{user_line(error)}: {describe(error)}", "") from error
 
 
 def _is_main_thread() -> bool:

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import linecache
-import math
+import os
 import sys
+from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from types import ModuleType
+from typing import Final
 
 from gangproof._user_files import SourceOnly, neighbours_in
 from reference.errors import InputError
-from reference.external.calls import output_to_stderr
-from reference.external.errors import describe, user_line
-from reference.external.supervisor import reported
+from reference.external.calls import load_user_code
+
+_TIMEOUT_VARIABLE: Final = "GANGPROOF_LOAD_TIMEOUT"
+_DEFAULT_SECONDS: Final = 60
 
 
 class UserFile:
@@ -33,9 +37,16 @@ class UserFile:
         """Return a new module."""
         module = sys.modules[self._name] = ModuleType(self._name)  # dataclasses look their module up
         module.__file__ = str(self._path)
-        try:
-            with neighbours_in(self._folder), reported(self._file, math.inf), output_to_stderr():
-                exec(self._code, vars(module))  # noqa: S102 - the user asked to run this file
-        except (Exception, SystemExit) as error:
-            raise InputError(f"{user_line(error)}: {describe(error)}", "") from error
+        run = partial(exec, self._code, vars(module))
+        with neighbours_in(self._folder):
+            load_user_code(self._file, run, _load_seconds(), f"; {_TIMEOUT_VARIABLE}=SECONDS allows more")
         return module
+
+
+def _load_seconds() -> float:
+    """A file is loaded before its options are read, and its imports may take much longer than a call."""
+    stated = os.environ.get(_TIMEOUT_VARIABLE) or _DEFAULT_SECONDS
+    with suppress(ValueError):
+        if (seconds := float(stated)) > 0:
+            return seconds
+    raise InputError(repr(stated), "a positive number of seconds", where=_TIMEOUT_VARIABLE)

@@ -35,6 +35,7 @@ class _Shared(ctypes.Structure):
         ("seconds", ctypes.c_double),
         ("status", ctypes.c_int),
         ("policy", ctypes.c_char * 512),
+        ("hint", ctypes.c_char * 128),
     )
 
 
@@ -42,12 +43,13 @@ _shared: _Shared | None = None
 
 
 @contextmanager
-def reported(policy: str, seconds: float) -> Iterator[None]:
+def reported(policy: str, seconds: float, hint: str = "; the option timeout=SECONDS allows more") -> Iterator[None]:
     """Tell the supervisor, if there is one, that the block runs a policy's code for at most ``seconds``."""
     if _shared is None or _shared.policy:
         yield
         return
     _shared.policy, _shared.seconds = policy.encode(errors="replace")[:511], seconds
+    _shared.hint = hint.encode()
     _shared.deadline = time.monotonic() + seconds + _GRACE_SECONDS
     try:
         yield
@@ -116,7 +118,7 @@ def _outcome(shared: _Shared, code: int | None) -> int:
         return int(shared.status)
     name = shared.policy.decode(errors="replace")
     if code is None:
-        what = f"did not answer in {shared.seconds:g} s, and was killed; the option timeout=SECONDS allows more"
+        what = f"did not answer in {shared.seconds:g} s, and was killed{shared.hint.decode()}"
     elif code >= 0:
         what = f"ended the process with status {code}"
     elif name:

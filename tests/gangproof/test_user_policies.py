@@ -198,6 +198,17 @@ def test_a_policy_that_cannot_run_gives_one_error(source, policy, expected, caps
 
 
 @pytest.mark.parametrize(
+    ("seconds", "expected"),
+    [("0.2", "did not load in 0.2 s, and was stopped at mine.py:2"), ("soon", "positive"), ("0", "positive")],
+)
+def test_a_file_that_hangs_while_it_loads_is_stopped(seconds, expected, monkeypatch, capsys):
+    monkeypatch.setenv("GANGPROOF_LOAD_TIMEOUT", seconds)
+    Path("mine.py").write_text("import time\ntime.sleep(30)")
+    assert call("schedule", "mine.py:f") == 2
+    assert expected in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
     ("source", "status", "expected"),
     [
         ("print('{\"placements\": null}')", 0, ""),
