@@ -21,7 +21,8 @@ from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
 from gangproof.whatif.durations import Durations
 from gangproof.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
-from gangproof.whatif.losses import lost_in
+from gangproof.whatif.losses import lost_in, racing_jobs
+from gangproof.whatif.missed_losses import with_missed_losses
 from gangproof.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from reference.cluster import Cluster
 from reference.cluster.controller import EVICTION_OUTCOME
@@ -70,6 +71,7 @@ def what_if(
         check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
     source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
     found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
+    found = with_missed_losses(found, time_limit)
     known = Durations(found.after, None if durations is None else os.fspath(durations))
     named = _gangs_named(found.cluster, asked)
     rollout = partial(_at_once, found) if is_changed and not drained else None
@@ -80,6 +82,9 @@ def what_if(
         with_timing(each, forecast.analysis, known, time_limit) if each.gang in named or durations else each
         for each in result.gangs
     ]
+    if found.racing:
+        why = f"it depends on whether the drain fails {sample(list(found.may_be_lost))}"
+        answers = [replace(each, start_time=None, why_no_time=why) if each.start_time else each for each in answers]
     answers = [with_moves(each, forecast.analysis, time_limit) if moves else each for each in answers]
     comparison = _compared(found, time_limit) if output or is_changed else None
     if comparison is not None and output is not None:
@@ -132,7 +137,9 @@ def _consequences(
     hit = {*found.requeued, *(victim.name for each in answers for victim in each.evicts)}.difference(lost)
     met = dict.fromkeys((*found.cluster.caveats, *(forecast.analysis.model.caveats if hit and names else ())))
     doubts = [each for each in met if each.subject == EVICTION_OUTCOME and each.gang in hit]
-    may_be_lost = tuple(sorted({*may_be_lost, *(each.gang for each in doubts)}))
+    racing = racing_jobs(forecast.analysis.model, lost) if lost else ()
+    unsure = {*found.may_be_lost, *(name for job in racing for name in job.intersection(lost))}.difference(found.lost)
+    may_be_lost = tuple(sorted({*may_be_lost, *unsure, *(each.gang for each in doubts)}))
     own = (each for each in caveats if not each.gang or each.gang in names)
     return WhatIf(
         supposed=found.texts,
@@ -140,7 +147,7 @@ def _consequences(
         gangs=tuple(answers),
         delays=delays,
         requeued=tuple(name for name in found.requeued if all(each.gang != name for each in doubts)),
-        lost=lost,
+        lost=tuple(name for name in lost if name not in unsure),
         comparison=None,
         caveats=tuple(dict.fromkeys((*own, *doubts))),
         warnings=(),
@@ -196,10 +203,12 @@ def _compared(found: Changed, seconds: float) -> Changes:
     budget = ReviewBudget(check_seconds=seconds, place_seconds=seconds)
     compared = changes(build(before, budget=budget), build(after, budget=budget))
     lost = (Change("gang", name, "running", "lost", "nothing creates its pods again", True) for name in found.lost)
+    why = "it depends on whether an operator sees a drained pod before it is gone"
+    at_risk = (Change("gang", name, "running", "may be lost", why, True) for name in found.may_be_lost)
     effects = (
         replace(each, name=name, before="running", regression=each.after == "pending")
         if (name := each.name.removesuffix(" (recreated)")) != each.name and name in found.requeued
         else each
         for each in compared.effects
     )
-    return replace(compared, effects=(*lost, *sorted(effects, key=lambda each: not each.regression)))
+    return replace(compared, effects=(*lost, *at_risk, *sorted(effects, key=lambda each: not each.regression)))

@@ -54,6 +54,11 @@ class Changed:
     """The gangs that lose pods with a node, and whose controllers create them again."""
     lost: tuple[str, ...] = ()
     """The gangs and pods that lose pods with a node, and do not get them back."""
+    drained: tuple[str, ...] = ()
+    racing: tuple[frozenset[str], ...] = ()
+    """The gangs and single pods of each job that has failed in ``cluster``, but may get its pods back instead."""
+    may_be_lost: tuple[str, ...] = ()
+    """The work that is lost in only some outcomes of those races."""
 
     @property
     def before(self) -> Source:
@@ -89,7 +94,8 @@ def changed(
     drained = drain_nodes(after, nodes, submitted) if nodes else Drain(after.cluster, (), ())
     steps = {"drain": nodes, "submit": submitted}
     texts = (*changes.texts, *(f"{verb} {sample(names)}" for verb, names in steps.items() if names))
-    return Changed(source, after, drained.cluster, texts, tuple(submitted), left_out, drained.requeued, drained.lost)
+    found = Changed(source, after, drained.cluster, texts, tuple(submitted), left_out, drained.requeued, drained.lost)
+    return replace(found, drained=tuple(nodes), racing=drained.racing)
 
 
 class _Changes:

@@ -8,8 +8,10 @@ from dataclasses import dataclass, replace
 
 from gangproof.editing.source import Source
 from gangproof.systems import default_policy, scheduler_of
+from gangproof.whatif.losses import racing_jobs
 from reference.cluster import Cluster, RunningPod
 from reference.dynamics import Action, Event, Model, State
+from reference.manifests.volcano.leaks import with_leak_caveats
 
 
 @dataclass(frozen=True, slots=True)
@@ -19,6 +21,8 @@ class Drain:
     cluster: Cluster
     requeued: tuple[str, ...]
     lost: tuple[str, ...]
+    racing: tuple[frozenset[str], ...] = ()
+    """The gangs and single pods of each lost job whose operator may replace its pods instead."""
 
 
 def drain_nodes(source: Source, nodes: Sequence[str], submitted: Sequence[str]) -> Drain:
@@ -36,7 +40,8 @@ def drain_nodes(source: Source, nodes: Sequence[str], submitted: Sequence[str]) 
     requeued = _returning(state, owners)
     if submitted:
         state = _before_submission(model, state, submitted)
-    return Drain(_cluster_after(model, state, gone), tuple(sorted(requeued)), tuple(sorted(owners - requeued)))
+    lost = tuple(sorted(owners - requeued))
+    return Drain(_cluster_after(model, state, gone), tuple(sorted(requeued)), lost, racing_jobs(model, lost))
 
 
 def _returning(state: State, owners: set[str]) -> set[str]:
@@ -50,7 +55,7 @@ def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cl
     expected = tuple(each for each in model.cluster.expected if each.application_id not in names)
     caveats = tuple(each for each in model.cluster.caveats if expected or each.subject != "expected pods")
     caveats += tuple(each for each in model.caveats if each not in caveats)
-    return replace(model.cluster_of(state), caveats=caveats, expected=expected)
+    return with_leak_caveats(replace(model.cluster_of(state), caveats=caveats, expected=expected))
 
 
 def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:

@@ -37,6 +37,16 @@ def losses(model: Model, victims: Collection[str], *, is_drain: bool) -> Losses:
     return Losses(len(gone), tuple(sorted(restarts)), tuple(sorted(lost)))
 
 
+def racing_jobs(model: Model, lost: Collection[str]) -> tuple[frozenset[str], ...]:
+    """Return the gangs and single pods of each job in ``lost`` whose operator may replace its pods instead."""
+    jobs: dict[str, set[str]] = {}
+    for name, (gangs, others) in model.snapshot.members.items() if lost else ():
+        controllers = {g.name: g.status.controller for g in gangs} | {pod.name: pod.controller for pod in others}
+        if any(each and each.may_miss_loss for each in controllers.values()):
+            jobs.setdefault(model.workloads[name].job or name, set()).update(controllers)
+    return tuple(frozenset(jobs[name]) for name in sorted(jobs) if not jobs[name].isdisjoint(lost))
+
+
 def lost_in(model: Model, state: State) -> set[str]:
     """Return the gangs and single pods that have failed or lost pods for good, in a run in which no work has ended."""
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Collection, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster.resources import NOTHING, Resources
@@ -127,6 +127,10 @@ class Controller:
     """Whether a pod that is not replaced fails the workload and ends its PodGroup, so that the rest leave the queue."""
     backs_off_after: int = 0
     """If not 0, it replaces this many or more pods that are lost at once only after their grace period."""
+    may_miss_loss: bool = False
+    """Whether it fails the workload only if it sees the lost pod before that is gone. Otherwise it replaces the pod."""
+    may_leak_group: bool = False
+    """Whether its Volcano PodGroup may keep its minResources after the workload has ended."""
 
     @property
     def has_stages(self) -> bool:
@@ -138,6 +142,10 @@ class Controller:
         """Whether lost pods can fail the workload."""
         reactions = {self.on_pod_loss, *(reaction for _, reaction, _ in self.by_task_group)}
         return not reactions <= {PodLoss.REPLACE, *RESTARTS} or self.restarts_left is not None
+
+    def missing_drains(self) -> Controller:
+        """Return this controller as it behaves if drained pods are gone before it sees them."""
+        return replace(self, on_drain=Controller())
 
     def pending_seconds(self, roles: Iterable[str]) -> int:
         """Return the shortest of ``pending_timeouts`` for these roles, or 0. An unknown role may have any of them."""

@@ -143,6 +143,8 @@ def _controller(
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
     fatal = tuple(_fatal_roles(obj, keeps_failed))
+    # training-operator puts no finalizer on its pods. The launcher of mpi-operator is a Job, which does.
+    controller = replace(controller, may_miss_loss=bool(fatal) and not _is_of_mpi_operator(obj))
     if len(fatal) == len(pod_sets) > 0:
         return replace(controller, on_pod_loss=fatal[0][1], loss_rule=fatal[0][2])
     return replace(controller, by_task_group=fatal)

@@ -86,8 +86,9 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         controller = replace(controller, may_need=Needs.ALL_PODS)
     if keeps_pods:
         caveats += (kept_pods("spec.shutdownAfterJobFinishes"),)
+    may_leak = spec is not None and not keeps_pods and _may_leak_group(obj, index)
     awaits_user = mode == "InteractiveMode" and not finished and not text_at(obj.status, "jobStatus")
-    controller = replace(controller, keeps_failed_pods=keeps_pods)
+    controller = replace(controller, keeps_failed_pods=keeps_pods, may_leak_group=may_leak)
     workload = replace(
         workload, keeps_pods=keeps_pods, is_open_ended=awaits_user, caveats=caveats, controller=controller
     )
@@ -132,7 +133,17 @@ def _with_loss_of_head(controller: Controller, obj: Object, mode: str, keeps_pod
     return replace(controller, by_task_group=(restart,), restarts_left=left, after_last_restart=failure)
 
 
-def _deletes_cluster(job: Object) -> bool:
+def _may_leak_group(job: Object, index: Index) -> bool:
+    """A PodGroup is deleted with its owner. Up to KubeRay 1.4, that is the RayCluster."""
+    if job.spec.optional("suspend", Field.boolean, False) or job.metadata.get("deletionTimestamp") is not None:
+        return False
+    names = (f"ray-{name}-pg" for name in (job.name, text_at(job.status, "rayClusterName")))
+    groups = filter(None, (index.find("scheduling.volcano.sh", "PodGroup", name, job.namespace) for name in names))
+    is_of_cluster = any(kind == "RayCluster" for group in groups for kind, _ in group.owners())
+    return not is_of_cluster and not _deletes_cluster(job, with_job=True)
+
+
+def _deletes_cluster(job: Object, *, with_job: bool = False) -> bool:
     """Return whether all pods are deleted after the job's outcome, or after either one if it has none yet."""
     strategy = section(job.spec, "deletionStrategy")
     rules = strategy.list_of("deletionRules")
@@ -143,8 +154,8 @@ def _deletes_cluster(job: Object) -> bool:
         if stated := text_at(strategy, legacy, "policy") or text_at(job.spec, "deletionPolicy"):
             policies.append(stated)
         if rules or policies:
-            return any(each in _DELETE_ALL for each in policies)
-        return bool(job.spec.mapping().get("shutdownAfterJobFinishes"))
+            return "DeleteSelf" in policies if with_job else any(each in _DELETE_ALL for each in policies)
+        return not with_job and bool(job.spec.mapping().get("shutdownAfterJobFinishes"))
 
     outcomes, ended = {"SUCCEEDED": "onSuccess", "FAILED": "onFailure"}, text_at(job.status, "jobStatus")
     return all(deletes(*each) for each in outcomes.items() if ended == each[0] or ended not in outcomes)

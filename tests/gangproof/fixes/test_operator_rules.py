@@ -93,6 +93,12 @@ def answer(tmp_path, objects, patch=None, **arguments):
     return gangproof.what_if(saved(tmp_path, objects), **arguments)
 
 
+@pytest.fixture
+def operator_sees_the_loss(monkeypatch):
+    """Follow only the outcome of a drain in which the job fails. test_operator_races.py has both."""
+    monkeypatch.setattr("gangproof.whatif.drains.racing_jobs", lambda model, lost: ())
+
+
 def outlook(result):
     return "starts" if result.gangs[0].starts else result.gangs[0].diagnosis.outlook.value
 
@@ -119,6 +125,7 @@ def test_training_operator_ignores_the_limits_beside_requests(tmp_path, kind, gp
 
 
 @pytest.mark.parametrize(("cleanup", "expected"), [("Running", "starts"), ("None", "unknown")])
+@pytest.mark.usefixtures("operator_sees_the_loss")
 def test_a_failed_training_job_keeps_its_other_pods(tmp_path, cleanup, expected):
     owner = stored(training(replica={"restartPolicy": "Never"}, spec={"runPolicy": {"cleanPodPolicy": cleanup}}))
     labels = {"training.kubeflow.org/job-name": "w", "training.kubeflow.org/replica-type": "worker"}
@@ -141,6 +148,7 @@ def master_and_worker(master, worker, **spec):
     return stored(training(spec={"pytorchReplicaSpecs": roles, **spec}))
 
 
+@pytest.mark.usefixtures("operator_sees_the_loss")
 def test_the_pods_of_a_failed_training_job_hold_their_nodes_but_no_quota(tmp_path):
     queue = volcano_queue("default", capability={"cpu": "2"})
     running = torch_pods(master_and_worker("Never", "Never"), master="n1", worker="n2")
@@ -158,6 +166,7 @@ def test_the_pods_of_a_failed_training_job_hold_their_nodes_but_no_quota(tmp_pat
         (master_and_worker("Never", "Never", elasticPolicy={"minReplicas": 1}), "n2", True),
     ],
 )
+@pytest.mark.usefixtures("operator_sees_the_loss")
 def test_the_role_of_a_lost_pod_decides_whether_a_training_job_fails(tmp_path, owner, drained, is_lost):
     objects = [node(2), node(2, "n2"), *STOCK, *torch_pods(owner, master="n1", worker="n2")]
     assert bool(answer(tmp_path, objects, drain=[drained]).lost) is is_lost
@@ -536,6 +545,7 @@ def running_mpi_job(api, **spec):
     ("running", "expected"),
     [(running_mpi_job("v2beta1", runPolicy={"backoffLimit": 0}), "unknown"), (running_mpi_job("v1"), "starts")],
 )
+@pytest.mark.usefixtures("operator_sees_the_loss")
 def test_only_mpi_operator_keeps_the_workers_of_a_failed_job_in_their_queue(tmp_path, running, expected):
     queue = volcano_queue("default", capability={"cpu": "2"})
     objects = [node(1), node(3, "n2"), queue, *STOCK[1:], *running, volcano_job("next", 2)]
@@ -551,6 +561,7 @@ def test_only_mpi_operator_keeps_the_workers_of_a_failed_job_in_their_queue(tmp_
         ({"ttlSecondsAfterFinished": 3600}, "unknown"),
     ],
 )
+@pytest.mark.usefixtures("operator_sees_the_loss")
 def test_when_training_operator_deletes_the_pods_of_a_failed_job(tmp_path, policy, expected):
     running = torch_pods(master_and_worker("Never", "Never", runPolicy=policy), master="n1", worker="n2")
     objects = [node(1), node(2, "n2"), *STOCK, *running, volcano_job("next", 2)]
