@@ -32,8 +32,10 @@ class Reduced:
     def actions(self, state: State) -> list[Action]:
         """Return one action for equal workloads, and one for all those in the background."""
         found: dict[Hashable, Action] = {}
-        shape = _shapes(self.full.model, state)
-        for each in self.full.actions(state):
+        shape, actions = _shapes(self.full.model, state), self.full.actions(state)
+        if self._awaits_arrival(state):
+            actions = [each for each in actions if each.event is not Event.POD_END]
+        for each in actions:
             if each.event not in _OF_WORKLOADS or len(each.subjects) != 1 or each.event is Event.OBSERVE:
                 found[each] = each
             elif each.subjects[0] not in self.background:
@@ -42,6 +44,12 @@ class Reduced:
                 earlier = found.get(key := (each.event, each.is_certain))
                 found[key] = replace(each, subjects=(*earlier.subjects, *each.subjects)) if earlier else each
         return list(dict.fromkeys(found.values()))
+
+    def _awaits_arrival(self, state: State) -> bool:
+        """While nothing waits, a pod can as well end just after the next arrival, unless it frees a ResourceQuota."""
+        if not (self.full.any_arrival and state.absent) or state.base.resource_quotas:
+            return False
+        return not any(gang.lacks_pods for gang in state.gangs.values())
 
     def successors(self, state: State, action: Action) -> Iterator[State]:
         """Yield the states that an action can lead to."""

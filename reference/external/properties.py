@@ -38,9 +38,9 @@ class Property:
                 return str(error) or f"{user_line(error)}: {linecache.getline(frame.filename, frame.lineno or 0)}"
 
         try:
-            result = call_user_code(self.name, verdict, _SECONDS)
+            result = call_user_code(self.name, verdict, _SECONDS, kind="property")
         except PolicyError as error:
-            raise InputError(f"the property{str(error).removeprefix('the policy')}", "") from error
+            raise InputError(str(error), "") from error
         if type(result).__name__ in ("bool", "bool_"):  # also NumPy's
             result = None if result else "it returned False"
         if not isinstance(result, str | None):
