@@ -65,7 +65,9 @@ class VolcanoScheduler(Scheduler):
         return is_checked and _may_overcommit(state, plugins["overcommit"].get("overcommit-factor", DEFAULT_FACTOR))
 
     def key(self, state: State) -> Hashable:
-        return tuple(_outdated(state))
+        """The PodGroups whose status is still that of the snapshot."""
+        groups = state.base.settings.volcano.pod_groups if state.base.settings.volcano else ()
+        return tuple([each.name for each in groups if (each.phase or each.pending) and each.name in state.gangs])
 
     def may_create(self, state: State, gang: Gang) -> bool:
         """The Job controller waits until the PodGroup is enqueued."""

@@ -449,7 +449,7 @@ def test_a_pod_group_that_gets_no_pods_is_enqueued_again(tmp_path, owner, phase)
     cluster, group = ray_cluster(has_pods=False, phase=phase, suspend=True)
     left = {"suspended": [cluster, group], "not in the input": [group], "none": [without_owner(group)]}[owner]
     path = saved(tmp_path, [node(4), *STOCK, *left, *running_job(4), volcano_job("next", 4)])
-    assert outlooks(path)["default/next"] == ("stuck" if phase == "Pending" else "unknown")
+    assert outlooks(path)["default/next"] == "stuck"
     if phase == "Pending":
         assert "delete PodGroup default/ray-w-pg" in find_fixes(path).problems[0].fixes[0].changes[0]
 
