@@ -190,5 +190,8 @@ def test_every_event_is_an_enabled_step_of_the_spec() -> None:
 def test_every_event_is_an_enabled_step_of_the_spec_in_any_scope() -> None:
     SEEN.clear()
     run_state_machine_as_test(AnyScope, settings=settings(max_examples=300, stateful_step_count=60))
+    # Whether Hypothesis reaches the rarest steps depends on the imported modules, so seeded walks add to its runs.
+    for seed, scope in enumerate([*GANGS_MEET, *OTHERS] * 10, 1000):
+        walk(scope, seed)
     print("steps of the spec that were taken:", dict(sorted(SEEN.items())))
     assert every_action() <= set(SEEN), f"never taken: {sorted(every_action() - set(SEEN))}"
