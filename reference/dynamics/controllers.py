@@ -65,10 +65,7 @@ class Controllers:
         scheduler: Scheduler,
         caveats: dict[Caveat, None],
     ) -> None:
-        self._may_create, self._restarted = scheduler.may_create, scheduler.restarted
-        self._survivors = scheduler.survivors
-        self._charges_failed_jobs, self._has_placeholders = scheduler.charges_failed_jobs, scheduler.requests_race
-        self._has_admission, self._counts_succeeded = scheduler.has_admission, scheduler.counts_succeeded_pods
+        self._scheduler = scheduler
         self._workloads, self._admission, self._labels, self._caveats = workloads, admission, labels, caveats
         self._has_stages = any(each.has_stages for each in workloads.values())
         self._jobs: dict[str, list[str]] = {}
@@ -167,7 +164,7 @@ class Controllers:
         """Return the gang, task group and number of the pods that controllers try to create, oldest gang first."""
         found: list[tuple[Gang, str, int]] = []
         for gang in sorted((g for g in state.gangs.values() if g.uncreated), key=lambda g: g.definition.submitted):
-            if not self._may_create(state, gang):
+            if not self._scheduler.may_create(state, gang):
                 continue
             early = self._too_early(state, gang)
             found += [(gang, name, n) for name, n in gang.uncreated.items() if name not in early]
@@ -244,7 +241,7 @@ class Controllers:
     def refusals(self, state: State) -> Iterator[tuple[str, Reason]]:
         """Yield the gangs whose due pods a ResourceQuota refuses, or whose pods wait for other replicated jobs."""
         for gang in (each for each in state.gangs.values() if each.uncreated and not each.waiting):
-            if self._may_create(state, gang) and not is_held(gang) and (reason := self._awaited(state, gang)):
+            if self._scheduler.may_create(state, gang) and not is_held(gang) and (reason := self._awaited(state, gang)):
                 yield gang.name, reason
         due = self.due(state)
         room = self._admission.room(state) if due else {}
@@ -253,6 +250,11 @@ class Controllers:
                 yield gang.name, reason
 
     # Losing pods
+
+    def has_choice(self, state: State, victims: Collection[str]) -> bool:
+        """Return whether an operator may or may not notice the loss of these pods."""
+        lost = (each for name in state.members for each in _with_controllers(state, name, victims))
+        return bool(victims) and any(controller.may_miss_loss for _, controller in lost)
 
     def lose(self, state: State, victims: Collection[str], cause: Reason, *, is_drain: bool = False) -> State:
         """Remove these bound pods, and let their controllers react."""
@@ -290,7 +292,9 @@ class Controllers:
             loss.aborted += self._of_one_job(state, self._workloads[name])
         else:
             left = filter(None, (self._after_loss(gang, victims, reaction) for gang in gangs))
-            loss.changed += (self._restarted(state, gang) if reaction is PodLoss.RESTART else gang for gang in left)
+            loss.changed += (
+                self._scheduler.restarted(state, gang) if reaction is PodLoss.RESTART else gang for gang in left
+            )
 
     def _after_reactions(self, state: State, loss: _Loss, victims: Collection[str]) -> State:
         returning = (loss.loose[name] for name in sorted(loss.loose) if loss.loose[name][0] not in loss.aborted)
@@ -307,6 +311,8 @@ class Controllers:
         restarts = max((gang.restarts for gang in gangs), default=0)
         lost = [(pod, (is_drain and controller.on_drain) or controller) for pod, controller in lost]
         found = most_severe(controller.reaction([pod.task_group], losses, restarts) for pod, controller in lost)
+        if found[0] is not PodLoss.REPLACE and self._scheduler.choices and any(c.may_miss_loss for _, c in lost):
+            return self._scheduler.choices.choose((found, (PodLoss.REPLACE, "")))
         drivers = (pod for pod, _ in lost if spark_role(pod) == "driver" or pod.name in workload.drivers)
         if workload.kind == SPARK and found[0] is not PodLoss.RESTART and any(drivers):
             return PodLoss.ABORT, "the driver is lost"
@@ -337,17 +343,19 @@ class Controllers:
         """Return a gang without these pods, and with the requests for those that replace them."""
         known = {group.name for group in gang.definition.task_groups}
         counts = Counter(pod.task_group for pod in lost if pod.task_group in known)
-        pods = self._survivors(gang.pods, {pod.name for pod in lost})
-        if self._has_placeholders and gang.definition.is_gang and gang.runs_pods and not pods:
+        pods = self._scheduler.survivors(gang.pods, {pod.name for pod in lost})
+        if self._scheduler.requests_race and gang.definition.is_gang and gang.runs_pods and not pods:
             gang = replace(gang, is_resumed=True)  # the application lives on, and placeholders are created only once
         if reaction is PodLoss.IGNORE:
             counts = Counter()
-            ends_group = controller.deletes_failed_group or (controller.keeps_failed_pods and self._has_admission)
-            if ends_group and not self._charges_failed_jobs:
+            ends_group = controller.deletes_failed_group or (
+                controller.keeps_failed_pods and self._scheduler.has_admission
+            )
+            if ends_group and not self._scheduler.charges_failed_jobs:
                 return replace(gang.without_requests(), pods=pods, status=replace(gang.status, hold=_JOB_FAILED))
             if gang.lacks_pods and not gang.has_started:
                 gang = replace(gang, status=replace(gang.status, hold=gang.status.hold or _LOST_FOR_GOOD), left=None)
-        if counts and not self._counts_succeeded and _needs_succeeded_pods(gang):
+        if counts and not self._scheduler.counts_succeeded_pods and _needs_succeeded_pods(gang):
             text = f"succeeded pods do not count for {gang.name}: a new pod is bound only beside a terminating one"
             self._caveats[Caveat(EVICTION_OUTCOME, text, gang.name)] = None
         if self._admission.quotas_of(gang.name):

@@ -309,6 +309,7 @@ class Model:
         state = self._before_cycle(state)
         nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
         first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
+        may_draw = may_draw or self.controllers.has_choice(state, _victims(first))
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
@@ -339,13 +340,12 @@ class Model:
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
         return replace(self._decisions.apply(state, cycle), is_idle=False, causes={}) if cycle else None
 
-    def other_bindings(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
-        """Yield the state after a step that serves some gangs out of turn, for each choice of nodes.
-
-        ``first`` is its ``next_state``.
-        """
-        nodes = self._distinct_nodes(state, pods_end)
-        if nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes)):
+    def other_outcomes(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
+        """Yield the state after a step out of turn, for each choice of nodes and reactions. ``first`` has none."""
+        is_placing = action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node
+        nodes = self._distinct_nodes(state, pods_end) if is_placing else None
+        has_ties = nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes))
+        if has_ties or self.controllers.has_choice(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
             yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
 
     def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:

@@ -101,8 +101,8 @@ class Transitions:
             yield from (self._noted(replace(each, is_settling=True)) for each in others)
             if paused := model.before_evictions(state):
                 yield replace(paused, is_settling=self._is_unseen(state))
-        elif action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node:
-            yield from map(self._noted, model.other_bindings(state, action, first, pods_end=self._pods_end))
+        else:
+            yield from map(self._noted, model.other_outcomes(state, action, first, pods_end=self._pods_end))
 
     def rest(self, state: State) -> Rest | None:
         """Return None unless a run can stay in this state until a workload is submitted or a timeout passes."""

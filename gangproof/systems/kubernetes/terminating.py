@@ -17,7 +17,8 @@ def replaces_pods_at_once(gang: GangStatus) -> bool:
     if 0 < controller.backs_off_after <= gang.minimum - gang.succeeded:
         return False
     reactions = {controller.on_pod_loss, *(reaction for _, reaction, _ in controller.by_task_group)}
-    return controller.tolerated_losses > 0 or not reactions <= {PodLoss.RESTART, PodLoss.ABORT, PodLoss.IGNORE}
+    may_go_on = controller.tolerated_losses > 0 or controller.may_miss_loss
+    return may_go_on or not reactions <= {PodLoss.RESTART, PodLoss.ABORT, PodLoss.IGNORE}
 
 
 def early_replacements(

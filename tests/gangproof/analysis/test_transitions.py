@@ -14,7 +14,7 @@ from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy, scheduler_of
 from reference.cluster import GangState, GangStatus, Settings
 from reference.cluster.controller import Controller, PodLoss
-from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, VolcanoSettings
+from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime, remainder
 from reference.dynamics import Action, Event, Gang, Model, State, Transitions
 
@@ -118,6 +118,37 @@ def test_volcano_may_evict_on_either_of_two_equal_nodes():
     victims = [each.evictions[0].victim[:2] for each in outcomes]
     assert (victims[0], set(victims)) == ("g0", {"g0", "g1"})
     assert verify(found, questions=[Question.BELOW_MINIMUM]).results[0].verdict is Verdict.VIOLATED
+
+
+@pytest.mark.parametrize("system", ["volcano", "kubernetes"])
+@pytest.mark.parametrize(("may_miss", "verdict"), [(False, Verdict.HOLDS), (True, Verdict.VIOLATED)])
+def test_a_job_whose_operator_misses_an_eviction_runs_on_with_a_part(system, may_miss, verdict):
+    found = with_pods(cluster(system, [2], gang(2), gang(1, priority=9)), {"g0": [0, 0]})
+    fragile = Controller(on_pod_loss=PodLoss.ABORT, may_miss_loss=may_miss)
+    volcano = VolcanoSettings(("allocate", "preempt"), ((PluginSettings("priority"), STOCK_TIERS[0][1]),))
+    found = replace(
+        found,
+        statuses=(replace(found.statuses[0], controller=fragile), found.statuses[1]),
+        settings=Settings(volcano=volcano if system == "volcano" else None),
+    )
+    assert verify(found, questions=[Question.BELOW_MINIMUM]).results[0].verdict is verdict
+
+
+def test_a_service_can_take_the_room_that_two_ending_gangs_free_together():
+    """The older gang fits as soon as either has ended. The service fits once each has lost two pods of three."""
+    gangs = [gang(3), gang(3), gang(1, 3), gang(4)]
+    found = with_pods(cluster("volcano", [3, 3], *gangs), {"g0": [0] * 3, "g1": [1] * 3}, "g3")
+    found = replace(found, settings=Settings(volcano=VolcanoSettings(("allocate",))))
+    assert [each.depends_on_order for each in diagnose(found, "volcano") if each.gang == "g2"] == [True]
+
+
+def test_the_stored_phase_of_a_pod_group_is_part_of_the_key():
+    def key(phase):
+        settings = Settings(volcano=VolcanoSettings(pod_groups=(PodGroupStatus("g0", phase),)))
+        model = Model(replace(cluster("volcano", [2], gang(2)), settings=settings), scheduler_of("volcano"))
+        return model.key(model.initial)
+
+    assert key("Running") != key("")
 
 
 @pytest.mark.parametrize(("seed", "operators"), [(26, True), (50, True)])

@@ -125,9 +125,12 @@ def service(kind, replicas, status=None, **more):
 @pytest.mark.parametrize("system", GANGS)
 @pytest.mark.parametrize("kind", ["Deployment", "StatefulSet"])
 def test_the_missing_replicas_of_a_service_come(system, kind, tmp_path):
-    verdict, outlook = answers(behind_batch(tmp_path, system, 3, *service(kind, 2)))
+    cluster = behind_batch(tmp_path, system, 3, *service(kind, 2))
     # The models of Volcano and YuniKorn do not place the pods of kube-scheduler.
-    assert (verdict, outlook) == (UNKNOWN if system in ("volcano", "yunikorn") else (Verdict.VIOLATED, Outlook.STUCK))
+    expected = {"kubernetes": (Verdict.VIOLATED, Outlook.STUCK), "kueue": (Verdict.VIOLATED, Outlook.UNKNOWN)}
+    assert answers(cluster) == expected.get(system, UNKNOWN)
+    if system == "kueue":  # the Job's first pod races with the replica for the free CPU
+        assert [each.depends_on_order for each in diagnose(cluster, system) if each.gang == "default/g"] == [True]
     assert answers(behind_batch(tmp_path, system, 2, *service(kind, 2))) == HOLDS
 
 
