@@ -150,7 +150,7 @@ def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
     """Return the commonest cause of each code first, and then the others."""
     causes: dict[object, list[Diagnosis]] = {}
     for each in gangs:
-        is_own = each.reason.code in _OWN_CAUSES or not each.reason.details
+        is_own = each.reason.code in _OWN_CAUSES or not (each.reason.details or each.starts_in_likeliest_order)
         causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message), []).append(each)
     groups, leading = sorted(causes.values(), key=len, reverse=True), dict[ReasonCode, Diagnosis]()
     for own in groups:

@@ -98,10 +98,21 @@ def lacking(gang: PartlyPlaced, system: str = "") -> str:
 
 def caveat_lines(caveats: Sequence[Caveat]) -> list[str]:
     """Return each caveat once, with the gangs that it concerns."""
-    gangs: dict[str, list[str]] = {}
+    by_text: dict[str, list[Caveat]] = {}
     for each in caveats:
-        gangs.setdefault(each.text, []).append(each.gang)
-    return [f"caveat for {sample(names)}: {text}" if all(names) else f"caveat: {text}" for text, names in gangs.items()]
+        by_text.setdefault(each.text, []).append(each)
+    groups: dict[tuple[str | None, ...], list[Caveat]] = {}
+    for text, own in by_text.items():
+        without_name = tuple(None if word == own[0].gang else word for word in text.split())
+        groups.setdefault((text,) if own[1:] else without_name, []).extend(own)
+    return [_caveat_line(own) for own in groups.values()]
+
+
+def _caveat_line(alike: Sequence[Caveat]) -> str:
+    """The texts differ at most in the name of their gang."""
+    names, text = [each.gang for each in alike], alike[0].text
+    opening = "for example, " if text != alike[-1].text else ""
+    return f"caveat for {sample(names)}: {opening}{text}" if all(names) else f"caveat: {text}"
 
 
 def caveats_text(caveats: Sequence[Caveat], limit: int | None = None) -> str:

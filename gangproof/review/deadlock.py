@@ -55,7 +55,7 @@ def deadlock_of(violation: Violation) -> Deadlock | None:
         members.append(Member(gang, holding.pods, holding.minimum, holds, needs, _place(reason)))
     first, *others = violation.reasons.values()
     is_shared = all(cause_key(each) == cause_key(first) for each in others)
-    return Deadlock(tuple(members), _limit(first) if is_shared else "")
+    return Deadlock(tuple(members), _limit(first, violation) if is_shared else "")
 
 
 def _place(reason: Reason) -> str:
@@ -66,9 +66,15 @@ def _place(reason: Reason) -> str:
     return f"in queue {reason.details['queue']}" if "queue" in reason.details else "in its quota"
 
 
-def _limit(reason: Reason) -> str:
+def _limit(reason: Reason, violation: Violation) -> str:
     """Only a queue's own maximum is described here. The reason itself says whose any other limit is."""
     details = reason.details
     if reason.code not in _LIMITS[:2] or "quota" in details or not {"queue", "resource", "limit"} <= details.keys():
         return ""
-    return f"Queue {details['queue']} allows {with_unit(str(details['resource']), int(details['limit']))}"
+    resource, limit = str(details["resource"]), int(details["limit"])
+    text = f"Queue {details['queue']} allows {with_unit(resource, limit)}"
+    held = sum(each.resources.amount(resource) for each in violation.holdings.values())
+    taken = limit - int(details.get("available", limit)) - held
+    return (
+        f"{text}, and other work takes {with_unit(resource, taken)} of that" if taken > 0 and resource != PODS else text
+    )

@@ -50,10 +50,12 @@ def _effect(alike: Sequence[Change]) -> str:
 
 def doubts_text(changed: Changes, caveat_limit: int | None = None) -> str:
     """Return what may hide other effects."""
-    lines = []
+    sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
         undecided = [] if review.decided else ["a check or the optimum is undecided"]
-        lines += [f"caution, {side}: {each}" for each in (*undecided, *review.cautions)]
+        for caution in dict.fromkeys((*undecided, *review.cautions)):
+            sides.setdefault(caution, []).append(side)
+    lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]
     lines += [f"not checked: {each.summary}" for each in changed.after.not_checked[:1]]
     return "\n".join(filter(None, (_wrapped(lines), caveats_text(changed.after.caveats, caveat_limit))))
 

@@ -112,7 +112,9 @@ def _add_result(problem: Problem, question: Question, gangs: Sequence[str], viol
     text, names = _summary(gangs, violations) or f"{listed(gangs)} {_OUTCOMES[question]}", f"{listed(gangs)} "
     if gangs[1:] and set(gangs) == set(problem.gangs) and text.startswith(names):
         text = f"they {text.removeprefix(names)}"
-    problem.why.append(f"{opening}, {text}.")
+    advice_has_soft_timeout = len(problem.gangs) == 1 and any(each.endswith("(Soft).") for each in problem.why)
+    if not (advice_has_soft_timeout and tuple(gangs) == problem.gangs and text.endswith("(Soft)")):
+        problem.why.append(f"{opening}, {text}.")
 
 
 def _summary(gangs: Collection[str], violations: Sequence[Violation]) -> str:
@@ -134,6 +136,8 @@ def _of_cause(
     why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
     if own[0] and own[0].outlook in BLOCKED:
         why.append(f"Will waiting help? {own[0].advice}")
+        if own[0].outlook is Outlook.NEVER:  # the advice says this
+            title = title.removesuffix(", even after all other work has finished")
     return Problem(title, why, tuple(reasons), [question], reasons=reasons)
 
 

@@ -68,6 +68,8 @@ def _fixes(review: Review, found: Sequence[Problem], count: int) -> Iterator[str
     for each in (each for each in known if each.numbers[0] <= count):
         yield _wrapped(f"{each.label}: {describe(each.fixes[0]) if each.fixes else each.why_none}")
     yield from _other_fixes(review, found)
+    if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
+        yield _wrapped("To see why each gang waits, run gangproof explain-pending.")
     if not found or known or not isinstance(review.subject.question, Cluster):
         return
     if review.fixes is None or review.fixes.is_quick:

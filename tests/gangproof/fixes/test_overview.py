@@ -13,13 +13,16 @@ from gangproof.cli import main
 from gangproof.fixes import Fix, Fixes, Problem, describe
 from gangproof.fixes.report import fixes_text
 from gangproof.render.pending import pending_text
+from gangproof.render.placement import caveat_lines
 from gangproof.review import review, with_fixes
 from gangproof.review.actions import actions
+from gangproof.review.deadlock import deadlock_of
+from gangproof.review.effects import doubts_text
 from gangproof.review.overview import pools, queue_bars
 from gangproof.review.problems import problems, remedies
 from gangproof.review.terminal import review_text
 from gangproof.whatif.text import what_if_text
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.amounts import exact, show
 
 STUCK = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"
@@ -107,6 +110,37 @@ def test_what_if_counts_the_gangs_that_change_alike(tmp_path):
     result = gangproof.what_if(saved(tmp_path, [node(8, "big"), node(1, "small"), *jobs]), drain=["big"])
     texts = (" ".join(what_if_text(result, verbose=each).split()) for each in (False, True))
     assert [text.count("admitted -> pending") for text in texts] == [1, 5]
+
+
+def test_a_deadlock_accounts_for_the_quota_that_other_work_takes():
+    (violation,) = review(STUCK).checks[0].result.violations
+    assert "other work" not in deadlock_of(violation).limit
+    reasons = {gang: Reason(e, e.code, **{**e.details, "limit": 7000}) for gang, e in violation.reasons.items()}
+    assert "other work takes 3 GPUs" in deadlock_of(replace(violation, reasons=reasons)).limit
+
+
+def test_a_hopeless_wait_is_said_once():
+    text = " ".join(review_text(review(STUCK.with_name("predicate-cache"))).split())
+    assert text.count("even after all other") == 1
+
+
+def test_gangs_that_start_in_the_likeliest_order_share_one_item():
+    report, reason = gangproof.explain_pending(STUCK), Reason("others compete", ReasonCode.QUEUE_ORDER)
+    pending = tuple(replace(each, reason=reason, starts_in_likeliest_order=True) for each in report.pending)
+    assert (len(pending), pending_text(replace(report, pending=pending)).count(reason)) == (2, 1)
+
+
+def test_caveats_that_differ_only_in_the_name_share_a_line():
+    caveats = [Caveat("x", f"what {name} does is assumed", name) for name in "ab"]
+    first, second = caveat_lines([*caveats, Caveat("x", "what d does is assumed", "c")])
+    assert (first.startswith("caveat for a, b:"), second.startswith("caveat for c:")) == (True, True)
+
+
+def test_a_caution_of_both_sides_is_given_once():
+    changed = gangproof.what_if(STUCK, drain=["gpu-2"]).comparison
+    before, after = replace(changed.before, cautions=("old",)), replace(changed.after, cautions=("old", "new"))
+    lines = doubts_text(replace(changed, before=before, after=after)).splitlines()
+    assert {"caution, before and after: old", "caution, after: new"} <= set(lines)
 
 
 def test_queues_are_drawn_in_cpus_if_no_work_asks_for_a_gpu():
