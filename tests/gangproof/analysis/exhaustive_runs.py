@@ -329,7 +329,7 @@ class Runs:
         return job._replace(
             has_started=job.has_started or self.runs(job),
             backs_off=job.backs_off and bool(job.uncreated),
-            has_waited=job.has_waited and bool(job.lacks),
+            has_waited=job.has_waited and bool(job.waiting),
         )
 
     def due(self, state: State, job: Job) -> list[str]:

@@ -64,7 +64,7 @@ class Placeholders(Runs):
             yield from following
         elif self.is_free:
             yield from self.preemptions(state)
-        elif (after := self.cycle(state, wait)) != state:
+        elif (after := self.cycle(state, serving(state))) != state:
             yield after
         elif any(self.may_preempt(job) for job in state.jobs):
             yield self.cycle(state, wait_for_preemption)
@@ -274,6 +274,22 @@ def wait(run: Gangs) -> None:
 def serve_new(run: Gangs) -> None:
     run.decide()
     wait(run)
+
+
+def serving(state: State) -> Callable[[Gangs], None]:
+    """The pods of a new stage cannot reserve the room of the last one before the older requests have been tried."""
+    is_mixed = state.is_busy and any(job.waiting and not job.has_waited for job in state.jobs)
+    return serving_old(frozenset(job.name for job in state.jobs if job.has_waited)) if is_mixed else wait
+
+
+@functools.cache
+def serving_old(names: frozenset[str]) -> Callable[[Gangs], None]:
+    def serve(run: Gangs) -> None:
+        for ask in (ask for name in names for ask in run.pending(name)):
+            ask.created -= AGE_TO_RESERVE
+        serve_new(run)
+
+    return serve
 
 
 def wait_for_preemption(run: Gangs) -> None:
