@@ -76,7 +76,7 @@ class Transitions:
         found = _together(Event.RETRY, controllers.retrying(state))
         if not state.is_idle:
             found += self._scheduling(state)
-        found += _pod_endings((), state.ending)
+        found += self._pod_endings((), state.ending)
         found += self._submissions(state)
         if state.is_settling:
             return found
@@ -87,7 +87,7 @@ class Transitions:
         for each in endings:
             pods = state.pods_of(name := each.subjects[0])
             if pods and (pods[1:] or controllers.has_pods_to_run(state, name)) and not controllers.stage(state, name):
-                found += _pod_endings(each.subjects, in_steps(pods), each.is_certain)
+                found += self._pod_endings(each.subjects, in_steps(pods), each.is_certain)
         return [*found, *(rest.timeouts if rest else ())]
 
     def successors(self, state: State, action: Action) -> Iterator[State]:
@@ -140,6 +140,20 @@ class Transitions:
     def _endings(self, state: State) -> list[Action]:
         return [each for each in self.model.endings(state) if each.subjects[0] not in self._staying]
 
+    def _pod_endings(
+        self, subjects: tuple[str, ...], steps: Sequence[Sequence[RunningPod]], is_certain: bool = True
+    ) -> list[Action]:
+        """Return one action for the steps that free the same room, and leave the same choice of victims."""
+        found: dict[Hashable, str] = {}
+        for pods in steps:
+            effect: Hashable = tuple((p.application, p.queue, p.node, p.resources, p.task_group) for p in pods)
+            if self.may_evict:
+                peers = [pod for own in steps for pod in own if pod.application == pods[0].application]
+                left = self.model.scheduler.survivors(peers, {pod.name for pod in pods})
+                effect = effect, tuple((p.created, p.started) for p in pods), any(p.outlives_first for p in left)
+            found.setdefault(effect, pods[0].name)
+        return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in found.values()]
+
     def _is_unseen(self, state: State) -> bool:
         """Return whether the scheduler has yet to see some gangs of the snapshot, which it does before work ends."""
         return state.is_settling and bool(state.absent) and not self.any_arrival
@@ -161,16 +175,6 @@ def _together(event: Event, names: Sequence[str], is_certain: bool = True) -> li
     """Return the event for all of them at once, which saves cycles in a large cluster, and then for each."""
     groups = [tuple(names)] * (len(names) > 1) + [(name,) for name in names]
     return [Action(event, each, is_certain=is_certain) for each in groups]
-
-
-def _pod_endings(
-    subjects: tuple[str, ...], steps: Sequence[Sequence[RunningPod]], is_certain: bool = True
-) -> list[Action]:
-    firsts = {
-        tuple((p.application, p.queue, p.node, p.resources) for p in pods): pods[0].name for pods in reversed(steps)
-    }
-    names = (pods[0].name for pods in steps if pods[0].name in firsts.values())
-    return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in names]
 
 
 def released_actions(model: Model, state: State) -> list[Action]:

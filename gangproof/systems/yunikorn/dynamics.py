@@ -255,7 +255,8 @@ class YuniKornScheduler(Scheduler):
         """Preemption spares the first pod of an application, and no other pod inherits that."""
         first = min((pod for pod in pods if not pod.is_placeholder), key=lambda pod: pod.created, default=None)
         is_gone = any(pod.outlives_first for pod in pods) or (first is not None and first.name in gone)
-        return tuple(replace(pod, outlives_first=is_gone) for pod in super().survivors(pods, gone))
+        left = super().survivors(pods, gone)
+        return tuple(pod if pod.outlives_first is is_gone else replace(pod, outlives_first=is_gone) for pod in left)
 
     def places_singly(self, gang: Gang) -> bool:
         return gang.is_resumed or not gang.definition.is_gang

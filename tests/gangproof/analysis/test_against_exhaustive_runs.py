@@ -109,6 +109,8 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kueue", "plain", 2455, id="a gang runs short after another's timeout"),
         pytest.param("kubernetes", "controllers", 2811, id="a nomination keeps a victim from its old node"),
         pytest.param("yunikorn", "evictions", 2878, id="no pod inherits the originator's protection"),
+        pytest.param("yunikorn", "controllers", 3049, id="the originator outlasts an equal pod"),
+        pytest.param("yunikorn", "controllers", 3036, id="the pods of a new stage are too young to reserve"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
