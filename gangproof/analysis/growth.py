@@ -64,20 +64,28 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
     if _may_be_stranded(model, gang):
         text = "Only if room becomes free before its own pods finish. Succeeded pods do not count for minCount."
         return Answer(Outlook.UNKNOWN, text)
-    part = next((each for each in analysis.parts(start) if name in each.gangs), Part({name}, {gang.workload}))
+    parts = analysis.parts(model.initial)
+    part = next((each for each in parts if name in each.gangs), Part({name}, {gang.workload}))
     if is_proved or (prover and not _rivals(analysis, part, gang, budget)):
         return Answer(Outlook.WAIT, f"Yes. {text}", is_one_by_one=one_by_one)
-    fates, limit = _searched(
-        analysis, Transitions(model, start.changed(), staying={gang.workload}), part, name, has_grown, budget
-    )
+    runs = Transitions(model) if one_by_one else Transitions(model, start.changed(), staying={gang.workload})
+    fates, limit = _searched(analysis, runs, part, name, _has_all_pods if one_by_one else has_grown, budget)
     if bad := fates.bad.get(name):
         why = f"{listed(sorted(bad.state.members.keys() & part.workloads - {gang.workload}))}, which will not finish"
         if name in fates.good:
             return Answer(Outlook.UNKNOWN, f"Only if it gets the room before {why}.")
         return _answer(fates, name, limit, Outlook.STUCK, f"Its remaining pods would start without {why}.")
     if doubtful := fates.doubtful.get(name):
-        return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(model, doubtful)}.")
+        is_own = one_by_one and may_stay(model, gang.workload)
+        needed = (
+            "its running pods end and no other work takes their room" if is_own else advice.condition(model, doubtful)
+        )
+        return Answer(Outlook.UNKNOWN, f"Only if {needed}.")
     return _answer(fates, name, limit, Outlook.WAIT, text, is_one_by_one=one_by_one)
+
+
+def _has_all_pods(state: State, name: str) -> bool:
+    return not state.gangs[name].lacks_pods if name in state.gangs else state.has_started(name)
 
 
 def _alone(analysis: Analysis, start: State, gang: Gang, budget: Budget) -> State:

@@ -121,7 +121,7 @@ class Controllers:
         if not (workload.ends_by_pod and self.is_sure_to_finish(state, workload)):
             return False
         gangs = state.members[name][0]
-        return len(gangs) == 1 and gangs[0].lacks_pods and not is_held(gangs[0])
+        return len(gangs) == 1 and bool(gangs[0].waiting or gangs[0].uncreated)
 
     def stage(self, state: State, workload: str) -> Stage | None:
         """Return the pods of a workload that can end next, if later ones wait for that."""

@@ -75,7 +75,7 @@ def refreshed(gang: Gang, labels: Labels, why: Reason | None = None) -> Gang:
     if gang.uncreated and (has_none or (is_atomic and not is_whole(whole, sizes))):
         hold = why or Reason("its pods have yet to be created", ReasonCode.SHORT_OF_PODS, transient=1)
     else:
-        whole = _resized(whole, sizes) if gang.uncreated else whole
+        whole = resized(whole, sizes) if gang.uncreated else whole
         whole = replace(whole, is_gang=False) if gang.is_resumed else whole
         done = {name: size - gang.waiting.get(name, 0) for name, size in sizes.items()}
         left = remainder(whole, done, {pod.task_group: labels[pod.node] for pod in gang.pods}) if gang.waiting else None
@@ -102,8 +102,9 @@ def is_transient(hold: Reason) -> bool:
     return "transient" in hold.details or (hold.code is ReasonCode.QUOTA and "quota" in hold.details)
 
 
-def _resized(app: Application, sizes: Mapping[str, int]) -> Application:
-    app = without_groups(app, [name for name, size in sizes.items() if not size])
+def resized(app: Application, sizes: Mapping[str, int]) -> Application:
+    """Return the gang with only this many pods of each task group."""
+    app = without_groups(app, [group.name for group in app.task_groups if not sizes.get(group.name)])
     groups = [with_minimum(group, group.min_member, sizes[group.name]) for group in app.task_groups]
     minimum = min(app.min_members or 0, sum(sizes.values())) or (None if any(g.min_member for g in groups) else 1)
     return replace(app, task_groups=tuple(groups), min_members=minimum)

@@ -100,6 +100,7 @@ class Prover:
         """Return None if the solver cannot do better than counting."""
         rules, suspects = self._rules, self._count(blocked).gangs
         unsure = {*blocked, *self._held, *(() if rules.evictions_end() else self._near_evictions)}
+        unsure.update(self._count(blocked).without_slot)
         if not rules.has_fixed_limits() or (unsure.issuperset(suspects) and self._unsolved >= {*self.victims.stuck}):
             return None
         from gangproof.analysis.proofs.solver import Solver  # OR-Tools is slow to import

@@ -32,6 +32,8 @@ class Suspects:
     """The workloads that may keep a part of their pods for ever."""
     reserving: tuple[str, ...] = ()
     """The workloads whose waiting pods may keep free nodes from others."""
+    without_slot: tuple[str, ...] = ()
+    """The gangs whose place under maxapplications may be kept by an application without bound pods."""
 
 
 @dataclass(frozen=True, slots=True)

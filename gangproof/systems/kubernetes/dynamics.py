@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterable, Iterator
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from functools import cache, partial
 
 from gangproof.systems.kubernetes.terminating import early_replacements
-from reference.cluster import Application, Cluster, Constraints, Resources, Settings
+from reference.cluster import Application, Cluster, Constraints, Reason, ReasonCode, Resources, RunningPod, Settings
 from reference.cluster.settings.kubernetes import DisruptionUnit
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State
+from reference.dynamics.pods import is_held, refreshed, resized
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
 from reference.schedulers.kubernetes.batch import resume
@@ -43,6 +45,20 @@ class KubernetesScheduler(Scheduler):
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         yield replace(state, memory=True)
+
+    def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
+        """A pod that succeeds leaves its group, so the others must reach minCount without it."""
+        own = state.gangs[gang]
+        if not own.definition.is_gang or is_held(own):
+            return state
+        sizes = Counter(pod.task_group for pod in own.pods) + Counter(own.waiting) + Counter(own.uncreated)
+        status, least, most = replace(own.status, succeeded=0), own.status.minimum, sizes.total()
+        if most < least:
+            text = f"it needs {least} pods, but has only {most} left to run: succeeded pods do not count"
+            hold = Reason(text, ReasonCode.SHORT_OF_PODS, needed=least, available=most, limit=most)
+            return state.with_gangs([replace(own, left=None, status=replace(status, hold=hold))])
+        smaller = replace(own, definition=resized(own.definition, sizes), status=status)
+        return state.with_gangs([refreshed(smaller, {node.name: node.labels for node in state.base.nodes})])
 
     def may_evict(self, cluster: Cluster) -> bool:
         return has_unequal_priorities(cluster)

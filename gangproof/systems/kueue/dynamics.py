@@ -389,6 +389,8 @@ def _restarted(gang: Gang, workload: Workload, flavors: Flavors, is_limited: boo
     definition = _definition(gang.definition, workload, flavors)
     before = Counter({group.name: group.max_pods for group in gang.definition.task_groups})
     done = before - Counter(gang.waiting) - Counter(gang.uncreated)  # pods that have succeeded
+    for name in (name for each in workload.pod_sets if each.min_count < each.count for name in each.task_groups):
+        del done[name]  # the size of a partial admission is already without them
     missing = Counter({group.name: group.max_pods for group in definition.task_groups}) - done
     uncreated = missing if is_limited else Counter({name: missing[name] for name in gang.uncreated if missing[name]})
     if definition.members != gang.definition.members:

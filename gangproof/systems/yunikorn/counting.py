@@ -7,6 +7,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.quotas import Quota
 from gangproof.analysis.verification.suspects import Counting, Suspects
 
 
@@ -19,9 +20,26 @@ class YuniKornCounting(Counting):
             found = super().suspects(forced)
             if not reserving.issuperset(found.gangs) or not reserving:
                 reserving.update(each.name for each in self._room.behind_reservations(self._asking, found.gangs))
-            if reserving <= forced:
-                return replace(found, reserving=tuple(sorted({self._state.gangs[n].workload for n in reserving})))
-            forced |= reserving
+            gated = self._without_slot(found)
+            if reserving | gated <= forced:
+                workloads = {self._state.gangs[name].workload for name in reserving}
+                return replace(found, reserving=tuple(sorted(workloads)), without_slot=tuple(sorted(gated)))
+            forced |= reserving | gated
+
+    def _without_slot(self, found: Suspects) -> set[str]:
+        """An application keeps its place under maxapplications while a pod waits, even after its others have ended."""
+        now, gangs, quotas = self._now, self._state.gangs, self._room.quotas
+        gates = {n: [q for q in quotas.of(app.queue, app.user) if q.applications] for n, app in now.left.items()}
+        owners: dict[Quota, set[str]] = {}
+        for name, app in now.left.items():
+            is_loose = name in found.gangs and app.counts_as != name
+            may_grow = self._model.workloads[gangs[name].workload].ends_by_pod and (
+                gangs[name].has_started or sum(group.max_pods for group in app.task_groups) > app.members
+            )
+            if gates[name] and (is_loose or (may_grow and not self.can_grow(name, found.holders))):
+                for gate in gates[name]:
+                    owners.setdefault(gate, set()).add(app.counts_as)
+        return {n for n, app in now.left.items() if any(owners.get(q, set()) - {app.counts_as} for q in gates[n])}
 
     @cached_property
     def _outgrowing(self) -> set[str]:

@@ -34,7 +34,7 @@ class Reservations:
     preempted: frozenset[tuple[tuple[str, str], int]] = frozenset()
     """By gang and task group, how many pending asks have preempted. An ask does so only once."""
     counted: frozenset[str] = frozenset()
-    """The gangs that have had placeholders. They count against maxapplications even after they lose them."""
+    """The applications that have had pods and ask for more. They count against maxapplications even without pods."""
     blocked: frozenset[tuple[tuple[str, str], int]] = frozenset()
     """By gang and task group, the pods without a placeholder. They wait until the pending placeholders are used."""
     is_disturbed: bool = False
@@ -58,6 +58,7 @@ class Reservations:
             n for n in apps if apps[n].reservations and not apps[n].allocations
         }
         counted |= before.counted & partition.root.allocating_accepted if isinstance(before, Reservations) else set()
+        counted.update(own[0].application for own in asks.values() if apps[own[0].application].allocations)
         blocked = _blocked(asks, dict(before.blocked) if isinstance(before, Reservations) else {})
         return cls(
             frozenset(asks),
@@ -71,12 +72,11 @@ class Reservations:
         """Make them again in a core that has not run yet."""
         partition, asks = run.partition, _aged(run, self.waited)
         holding = {pod.application for pod in cluster.running} if self.counted else set()
-        for app in (
-            each.definition for each in cluster.statuses if each.name in self.counted and each.name not in holding
-        ):
+        emptied = self.counted - holding
+        for name, app in {a.counts_as: a for g in cluster.statuses if (a := g.definition).counts_as in emptied}.items():
             queue = partition.queues[partition.queue_names[app.queue]]
-            queue.set_allocating(app.name)
-            partition.users.increase([q.name for q in queue.path()], app.name, app.user.name, app.user.groups, NOTHING)
+            queue.set_allocating(name)
+            partition.users.increase([q.name for q in queue.path()], name, app.user.name, app.user.groups, NOTHING)
         for (name, group), count in self.preempted:
             pending = run.pending(name) if name in run.gangs else ()
             for each in [ask for ask in pending if ask.task_group == group][:count]:
