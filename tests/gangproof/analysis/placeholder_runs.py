@@ -184,7 +184,9 @@ class Placeholders(Runs):
         for job, group in self.requests(state):
             if self.may_preempt(job) and job.spent.count(group) < self.asked(job, group):
                 if not (self.is_within_limits(state, job, group) and self.best_nodes(state, job, group)):
-                    yield self.cycle(state, preempting(job.name, group))
+                    yield (after := self.cycle(state, preempting(job.name, group)))
+                    for youngest in sorted({pod[:2] for pod in state.pods}) if after.pods != state.pods else ():
+                        yield self.cycle(state, preempting(job.name, group, youngest))
 
     def may_preempt(self, job: Job) -> bool:
         queues = self.cluster.queues.path(self.gangs[job.name].queue)
@@ -298,8 +300,12 @@ def wait_for_preemption(run: Gangs) -> None:
 
 
 @functools.cache
-def preempting(name: str, group: str) -> Callable[[Gangs], None]:
+def preempting(name: str, group: str, youngest: tuple[str, ...] = ()) -> Callable[[Gangs], None]:
+    """No pod has a creation time, so any task group may be the ``youngest``."""
+
     def preempt(run: Gangs) -> None:
+        for pod in (pod for app in run.partition.applications.values() for pod in app.allocations.values()):
+            pod.created += (pod.application, pod.task_group) == youngest
         ask = next((a for a in run.pending(name) if a.task_group == group and not a.triggered_preemption), None)
         if ask and (result := try_preempting(run.partition, ask)):
             run.partition.reserve(run.partition.applications[name], ask, result.node)

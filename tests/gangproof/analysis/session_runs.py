@@ -27,6 +27,8 @@ class Choice(NamedTuple):
     winners: tuple[str, ...] = ()
     """The nodes that win ties, in order."""
     reverses_victims: bool = False
+    youngest: tuple[str, ...] = ()
+    """The gang, or gang and task group, whose pods have started last."""
 
 
 class Decisions(NamedTuple):
@@ -53,6 +55,9 @@ class Sessions(Runs):
                 for choice in (Choice(only, winners), Choice(only, winners, reverses_victims=True)):
                     yield self.cycle(state, choice)
                     yield self.cycle(state, choice, binds=False)  # the victims' controllers may react first
+                if self.cluster.system == "kubernetes":  # no pod has a start time
+                    owners = sorted({pod[:size] for pod in state.pods for size in (1, 2)})
+                    yield from (self.cycle(state, Choice(only, winners, youngest=each)) for each in owners)
 
     def other_ties(self, state: State, only: str = "") -> Iterator[State]:
         """Yield the cycles in which another of the tied nodes comes first."""
@@ -119,6 +124,8 @@ class Sessions(Runs):
             order = sorted(pod.name for pod in own[1])
             names.update(zip(order, reversed(order), strict=True))
         running = [self.running_pod(pod._replace(node=nodes[pod.node], name=names[pod.name])) for pod in pods]
+        if last := choice.youngest:
+            running = [replace(p, started=1 + ((p.application, p.task_group)[: len(last)] == last)) for p in running]
         cluster = self.with_settings(self.seen_cluster(jobs, running[:: -1 if choice.reverses_victims else 1]), jobs)
         cluster = replace(cluster, statuses=(*cluster.statuses, *self.ending_gangs(jobs, ending)))
         if choice.winners:
