@@ -252,9 +252,9 @@ class Controllers:
     # Losing pods
 
     def has_choice(self, state: State, victims: Collection[str]) -> bool:
-        """Return whether an operator may or may not notice the loss of these pods."""
+        """Return whether the scheduler may take other victims, or an operator may not notice these."""
         lost = (each for name in state.members for each in _with_controllers(state, name, victims))
-        return bool(victims) and any(controller.may_miss_loss for _, controller in lost)
+        return bool(victims) and (self._scheduler.has_tied_victims or any(own.may_miss_loss for _, own in lost))
 
     def lose(self, state: State, victims: Collection[str], cause: Reason, *, is_drain: bool = False) -> State:
         """Remove these bound pods, and let their controllers react."""

@@ -67,6 +67,8 @@ class Scheduler:
     """The names of its own ``actions``, ``alternatives`` and choices. A proof is used only if it covers them all."""
     chooses_victims = False
     """Whether a cycle that evicts pods makes random choices, and may bind its preemptors only in a later session."""
+    has_tied_victims = False
+    """Whether a cycle that evicts pods lets ``choices`` break the ties between them."""
     draws_nodes = False
     """Whether its runs let ``choices`` break the ties between nodes."""
     counts_succeeded_pods = True

@@ -57,7 +57,8 @@ class YuniKornScheduler(Scheduler):
     """
 
     requests_race, no_memory = True, Reservations(frozenset())
-    races = frozenset({"single requests", "reservations", "unseen gangs", "delayed evictions"})
+    races = frozenset({"single requests", "reservations", "unseen gangs", "delayed evictions", "random victims"})
+    has_tied_victims = True
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """The shim creates placeholders one by one, so the core may get those of several new gangs in any order.

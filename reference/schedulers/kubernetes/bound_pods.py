@@ -82,6 +82,7 @@ class Tables:
             bound = self._kept.get(("bound", pod.name), source, partial(_bound, *source))
             found[bound.name] = pod
             registry.set_unit(bound.name, unit)
+            registry.roles[unit.name] = pod.application, pod.task_group or own, pod.resources, pod.lifetime
             self._scheduler.restore_pod(bound, pod.node, pod.started or _INFINITY)
         self._drop_others(found, summed)
         return found

@@ -112,6 +112,8 @@ class Registry:
     budgets: tuple[DisruptionBudget, ...] = ()
     units: dict[str, Unit] = field(default_factory=dict)
     """The units of the bound pods of a snapshot, whose groups need not be registered."""
+    roles: dict[str, object] = field(default_factory=dict)
+    """By the name of such a unit, a value that is equal if they have the same role in the same workload."""
 
     # ---- objects
 

@@ -7,8 +7,9 @@ Units that a disruption budget protects are reprieved first. A budget never forb
 from __future__ import annotations
 
 import functools
+import itertools
 from collections import Counter
-from collections.abc import Callable, Collection, Container, Iterable, Sequence
+from collections.abc import Callable, Collection, Container, Hashable, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final
 
@@ -98,7 +99,7 @@ def _for_group(
     if _fits(snapshot, proposed, False):
         units = (related | candidates.on({node for _, node in proposed})) - spared
         violations = candidates.violations(unit for unit in candidates.pods if unit not in spared)
-        victims = _reprieve(candidates, snapshot, units, violations, fits)
+        victims = _reprieve(candidates, snapshot, units, violations, fits, ties)
     else:  # those pods overfill a node, so every reprieve fails
         victims = sorted(candidates.pods.keys() - spared)
     if not victims and not _fits(snapshot, result.assignments, True):
@@ -149,7 +150,7 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit], ties: NodeChoi
     enough = max(MIN_CANDIDATE_NODES, len(snapshot.infos) // 10)
     found: list[tuple[tuple[int, ...], Preemption]] = []
     for info in candidates.cleared.with_room(pod.spec):
-        if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared):
+        if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared, ties):
             found.append(choice)
             if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):
                 break
@@ -163,14 +164,16 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit], ties: NodeChoi
     return tied[ties.node(pod.name, pod.name, [Candidate(info.node.name, info.key, info.pods) for info in infos])]
 
 
-def _on_node(candidates: Candidates, target: Assignment, units: set[Unit]) -> tuple[tuple[int, ...], Preemption] | None:
+def _on_node(
+    candidates: Candidates, target: Assignment, units: set[Unit], ties: NodeChoices | None
+) -> tuple[tuple[int, ...], Preemption] | None:
     """Return the cost and the victims of making room on one node, or None if that is impossible."""
     snapshot, violations = candidates.source, candidates.violations(units)
     fits = functools.partial(_fits, snapshot, [target], True)
     mark = snapshot.mark()
     for pod, node in candidates.members(*units):
         snapshot.evict(pod, node)
-    victims = _reprieve(candidates, snapshot, units, violations, lambda _: fits()) if fits() else []
+    victims = _reprieve(candidates, snapshot, units, violations, lambda _: fits(), ties) if fits() else []
     snapshot.rollback(mark)
     if not victims:
         return None
@@ -192,17 +195,44 @@ def _reprieve(
     units: set[Unit],
     violations: Counter[Unit],
     fits: Callable[[Unit], bool],
+    ties: NodeChoices | None,
 ) -> list[Unit]:
     """Put the units back one by one, and return those that cannot stay."""
-    victims = []
-    for unit in sorted(units, key=lambda unit: (not violations[unit], candidates.importance(unit))):
+
+    def stays(unit: Unit) -> bool:
         mark = snapshot.mark()
         for pod, node in candidates.members(unit):
             snapshot.assume(pod, node)
-        if not fits(unit):
+        if not (has_room := fits(unit)):
             snapshot.rollback(mark)
-            victims.append(unit)
+        return has_room
+
+    victims = []
+    ranks = {unit: (not violations[unit], *candidates.importance(unit)) for unit in units}
+    for _, equals in itertools.groupby(sorted(units, key=ranks.__getitem__), lambda unit: ranks[unit][:-1]):
+        tied, mark = list(equals), snapshot.mark()
+        lost = [unit for unit in tied if not stays(unit)]
+        if ties and 0 < len(lost) < len(tied):
+            snapshot.rollback(mark)
+            lost = [unit for unit in _in_any_order(candidates, tied, lost, ties) if not stays(unit)]
+        victims += lost
     return victims
+
+
+def _in_any_order(candidates: Candidates, tied: list[Unit], lost: list[Unit], ties: NodeChoices) -> list[Unit]:
+    """Start times have whole seconds, and nothing breaks a tie. Choose how many units of each kind come first."""
+    kinds: dict[Hashable, list[Unit]] = {}
+    for unit in tied:
+        nodes = tuple(node for _, node in candidates.members(unit))
+        kinds.setdefault((candidates.registry.roles.get(unit.name, unit.name), nodes), []).append(unit)
+    first = set(tied).difference(lost)
+    for own in kinds.values():
+        near = candidates.on(node for _, node in candidates.pods[own[0]]).intersection(tied)
+        if near.difference(own) and not near.isdisjoint(lost) and not near.issubset(lost):
+            usual = len(first.intersection(own))
+            count = ties.choose([usual, *(n for n in range(len(own) + 1) if n != usual)])
+            first = first.difference(own).union(own[:count])
+    return sorted(tied, key=lambda unit: unit not in first)
 
 
 def _fits(

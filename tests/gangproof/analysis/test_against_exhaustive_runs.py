@@ -111,6 +111,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("yunikorn", "evictions", 2878, id="no pod inherits the originator's protection"),
         pytest.param("yunikorn", "controllers", 3049, id="the originator outlasts an equal pod"),
         pytest.param("yunikorn", "controllers", 3036, id="the pods of a new stage are too young to reserve"),
+        pytest.param("kubernetes", "evictions", 3163, id="victims of the same age"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],

@@ -6,13 +6,13 @@ from random import Random
 
 import pytest
 from small_clusters import bound_pod, evicting_snapshot, snapshot
-from test_verdicts import cluster, gang, with_pods
+from test_verdicts import cluster, cpu, gang, with_pods
 
 from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy, scheduler_of
-from reference.cluster import GangState, GangStatus, Settings
+from reference.cluster import GangState, GangStatus, Queue, QueueTree, Settings
 from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime, remainder
@@ -140,6 +140,21 @@ def test_a_service_can_take_the_room_that_two_ending_gangs_free_together():
     found = with_pods(cluster("volcano", [3, 3], *gangs), {"g0": [0] * 3, "g1": [1] * 3}, "g3")
     found = replace(found, settings=Settings(volcano=VolcanoSettings(("allocate",))))
     assert [each.depends_on_order for each in diagnose(found, "volcano") if each.gang == "g2"] == [True]
+
+
+@pytest.mark.parametrize("system", ["yunikorn", "kubernetes"])
+@pytest.mark.parametrize(("later", "victims"), [(0, {"g0", "g1"}), (1, {"g1"})])
+def test_either_of_two_pods_of_the_same_age_can_be_the_first_victim(system, later, victims):
+    found = cluster(system, [6], gang(3), gang(3), gang(1, queue="b", priority=9))
+    found = with_pods(found, {"g0": [0] * 3, "g1": [0] * 3})
+    times = {"g0": 10**6, "g1": (1 + later) * 10**6}
+    pods = (replace(p, created=times[p.application], started=times[p.application]) for p in found.running)
+    leaves = Queue("root.p.a"), Queue("root.p.b", guaranteed=cpu(2))
+    queues = QueueTree(Queue("root", children=(Queue("root.p", children=leaves),)))
+    found = replace(found, running=tuple(pods), queues=queues)
+    runs = Transitions(Model(found, scheduler_of(default_policy(found))))
+    outcomes = runs.successors(next(runs.initial_states()), Action(Event.CYCLE))
+    assert {each.victim[:2] for state in outcomes for each in state.evictions} == victims
 
 
 def test_the_stored_phase_of_a_pod_group_is_part_of_the_key():

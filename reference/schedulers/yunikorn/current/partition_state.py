@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS
+from reference.framework.choices import Choices
 from reference.schedulers.yunikorn.current.application import (
     COMPLETING_TIMEOUT_MS,
     TERMINATED_TIMEOUT_MS,
@@ -73,6 +74,8 @@ class PartitionState:
         """The last failure of each kind of attempt, with the state in which it failed."""
         self.until_pods_change: dict[object, object] = {}
         """The searches for victims. Every change of an allocation or of the configuration clears them."""
+        self.choices: Choices | None = None
+        """They break the ties between victims. Without them, the pod that the core has seen last goes first."""
         self._shapes: dict[object, int] = {}
         self.users = UserGroupManager()
         self.configure_limits()

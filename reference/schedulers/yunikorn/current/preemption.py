@@ -7,9 +7,10 @@ and any member of a running gang can be a victim.
 
 from __future__ import annotations
 
+import itertools
 import math
 import operator
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cached_property, reduce
 from typing import Final, cast
@@ -17,6 +18,7 @@ from typing import Final, cast
 from gangproof._aliases import renamed_argument
 from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.yunikorn import PreemptionPolicy
+from reference.framework.choices import Choices
 from reference.schedulers.yunikorn.current.application import Obstacle, Request
 from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.queue import QueueState
@@ -203,7 +205,10 @@ class _Candidates:
         if (found := self._on_node.get(node)) is None:
             apps, ceilings, pods = self._partition.applications, self._ceilings, self._partition.on_node[node].values()
             below = [pod for pod in pods if pod.priority <= ceilings.get(apps[pod.application].queue, -math.inf)]
-            found = self._on_node[node] = below and sorted(filter(self._is_free, below), key=_victim_order)
+            found = below and sorted(filter(self._is_free, below), key=_victim_order)
+            if self._partition.choices:
+                found = list(_with_ties_drawn(found, self._partition.choices))
+            self._on_node[node] = found
         return found
 
     def _is_free(self, pod: Request) -> bool:
@@ -378,6 +383,17 @@ def _penalty(pod: Request) -> int:
 
 def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:
     return not pod.preemptable, pod.originator, -pod.created, -pod.arrival
+
+
+def _with_ties_drawn(ordered: list[Request], choices: Choices) -> Iterator[Request]:
+    """Creation times have whole seconds, and pods of the same age come in the order of a Go map."""
+    for _, equals in itertools.groupby(ordered, lambda pod: _victim_order(pod)[:-1]):
+        tied = list(equals)
+        while tied:
+            kinds: dict[Hashable, int] = {}
+            for position, pod in enumerate(tied):
+                kinds.setdefault((pod.application, pod.task_group, pod.resources), position)
+            yield tied.pop(choices.choose(list(kinds.values()), tuple(pod.key for pod in tied)))
 
 
 def _falls_short(freed: Mapping[str, int], ask: Resources) -> bool:

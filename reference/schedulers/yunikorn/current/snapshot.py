@@ -70,6 +70,7 @@ class SnapshotGangs(Gangs):
         tables, interval = last.partition if last else None, SHIM_INTERVAL_MS if submit else 0
         super().__init__(replace(cluster, running=fixed), node_order, 0, interval, settings.preemption, tables)
         self.partition.add_first_nodes(tables)
+        self.partition.choices = kept.choices
         self.partition.nodes.system, self.snapshot_time = cluster.system, now
         if last:
             self._keys, self._gang_of, self._pod_names = last._keys, last._gang_of, last._pod_names
