@@ -243,10 +243,10 @@ class World:
                     absent=queued, queued=frozenset(), ages=tuple(i for i in self.snapshot.ages if i not in queued)
                 )
             )
-        stack, final, is_partial = [(each, as_observed) for each in starts], [], False
+        stack, final, is_partial = [(each, as_observed, False) for each in starts], [], False
         seen = set(stack)
         while stack:
-            state, is_opening = stack.pop()
+            state, is_opening, was_blocked = stack.pop()
             quick = [*self.admissions(state, as_observed), *self.creations(state), *self.bindings(state)]
             is_opening &= bool(quick)
             is_partial |= not quick and any(each.nodes and not each.is_running for each in state.admitted)
@@ -254,11 +254,14 @@ class World:
                 state._replace(absent=state.absent - {i}, queued=state.queued | {i}, ages=(*state.ages, i))
                 for i in state.absent
             )
-            following = quick if is_opening else [*quick, *self.endings(state), *arrivals]
+            # Under blockAdmission, Kueue has chosen the next Workload already, and admits it when the others are ready.
+            is_unblocked = as_observed and was_blocked and not any(each.waiting for each in state.admitted)
+            is_blocked = as_observed and self.blocks and any(each.waiting for each in state.admitted)
+            following = quick if is_opening or (is_unblocked and quick) else [*quick, *self.endings(state), *arrivals]
             final += [] if following else [state]
             if has_timeouts and not quick and not any(self.endings(state)):
                 following += self.timeouts(state)
-            new = {(each, is_opening) for each in following} - seen
+            new = {(each, is_opening, is_blocked) for each in following} - seen
             seen |= new
             stack += new
             if len(seen) > MAX_STATES:

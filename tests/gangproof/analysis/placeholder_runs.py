@@ -13,7 +13,7 @@ from dataclasses import replace
 
 from exhaustive_runs import MINIMUM, Job, Pod, Runs, State, amount, limits, minus
 
-from reference.cluster import Cluster, GangStyle, Node, TaskGroup
+from reference.cluster import NOTHING, Cluster, GangStyle, Node, TaskGroup
 from reference.schedulers.yunikorn.current.cycle import try_preempting
 from reference.schedulers.yunikorn.current.gangs import Gangs, StepKind
 from reference.schedulers.yunikorn.current.snapshot import SHIM_INTERVAL_MS, start
@@ -77,7 +77,8 @@ class Placeholders(Runs):
             if own < self.asked(job, group) and self.may_reserve(state, job, group):
                 for node in self.cluster.nodes:
                     is_free = all(each.node != node.name for each in state.reservations)
-                    if is_free and self.rank(self.groups[job.name, group], job.name, node, ()):
+                    empty = replace(node, occupied=NOTHING)  # the core compares a request with the whole capacity
+                    if is_free and self.rank(self.groups[job.name, group], job.name, empty, ()):
                         yield state._replace(reservations=state.reservations | {Pod(job.name, group, node.name)})
 
     def may_end_work(self, state: State) -> bool:
