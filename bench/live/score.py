@@ -169,7 +169,9 @@ def what_if_claims(recording: Json, time_limit: float | None = None) -> Iterator
     yield grade, f"{question['lost']} were lost, predicted {lost}"
 
 
-def grades(recording: Json, time_limit: float | None = None) -> Iterator[tuple[str, str, str]]:
+def grades(
+    recording: Json, time_limit: float | None = None, outlook_limit: float | None = None
+) -> Iterator[tuple[str, str, str]]:
     """Yield the kind of answer, its grade and a description, for each waiting gang and each question."""
     if "fix" in recording:
         broken, changes = "; ".join(broken_promises(recording)), ", and ".join(recording["fix"]["changes"])
@@ -184,7 +186,7 @@ def grades(recording: Json, time_limit: float | None = None) -> Iterator[tuple[s
         worst = min((grade for grade, _ in claims), key=("wrong", "undecided", "order", "right").index)
         yield "answer", worst, "; ".join(text for grade, text in claims if grade == worst)
         return
-    answer = ask("explain-pending", recording["snapshot"], time_limit)
+    answer = ask("explain-pending", recording["snapshot"], outlook_limit or time_limit)
     for gang, real in recording["gangs"].items():
         diagnosis = diagnosis_of(answer, gang)
         said = (

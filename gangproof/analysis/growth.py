@@ -68,7 +68,8 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
     part = next((each for each in parts if name in each.gangs), Part({name}, {gang.workload}))
     if is_proved or (prover and not _rivals(analysis, part, gang, budget)):
         return Answer(Outlook.WAIT, f"Yes. {text}", is_one_by_one=one_by_one)
-    runs = Transitions(model) if one_by_one else Transitions(model, start.changed(), staying={gang.workload})
+    own = {gang.workload}
+    runs = Transitions(model, by_pod=own) if one_by_one else Transitions(model, start.changed(), staying=own)
     fates, limit = _searched(analysis, runs, part, name, _has_all_pods if one_by_one else has_grown, budget)
     if bad := fates.bad.get(name):
         why = f"{listed(sorted(bad.state.members.keys() & part.workloads - {gang.workload}))}, which will not finish"

@@ -334,7 +334,7 @@ class Model:
     def before_evictions(self, state: State) -> State | None:
         """Return the state in which the next cycle has done all but evict, if work can end before it does."""
         state = self._before_cycle(state)
-        if not _victims(self.cycle(state)):
+        if not (_victims(whole := self.cycle(state)) or whole.has_preempted):
             return None
         self.before_cycle()
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)

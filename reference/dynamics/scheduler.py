@@ -36,6 +36,8 @@ class Cycle:
     """The gangs that it will never consider again."""
     memory: Hashable = field(default=None, kw_only=True)
     """What the scheduler keeps for its next cycle, and no snapshot shows."""
+    has_preempted: bool = field(default=False, kw_only=True)
+    """Whether it has evicted pods of waiting gangs. ``placement`` omits those that it has also bound."""
 
 
 @dataclass(frozen=True, slots=True)

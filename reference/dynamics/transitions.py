@@ -35,8 +35,16 @@ class Transitions:
     """
 
     def __init__(
-        self, model: Model, start: State | None = None, *, any_arrival: bool = False, staying: Collection[str] = ()
+        self,
+        model: Model,
+        start: State | None = None,
+        *,
+        any_arrival: bool = False,
+        staying: Collection[str] = (),
+        by_pod: Collection[str] = (),
     ) -> None:
+        """The Jobs in ``by_pod`` finish only after each of their pods has been bound."""
+        self._by_pod = by_pod
         self.model, self.any_arrival, self._start, self._staying = model, any_arrival, start, staying
         self.may_evict, self._pods_end = model.may_evict, not model.workloads.keys() <= {*staying}
         self._is_priority_first = model.scheduler.puts_priority_first(model.cluster)
@@ -81,7 +89,9 @@ class Transitions:
         if state.is_settling:
             return found
         endings, rest = self._endings(state), self.rest(state)
-        found += _together(Event.FINISH, [each.subjects[0] for each in endings if each.is_certain])
+        sure = (each.subjects[0] for each in endings if each.is_certain)
+        whole = [name for name in sure if not (name in self._by_pod and controllers.has_pods_to_run(state, name))]
+        found += _together(Event.FINISH, whole)
         found += rest.harmless if rest else ()
         found += _together(Event.FINISH, [each.subjects[0] for each in endings if not each.is_certain], False)
         for each in endings:

@@ -15,9 +15,12 @@ from gangproof.render.pending import pending_text
 from reference.manifests.load import load
 from reference.manifests.native.write import to_native
 
+AFTER_THE_DESIGN = ("--after", "yunikorn", "--time-limit", "200")
+"""No proof covers this policy, so `wait` takes a complete search."""
+
 
 def test_beside_a_scheduler_the_quota_blocks(capsys: pytest.CaptureFixture[str]) -> None:
-    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "churn-features", "--after", "yunikorn")
+    status, said, _ = answer(capsys, "explain-pending", str(EXAMPLE), "churn-features", *AFTER_THE_DESIGN)
     assert (status, said["status"], said["after"]) == (0, "BLOCKED", "yunikorn")
     assert [each["kind"] for each in said["blocking"]] == ["queue maximum", "running pods"]
     assert [each["steps"] for each in said["corrections"]] == [
@@ -33,7 +36,7 @@ def test_alone_it_fits(capsys: pytest.CaptureFixture[str]) -> None:
     assert said["placements"]
 
 
-@pytest.mark.parametrize("arguments", [["churn-features"], ["churn-features", "--after", "yunikorn"]])
+@pytest.mark.parametrize("arguments", [["churn-features"], ["churn-features", *AFTER_THE_DESIGN]])
 def test_the_text_fits_80_columns(capsys: pytest.CaptureFixture[str], arguments: list[str]) -> None:
     assert run(["explain-pending", str(EXAMPLE), *arguments]) == (0 if arguments[1:] else 3)  # a race is unknown
     out = capsys.readouterr().out

@@ -16,16 +16,18 @@ AFTER_A_TIMEOUT = "yunikorn-7088"
 BEHIND_RESERVATIONS = "yunikorn-9009"
 BEHIND_A_LOOP = "volcano-9093"
 HAS_EVICTED = "yunikorn-12038"
+TOO_MANY_ORDERS = "yunikorn-6005"
+"""Its search has more than 10,000 states, and no proof applies."""
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED)
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED, TOO_MANY_ORDERS)
 ]
 
 
 @pytest.mark.parametrize("recording", CASES)
 def test_answers_agree_with_what_happened(recording):
-    grades = list(score.grades(recording))
+    grades = list(score.grades(recording, outlook_limit=300))  # a complete search must not depend on the load
     assert [text for _, grade, text in grades if grade in ("wrong", "contradicted")] == []
     assert [text for kind, grade, text in grades if (kind, grade) == ("outlook", "undecided")] == []
 
@@ -50,6 +52,14 @@ def test_work_in_an_eviction_loop_may_finish():
     answer = score.ask("explain-pending", recording["snapshot"])
     found = {each["gang"]: each["outlook"] for each in answer["pending"]}
     assert [found[gang] for gang in (*recording["gangs"], "ml/etl")] == ["unknown", "unknown", "stuck"]
+
+
+def test_the_likely_answers_of_an_incomplete_search_are_what_happened():
+    (recording,) = (each for each in RECORDINGS if each["id"] == TOO_MANY_ORDERS)
+    assert [text for _, grade, text in score.grades(recording, 5) if grade in ("wrong", "contradicted")] == []
+    answer = score.ask("explain-pending", recording["snapshot"])
+    found = {each["gang"]: each.get("likely") or each["outlook"] for each in answer["pending"]}
+    assert found == {"etl": "wait", "vision": "wait"}
 
 
 def test_an_eviction_that_is_overdue_is_not_promised():

@@ -68,6 +68,8 @@ class KueueScheduler(Scheduler):
         yield Action(Event.ENQUEUE)
         loose = dict.fromkeys(gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang))
         yield from (Action(Event.BIND, (name,)) for name in (loose if len(loose) > 1 else model.interleaved(state)))
+        if state.base.resource_quotas and len(model.controllers.create(state).steps) > len(state.steps):
+            yield Action(Event.CREATE)
         if state.is_settling and not state.steps and (names := _without_set_aside(model, state)):
             yield Action(Event.CYCLE, names)
         if state.memory is True:

@@ -158,6 +158,7 @@ class YuniKornScheduler(Scheduler):
             resumed=frozenset(name for name in past if waiting[name].preempted or name in had_placeholders),
             rejected={name: run.why(name) for name, gang in run.ended.items() if gang.rejected},
             memory=Reservations.of(run, memory),
+            has_preempted=any(gang.preempted for gang in run.gangs.values()),
         )
 
     def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:

@@ -174,7 +174,7 @@ CASES = {
             service("web", 1, "hi"),
             job("next", 1, 3, "lo"),
         ],
-        "U",
+        "V",  # if the operator misses the eviction, the job waits for its new pod for ever
         {"next": "unknown"},
     ),
     "pods that address each other may deadlock": (
