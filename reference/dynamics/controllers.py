@@ -82,10 +82,8 @@ class Controllers:
         if not (short := [gang for gang in gangs if gang.lacks_pods]):
             return True
         real = [pod for pod in state.pods_of(workload.name) if not pod.is_placeholder]
-        if not real and (
-            workload.has_stages or workload.ends_by_pod
-        ):  # succeeded pods may make a minimum, but do no work
-            return False
+        if not real and (workload.has_stages or workload.ends_by_pod):
+            return False  # succeeded pods may make a minimum, but do no work
         if workload.kind == SPARK:
             is_reserved = all(g.definition.is_gang and g.status.minimum > 1 and g.has_minimum for g in gangs)
             return is_reserved or {True, False} <= set(map(workload.is_essential, real))
@@ -251,10 +249,9 @@ class Controllers:
 
     # Losing pods
 
-    def has_choice(self, state: State, victims: Collection[str]) -> bool:
-        """Return whether the scheduler may take other victims, or an operator may not notice these."""
-        lost = (each for name in state.members for each in _with_controllers(state, name, victims))
-        return bool(victims) and (self._scheduler.has_tied_victims or any(own.may_miss_loss for _, own in lost))
+    def may_miss(self, state: State, victims: Collection[str]) -> bool:
+        """Return whether an operator may not notice the loss of one of these pods."""
+        return any(own.may_miss_loss for name in state.members for _, own in _with_controllers(state, name, victims))
 
     def lose(self, state: State, victims: Collection[str], cause: Reason, *, is_drain: bool = False) -> State:
         """Remove these bound pods, and let their controllers react."""

@@ -37,7 +37,7 @@ class Endings:
             text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
             before, state = state, after_stage(state, name, stage, self.labels)
             kept = [each for each in gangs if each in state.gangs]
-            state = self.scheduler.after_stage(self._with_settings(before, state, kept), stage.groups)
+            state = self.scheduler.after_stage(self.with_settings(before, state, kept), stage.groups)
             nodes = tuple(pod.node for pod in stage.pods) if kept else ()
             state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
         return state
@@ -62,19 +62,22 @@ class Endings:
     def _without_ending(self, state: State, pods: Sequence[RunningPod]) -> State:
         gone = {pod.name for pod in pods}
         peers = [pod for own in state.ending for pod in own if pod.application == pods[0].application]
-        left = {pod.name: pod for pod in self.scheduler.survivors(peers, gone) if pod.name in state.pods}
-        ending = tuple(tuple(left.get(pod.name, pod) for pod in own) for own in state.ending)
-        return replace(state, pods={**state.pods, **left}, ending=ending).without_pods(gone)
+        survivors = self.scheduler.survivors(peers, gone)
+        if changed := {pod.name: pod for pod in survivors if state.pods.get(pod.name, pod) is not pod}:
+            ending = tuple(tuple(changed.get(pod.name, pod) for pod in own) for own in state.ending)
+            state = replace(state, pods={**state.pods, **changed}, ending=ending)
+        return state.without_pods(gone)
 
     def _succeed(self, before: State, workload: str, pods: Sequence[RunningPod]) -> State:
         """End some pods of a Job. Its waiting pods compete with all others for their room."""
         (gang,), gone = before.members[workload][0], {pod.name for pod in pods}
         gang = after_success(gang, (), self.scheduler.survivors(gang.pods, gone), self.labels)
         state = before.with_gangs([gang]).without_pods(gone & before.others.keys())
-        state = self.scheduler.after_success(self._with_settings(before, state, [gang.name]), gang.name, pods)
+        state = self.scheduler.after_success(self.with_settings(before, state, [gang.name]), gang.name, pods)
         return state if state.pods_of(workload) else replace(state, running=state.running - {workload})
 
-    def _with_settings(self, before: State, after: State, changed: Collection[str]) -> State:
+    def with_settings(self, before: State, after: State, changed: Collection[str]) -> State:
+        """Update the scheduler's records of the gangs that have lost pods outside a cycle."""
         settings = self.scheduler.settings_after(before, after, Cycle(Placement((), ())), changed)
         return replace(after, base=replace(after.base, settings=settings))
 

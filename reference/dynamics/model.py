@@ -266,8 +266,7 @@ class Model:
         """Remove bound pods for a reason other than the scheduler, and let their controllers react."""
         after = self.controllers.lose(state, pods, cause, is_drain=is_drain)
         changed = [name for name, gang in after.gangs.items() if state.gangs.get(name) is not gang]
-        settings = self.scheduler.settings_after(state, after, Cycle(_NOTHING_PLACED), changed)
-        after = replace(after, base=replace(after.base, settings=settings))
+        after = self._endings.with_settings(state, after, changed)
         return self.controllers.without_failed_jobs(after, changed).changed()
 
     def add(self, state: State, app: Application) -> tuple[State, str]:
@@ -309,7 +308,7 @@ class Model:
         state = self._before_cycle(state)
         nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
         first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
-        may_draw = may_draw or self.controllers.has_choice(state, _victims(first))
+        may_draw = may_draw or first.has_preempted or self._may_evict_otherwise(state, _victims(first))
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return
@@ -345,8 +344,11 @@ class Model:
         is_placing = action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node
         nodes = self._distinct_nodes(state, pods_end) if is_placing else None
         has_ties = nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes))
-        if has_ties or self.controllers.has_choice(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
+        if has_ties or self._may_evict_otherwise(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
             yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
+
+    def _may_evict_otherwise(self, state: State, victims: Collection[str]) -> bool:
+        return bool(victims) and (self.scheduler.has_tied_victims or self.controllers.may_miss(state, victims))
 
     def _distinct_nodes(self, state: State, pods_end: bool) -> Nodes | None:
         if not (self.scheduler.draws_nodes and any(gang.left for gang in state.gangs.values())):

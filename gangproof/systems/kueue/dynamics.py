@@ -65,9 +65,9 @@ class KueueScheduler(Scheduler):
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""
-        yield Action(Event.ENQUEUE)
         loose = dict.fromkeys(gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang))
-        yield from (Action(Event.BIND, (name,)) for name in (loose if len(loose) > 1 else model.interleaved(state)))
+        racing = (Action(Event.BIND, (name,)) for name in loose if len(loose) > 1)
+        yield from dict.fromkeys((*super().actions(model, state), *racing))
         if state.base.resource_quotas and len(model.controllers.create(state).steps) > len(state.steps):
             yield Action(Event.CREATE)
         if state.is_settling and not state.steps and (names := _without_set_aside(model, state)):
