@@ -7,6 +7,7 @@ tasks when it closes. Plugins recompute their counters in each session.
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from functools import cache
 
 from reference.cluster import PODS
 from reference.cluster.amounts import resource_name
@@ -84,7 +85,10 @@ class Session:
     def _index_plugins(self) -> None:
         everyone = [pair for tier in self.tiers for pair in tier]
         self._everyone = [plugin for plugin, _ in everyone]
-        self._at = {point: [p for p, points in everyone if point in points and _has(p, point)] for point in Point}
+        self._at: dict[Point, list[Plugin]] = {point: [] for point in Point}
+        for plugin, points in everyone:
+            for point in points & _implemented(type(plugin)):
+                self._at[point].append(plugin)
         self._node_order, self._predicates = self._at[Point.NODE_ORDER], self._at[Point.PREDICATE]
         self._job_order, self._task_order = self._at[Point.JOB_ORDER], self._at[Point.TASK_ORDER]
         self._batch_order = [
@@ -474,10 +478,9 @@ _METHODS = {
 }
 
 
-def _has(plugin: Plugin, point: Point) -> bool:
-    """Return whether the plugin implements a point."""
-    method = _METHODS.get(point)
-    return method is not None and _overrides(plugin, method.__name__)
+@cache
+def _implemented(plugin: type[Plugin]) -> frozenset[Point]:
+    return frozenset(point for point, method in _METHODS.items() if getattr(plugin, method.__name__) is not method)
 
 
 def _overrides(plugin: Plugin, method: str) -> bool:
