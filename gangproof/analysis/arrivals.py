@@ -13,7 +13,6 @@ from reference.cluster.controller import COPY_LABEL
 from reference.cluster.edits import without_pods
 from reference.cluster.status import Lifetime, required_pods
 from reference.manifests.core.pods import LASTING
-from reference.manifests.volcano.leaks import with_leak_caveats
 
 if TYPE_CHECKING:
     from ortools.sat.python.cp_model import CpModel, IntVar
@@ -112,7 +111,7 @@ class Arrivals:
             statuses=(*self.idle.statuses, *copies),
             caveats=(*(each for each in self.cluster.caveats if not each.gang), *own),
         )
-        return with_leak_caveats(self.with_settings(cluster, names))
+        return self.with_settings(cluster, names)
 
     def as_submitted(self, gang: GangStatus) -> Application:
         """Return a gang without what its admission has added."""

@@ -8,7 +8,7 @@ import functools
 import math
 import pkgutil
 import sys
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -19,6 +19,7 @@ from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Suppo
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
+from gangproof.analysis.verification.leaks import leak_caveats
 from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
@@ -87,9 +88,16 @@ class Facts:
     @property
     def caveats(self) -> tuple[Caveat, ...]:
         """The caveats of the input, and of all runs so far."""
-        own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats)
+        own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats, *self._leaks)
         own += (_SHARED_CARDS,) * self._has_shares
         return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
+
+    @cached_property
+    def _leaks(self) -> tuple[Caveat, ...]:
+        """Caveats have no time limit, so this proof does not run the scheduler."""
+        return tuple(
+            leak_caveats(self.model, lambda: self._new_prover(lambda _: False) if self.has_known_races else None)
+        )
 
     @cached_property
     def _has_shares(self) -> bool:
@@ -190,6 +198,9 @@ class Facts:
                 return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
             return self.alone(name, self.budget).has_started(name)
 
+        return self._new_prover(starts_alone)
+
+    def _new_prover(self, starts_alone: Callable[[str], bool]) -> Prover | None:
         return (
             Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules and self.profile else None
         )

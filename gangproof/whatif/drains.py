@@ -11,7 +11,6 @@ from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.losses import racing_jobs
 from reference.cluster import Cluster, RunningPod
 from reference.dynamics import Action, Event, Model, State
-from reference.manifests.volcano.leaks import with_leak_caveats
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,7 +54,7 @@ def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cl
     expected = tuple(each for each in model.cluster.expected if each.application_id not in names)
     caveats = tuple(each for each in model.cluster.caveats if expected or each.subject != "expected pods")
     caveats += tuple(each for each in model.caveats if each not in caveats)
-    return with_leak_caveats(replace(model.cluster_of(state), caveats=caveats, expected=expected))
+    return replace(model.cluster_of(state), caveats=caveats, expected=expected)
 
 
 def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:

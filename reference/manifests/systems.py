@@ -29,7 +29,6 @@ from reference.manifests.kubernetes.system import KUBERNETES
 from reference.manifests.kueue.claims import add_stand_ins
 from reference.manifests.kueue.system import KUEUE
 from reference.manifests.scheduler_names import HOW_TO_NAME
-from reference.manifests.volcano.leaks import with_leak_caveats
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.workloads import Workload
 from reference.manifests.yunikorn.system import YUNIKORN
@@ -136,14 +135,13 @@ def _finished(builder: ClusterBuilder, claimed_objects: Claims) -> Cluster:
     cluster = replace(cluster, release=running_tag(builder.index, cluster.system))
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
-    cluster = replace(
+    return replace(
         cluster,
         node_pools=node_pools,
         caveats=tuple(sorted(notices.caveats)),
         unread_work=tuple(sorted(notices.unread_work)),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
     )
-    return with_leak_caveats(cluster)
 
 
 def _on_known_nodes(collection: Contents) -> list[Pod]:

@@ -112,6 +112,12 @@ def test_a_leak_puts_in_doubt_only_the_gangs_that_it_can_block(tmp_path, objects
     assert outlooks(saved(tmp_path, [node(4), *objects])).get("default/next") == expected
 
 
+def test_a_gang_above_its_fair_share_keeps_the_quota_that_a_leak_leaves(tmp_path):
+    rival = in_queue("b", volcano_job("rival", 6, nodeSelector={"no": "node"}))
+    objects = [node(6), *STOCK, *RAY, *rival, volcano_job("a", 4), volcano_job("next", 1)]
+    assert outlooks(saved(tmp_path, objects))["default/next"] == "unknown"
+
+
 def test_a_drain_can_bring_a_gang_within_reach_of_a_leak(tmp_path):
     objects = [node(4), node(2, "n2"), *STOCK, *RAY, NEXT]
     assert outlook(answer(tmp_path, objects, drain=["n2"], gangs=["next"])) == "unknown"

@@ -1,0 +1,121 @@
+"""Finds the gangs that the PodGroup of a finished RayJob may keep from being enqueued.
+
+Since KubeRay 1.5 the RayJob owns its PodGroup, which therefore outlives the pods. 1.5 never cleans it up. 1.6.1 to 1.7
+empty it, but do not retry an update that conflicts with one of Volcano. Volcano then enqueues it again. It takes no
+node, so only the limits of ``enqueue`` count it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from fractions import Fraction
+from typing import Final
+
+from gangproof.analysis.proofs.prover import Prover
+from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.inventory import may_stay
+from reference.cluster import NOTHING, Caveat, Cluster, Effect, GangState, GangStatus, Queue, Resources, total
+from reference.cluster.settings.volcano import VolcanoSettings
+from reference.cluster.status import Lifetime
+from reference.dynamics import Model
+from reference.errors import sample
+
+LEAKED_GROUP: Final = "leaked PodGroup"
+_OVERCOMMIT_FACTOR: Final = Fraction(6, 5)
+
+
+def leak_caveats(model: Model, counting: Callable[[], Prover | None]) -> Iterator[Caveat]:
+    """Name the gangs that may find no quota beside the leaks and the work that ``counting`` does not prove to end."""
+    cluster, settings = model.cluster, model.cluster.settings.volcano
+    gangs = [each for each in cluster.statuses if each.state is not GangState.FINISHED]
+    if settings is None or "enqueue" not in settings.actions or not any(map(_may_leak, gangs)):
+        return
+    prover, blockers = counting(), dict[str, set[str]]()
+    while True:  # a blocked gang still counts for the shares of queues, which can leave further gangs enqueued
+        found = blockers | _blockers(cluster, settings, gangs, _kept_for_good(model, gangs, prover, {*blockers}))
+        if found.keys() == blockers.keys():
+            break
+        blockers = found
+    for name, jobs in sorted(found.items()):
+        text = f"KubeRay may leave the PodGroup of {sample(sorted(jobs))} holding quota until the RayJob is deleted"
+        yield Caveat(LEAKED_GROUP, text, name, effects=Effect.BLOCKS_LATER)
+
+
+def _blockers(
+    cluster: Cluster, settings: VolcanoSettings, gangs: list[GangStatus], kept: Mapping[str, Resources]
+) -> dict[str, set[str]]:
+    """Return the gangs that exceed a limit beside what the others keep, each with the RayJobs among those."""
+    exposed, found = _may_need_enqueue(cluster, settings), dict[str, set[str]]()
+    for queues, limit in _limits(cluster, settings):
+        members = [each for each in gangs if each.definition.queue in queues]
+        leaking, taken = list(filter(_may_leak, members)), total(kept[each.name] for each in members)
+        for gang in (each for each in members if each.name in exposed):
+            for name, amount in _reservation(gang).items():
+                others = taken.amount(name) - kept[gang.name].amount(name)
+                if amount and name in limit and amount + others > limit[name]:
+                    jobs = (each.name for each in leaking if each is not gang and _reservation(each).amount(name))
+                    found.setdefault(gang.name, set()).update(jobs)
+    return {name: jobs for name, jobs in found.items() if jobs}
+
+
+def _kept_for_good(
+    model: Model, gangs: list[GangStatus], prover: Prover | None, blocked: set[str]
+) -> dict[str, Resources]:
+    """Return the quota that each gang may never give back, because it leaks, does not end or does not start."""
+    state, unused = model.snapshot, Budget(0, 0)  # only the solver spends a budget
+    waiting = prover.may_wait(unused, blocked=blocked) if prover else state.gangs
+    holding = set(prover.may_hold(unused) if prover else state.members)
+    staying = {name for name, gang in state.gangs.items() if gang.workload in holding or may_stay(model, gang.workload)}
+
+    def kept(gang: GangStatus) -> Resources:
+        least = _reservation(gang)
+        if gang.name in staying:
+            size = total(group.pod_resource * group.max_pods for group in gang.definition.task_groups)
+            return Resources({name: max(least.amount(name), size.amount(name)) for name in (*least, *size)})
+        return least if gang.hold or _may_leak(gang) or gang.name in waiting else NOTHING
+
+    return {each.name: kept(each) for each in gangs}
+
+
+def _may_leak(gang: GangStatus) -> bool:
+    return gang.controller is not None and gang.controller.may_leak_group
+
+
+def _reservation(gang: GangStatus) -> Resources:
+    return gang.definition.min_resources or NOTHING
+
+
+def _may_need_enqueue(cluster: Cluster, settings: VolcanoSettings) -> set[str]:
+    """An Inqueue PodGroup stays so until it runs. A running one is Pending again once it is below its minimum."""
+    if cluster.applications and {"preempt", "reclaim"}.intersection(settings.actions):
+        gang = settings.plugin("gang")
+        is_protected = gang in settings.tiers[0] if settings.tiers else False
+        if gang is None or gang.disabled or not is_protected:
+            return {each.name for each in cluster.statuses}
+    enqueued = {each.name for each in settings.pod_groups if each.phase == "Inqueue"}
+    return {each.name for each in cluster.statuses if each.state is not GangState.RUNNING} - enqueued
+
+
+def _limits(cluster: Cluster, settings: VolcanoSettings) -> Iterator[tuple[set[str], Mapping[str, int]]]:
+    """Yield each limit of ``enqueue``, with the queues that share it."""
+    capacity = total(node.capacity for node in cluster.nodes if node.schedulable)
+    if plugin := settings.plugin("overcommit"):
+        stated = Fraction(dict(plugin.arguments).get("overcommit-factor", 0))
+        factor = stated if stated >= 1 else _OVERCOMMIT_FACTOR
+        foreign = total(pod.resources for pod in cluster.foreign if pod.lifetime is not Lifetime.BATCH)
+        budget = {name: int(amount * factor) - foreign.amount(name) for name, amount in capacity.items()}
+        yield {each.name for each in cluster.queues}, budget
+    if plugin := settings.plugin("capacity") or settings.plugin("proportion"):
+        for queue, limit in _capabilities(cluster.queues.root, capacity):
+            if queue.is_leaf or plugin.hierarchy:
+                yield {each.name for each in queue.walk()}, limit
+
+
+def _capabilities(queue: Queue, offered: Mapping[str, int]) -> Iterator[tuple[Queue, Mapping[str, int]]]:
+    """A queue cannot use what is guaranteed to its siblings."""
+    own = {name: min(amount, queue.maximum.get(name, amount)) for name, amount in offered.items()}
+    yield queue, own
+    guaranteed = total(child.guaranteed for child in queue.children)
+    for child in queue.children:
+        left = {name: max(n - guaranteed.amount(name), 0) + child.guaranteed.amount(name) for name, n in own.items()}
+        yield from _capabilities(child, left)
