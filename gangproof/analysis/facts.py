@@ -8,7 +8,7 @@ import functools
 import math
 import pkgutil
 import sys
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Final
 
@@ -19,6 +19,7 @@ from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Suppo
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
+from gangproof.analysis.verification.later_pods import crowded_out
 from gangproof.analysis.verification.leaks import leak_caveats
 from gangproof.analysis.verification.parts import Part, split
 from gangproof.analysis.verification.rules import Rules
@@ -67,9 +68,9 @@ class Facts:
         self.cluster, self.policy, self._known = cluster, policy, known
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
-        if uncertain := stranded(self.model):
-            self.model = Model(cluster, self.model.scheduler, known, uncertain=uncertain)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
+        if uncertain := stranded(self.model) | crowded_out(self.model, self._counting):
+            self.model = Model(cluster, self.model.scheduler, known, uncertain=uncertain)
         self.admits_in_order = True
         """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""
         self._alone: dict[str, State] = {}
@@ -94,10 +95,13 @@ class Facts:
 
     @cached_property
     def _leaks(self) -> tuple[Caveat, ...]:
-        """Caveats have no time limit, so this proof does not run the scheduler."""
-        return tuple(
-            leak_caveats(self.model, lambda: self._new_prover(lambda _: False) if self.has_known_races else None)
-        )
+        return tuple(leak_caveats(self.model, self._counting))
+
+    def _counting(self) -> Prover | None:
+        """Return proofs that never run the scheduler, and so need no time limit."""
+        if not (self.profile and self.profile.rules and self.has_known_races):
+            return None
+        return Prover(self.model, self.rules_for(at_worst(self.model)), self.profile.counting, lambda _: False)
 
     @cached_property
     def _has_shares(self) -> bool:
@@ -198,9 +202,6 @@ class Facts:
                 return self._run_alone(name, self.budget, self._unsure, only_certain=True).has_started(name)
             return self.alone(name, self.budget).has_started(name)
 
-        return self._new_prover(starts_alone)
-
-    def _new_prover(self, starts_alone: Callable[[str], bool]) -> Prover | None:
         return (
             Prover(self.model, self.rules, self.profile.counting, starts_alone) if self.rules and self.profile else None
         )

@@ -7,10 +7,10 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
+from reference.cluster import Cluster
 from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime
 from reference.dynamics.model import Model
-from reference.dynamics.pods import refreshed
 from reference.dynamics.state import Gang, State
 from reference.dynamics.variants import after_bound_pods, services, without
 from reference.dynamics.workloads import workloads_of
@@ -44,20 +44,37 @@ def _settled(model: Model, state: State) -> State:
 
 def _next_pods(model: Model) -> Iterator[Gang]:
     """Yield the started gangs that count against a quota, with one pod of each task group that has more to come."""
-    first, quotas = model.snapshot, model.cluster.resource_quotas
+    for gang in limited_jobs(model):
+        groups = [*gang.waiting] if model.workloads[gang.workload].may_need is not Needs.ALL_PODS else []
+        if has_later_pods(gang):
+            groups = [group.name for group in gang.definition.task_groups]
+        if groups and (gang.pods or gang.name not in model.snapshot.gangs):
+            yield after_bound_pods(model, replace(gang, waiting=dict.fromkeys(groups, 1), uncreated={}))
+
+
+def has_later_pods(gang: Gang) -> bool:
+    """Return whether its controller creates more pods when the present ones have succeeded."""
+    return gang.status.controller is not None and gang.status.controller.has_later_pods
+
+
+def limited_jobs(model: Model) -> Iterator[Gang]:
+    """Yield the batch gangs whose waiting pods keep a quota. A Job without a gang gets one for its next pod."""
+    first, quotas, kueue = model.snapshot, model.cluster.resource_quotas, model.cluster.settings.kueue
     gangs = {each.gang for quota in quotas for each in quota.charges}
-    pods = {name for quota in quotas for name, _ in quota.pods}
+    if model.scheduler.has_admission:
+        gangs.update(each.name for each in (kueue.workloads if kueue else ()))
+        gangs.update(name for name, gang in first.gangs.items() if gang.status.holds_quota)
+    pods, gated = {name for quota in quotas for name, _ in quota.pods}, _with_application_limits(model.cluster)
     for name, (members, others) in first.members.items():
-        workload = model.workloads[name]
-        if workload.lifetime is not Lifetime.BATCH:
+        if model.workloads[name].lifetime is not Lifetime.BATCH:
             continue
-        for gang in (each for each in members if each.pods):
-            if gang.name in gangs or (model.scheduler.has_admission and gang.status.holds_quota):
-                groups = [*gang.waiting] if workload.may_need is not Needs.ALL_PODS else []
-                if gang.status.controller and gang.status.controller.has_later_pods:
-                    groups = [group.name for group in gang.definition.task_groups]
-                if groups:
-                    yield after_bound_pods(model, replace(gang, waiting=dict.fromkeys(groups, 1), uncreated={}))
-        pod = next((p for p in others if p.name in pods and p.controller and p.controller.has_later_pods), None)
+        yield from (g for g in members if g.name in gangs or (g.definition.queue in gated and has_later_pods(g)))
+        limited = (pod for pod in others if pod.name in pods or pod.queue in gated)
+        pod = next((pod for pod in limited if pod.controller and pod.controller.has_later_pods), None)
         if pod and (later := model.controllers.recreated(first, name, pod)):
-            yield refreshed(replace(later, waiting={"pod": 1}, uncreated={}), model.labels)
+            yield later
+
+
+def _with_application_limits(cluster: Cluster) -> set[str]:
+    gates = (q for q in cluster.queues if q.max_applications or any(limit.applications for limit in q.limits))
+    return {queue.name for gate in gates for queue in gate.walk()}

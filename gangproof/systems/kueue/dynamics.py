@@ -147,12 +147,12 @@ class KueueScheduler(Scheduler):
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
         """The pods of a completed Job are reclaimable, and count against no quota."""
-        own = filter(None, map(_workloads(state).get, {name for name, _ in groups}))
+        own = filter(None, map(_reclaiming(state).get, {name for name, _ in groups}))
         return _with_records(state, (_reclaimed(each, _completed_pods(each, groups)) for each in own))
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
         """So is each pod of a Job that has no more to create."""
-        if (workload := _workloads(state).get(gang)) is None:
+        if (workload := _reclaiming(state).get(gang)) is None:
             return state
         counts = Counter(each.name for each in workload.pod_sets for pod in pods if pod.task_group in each.task_groups)
         return _with_records(state, [_reclaimed(workload, counts)])
@@ -305,6 +305,10 @@ def _reclaimed(workload: Workload, counts: Counter[str]) -> Workload:
     sizes = ((each, max(each.count - counts[each.name], 0)) for each in workload.pod_sets)
     pod_sets = (replace(each, count=size, min_count=min(each.min_count, size)) for each, size in sizes)
     return replace(workload, pod_sets=tuple(pod_sets), admission=tuple(map(smaller, workload.admission)))
+
+
+def _reclaiming(state: State) -> dict[str, Workload]:
+    return _workloads(state) if _settings(state.base).reclaims_pods else {}
 
 
 def _with_records(state: State, changed: Iterable[Workload]) -> State:
