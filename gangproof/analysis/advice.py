@@ -93,7 +93,7 @@ def never(subject: str, cause: Reason, lasting: Reason) -> str:
 def next_step(hold: Reason) -> str:
     """Say what must happen for a gang on hold."""
     if exceeds_limit(hold):
-        return "No. The workload or its limit must be changed."
+        return "No. It needs more than it can ever have, so the workload or a limit must be changed."
     if "objects" in hold.details:
         return "No. Finished objects count too: delete one or raise the limit, and apply it again."
     if hold.code is ReasonCode.REJECTED and "quota" in hold.details:

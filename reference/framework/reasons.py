@@ -13,4 +13,5 @@ def reworded(cause: str, text: str, code: ReasonCode | None = None, /, **details
 
 def node_count(count: int, why_not: str) -> str:
     """Say how many nodes one rule excludes, such as ``2 cordoned``."""
-    return f"{count} {why_not.removeprefix('node is ')}"
+    text = why_not.removeprefix("node is ")
+    return f"{count} where the {text}" if text.startswith(("node ", "taint ")) else f"{count} {text}"

@@ -88,7 +88,7 @@ def test_placeholders_that_time_out_do_not_satisfy_affinity() -> None:
     made = replace(gangs((3, APART), (1, BESIDE_DB)), nodes=NODES[:3])
     pending = schedule(made, "yunikorn-current").placement.pending
     assert pending["g0"].startswith("placeholder timeout: 2 of 3 reserved")
-    assert pending["g1"].endswith("3 node does not match the pod affinity")
+    assert pending["g1"].endswith("3 where the node does not match the pod affinity")
 
 
 def test_volcanos_error_cache_keeps_a_gang_from_spreading() -> None:
