@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
@@ -58,7 +59,7 @@ def has_later_pods(gang: Gang) -> bool:
 
 
 def limited_jobs(model: Model) -> Iterator[Gang]:
-    """Yield the batch gangs whose waiting pods keep a quota. A Job without a gang gets one for its next pod."""
+    """Yield the batch gangs whose waiting pods keep a quota. A gang of one pod stands for a Job without a gang."""
     first, quotas, kueue = model.snapshot, model.cluster.resource_quotas, model.cluster.settings.kueue
     gangs = {each.gang for quota in quotas for each in quota.charges}
     if model.scheduler.has_admission:
@@ -76,5 +77,12 @@ def limited_jobs(model: Model) -> Iterator[Gang]:
 
 
 def _with_application_limits(cluster: Cluster) -> set[str]:
-    gates = (q for q in cluster.queues if q.max_applications or any(limit.applications for limit in q.limits))
-    return {queue.name for gate in gates for queue in gate.walk()}
+    """Return the queues under a limit that their applications can exceed."""
+    apps = {(gang.definition.queue, gang.definition.counts_as) for gang in cluster.gangs().values()}
+    apps.update((pod.queue, pod.application or pod.name) for pod in cluster.running)
+    counts, found = Counter(queue for queue, _ in apps), set[str]()
+    for queue in cluster.queues:
+        if limits := list(filter(None, (queue.max_applications, *(each.applications for each in queue.limits)))):
+            names = [each.name for each in queue.walk()]
+            found.update(names if sum(counts[name] for name in names) > min(limits) else ())
+    return found

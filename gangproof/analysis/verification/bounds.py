@@ -175,7 +175,7 @@ class Room:
         found: set[str] = set()
         users: dict[Shape, list[Claim]] = {}
         for claim in claims:
-            if claim.name and any(near.required for near in self.inventory.left[claim.name].all_topology):
+            if (app := self.inventory.left.get(claim.name)) and any(near.required for near in app.all_topology):
                 found.add(claim.name)
             for shape, _ in claim.asks:
                 users.setdefault(shape, []).append(claim)

@@ -1,33 +1,44 @@
-"""Finds the Jobs whose later pods may lose their room for good. No state has those pods, but they keep quota."""
+"""Finds the Jobs whose later pods may wait for ever and keep quota. The model does not create those pods."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import cache
 
 from gangproof.analysis.proofs.prover import Prover
-from gangproof.analysis.verification.bounds import Claim, Room
+from gangproof.analysis.verification.bounds import Claim, Room, Shape
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory, at_worst
-from reference.cluster import Application
-from reference.dynamics import Model
+from gangproof.analysis.verification.quotas import Quota
+from reference.dynamics import Gang, Model
 from reference.dynamics.stranded import has_later_pods, limited_jobs
 
 
 def crowded_out(model: Model, counting: Callable[[], Prover | None]) -> set[str]:
-    """Return the workloads with a later pod that may not fit beside the waiting services and partly placed gangs."""
+    """Return the workloads with a later pod that may not fit beside the services and the partly placed gangs."""
     if not (jobs := list(filter(has_later_pods, limited_jobs(model)))):
         return set()
-    room = Room(now := Inventory(at_worst(model)))
-    holders = prover.may_hold(Budget(0, 0)) if (prover := counting()) else model.snapshot.members
-    gangs = (gang for name in holders for gang in model.snapshot.members[name][0])
-    claims = [(gang.workload, room.claim(gang.name)) for gang in gangs if gang.name in now.left]
+    prover, now = counting(), Inventory(at_worst(model))
+    moving = _evictable_services(now, prover) if model.may_evict else []
+    room, holders = Room(now, moving=moving), set(prover.may_hold(Budget(0, 0)) if prover else model.snapshot.members)
+    gangs = (gang for gang in model.snapshot.gangs.values() if gang.workload in holders and gang.name in now.left)
+    claims = [(gang.workload, room.claim(gang.name)) for gang in gangs]
 
-    def may_lose_room(app: Application, workload: str) -> bool:
-        rivals = [claim for name, claim in claims if name != workload]
-        if not (rivals or now.coming):
+    @cache
+    def may_lack_room(shape: Shape, quotas: tuple[Quota, ...], has_topology: bool, holder: str) -> bool:
+        rivals = [claim for name, claim in claims if name != holder]
+        if not (rivals or moving or now.coming):
             return False
-        quotas = () if model.scheduler.has_admission else room.quotas.of(app.queue, app.user)
-        pods = [Claim("", [(room.shape(group), 1)], (), quotas) for group in app.task_groups]
-        return bool(app.all_topology or room.blockable(pods, rivals, stuck=True))
+        return has_topology or bool(room.blockable([Claim("later pod", [(shape, 1)], (), quotas)], rivals, stuck=True))
 
-    return {gang.workload for gang in jobs if may_lose_room(gang.definition, gang.workload)}
+    def may_wait(gang: Gang) -> bool:
+        app, holder = gang.definition, gang.workload if gang.workload in holders else ""
+        quotas = () if model.scheduler.has_admission else room.quotas.of(app.queue, app.user)
+        return any(may_lack_room(room.shape(each), quotas, bool(app.all_topology), holder) for each in app.task_groups)
+
+    return {gang.workload for gang in jobs if may_wait(gang)}
+
+
+def _evictable_services(now: Inventory, prover: Prover | None) -> list[str]:
+    names = [*now.staying, *(name for name, (pod,) in now.outside.items() if not pod.is_pinned)]
+    return [n for n in names if prover is None or any(pod.name in prover.victims.evictable for pod in now.pods_of(n))]

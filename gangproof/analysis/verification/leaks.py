@@ -48,13 +48,13 @@ def _blockers(
     exposed, found = _may_need_enqueue(cluster, settings), dict[str, set[str]]()
     for queues, limit in _limits(cluster, settings):
         members = [each for each in gangs if each.definition.queue in queues]
-        leaking, taken = list(filter(_may_leak, members)), total(kept[each.name] for each in members)
-        for gang in (each for each in members if each.name in exposed):
-            for name, amount in _reservation(gang).items():
-                others = taken.amount(name) - kept[gang.name].amount(name)
-                if amount and name in limit and amount + others > limit[name]:
-                    jobs = (each.name for each in leaking if each is not gang and _reservation(each).amount(name))
-                    found.setdefault(gang.name, set()).update(jobs)
+        taken = total(kept[each.name] for each in members)
+        for name, most in limit.items():
+            asking = [each for each in members if _reservation(each).amount(name)]
+            jobs = {each.name for each in asking if _may_leak(each)}
+            for gang in (each for each in asking if each.name in exposed):
+                if _reservation(gang).amount(name) + taken.amount(name) - kept[gang.name].amount(name) > most:
+                    found.setdefault(gang.name, set()).update(jobs - {gang.name})
     return {name: jobs for name, jobs in found.items() if jobs}
 
 

@@ -87,7 +87,8 @@ class Session:
         self._everyone = [plugin for plugin, _ in everyone]
         self._at: dict[Point, list[Plugin]] = {point: [] for point in Point}
         for plugin, points in everyone:
-            for point in points & _implemented(type(plugin)):
+            kind: type = type(plugin)
+            for point in points & _implemented(kind):
                 self._at[point].append(plugin)
         self._node_order, self._predicates = self._at[Point.NODE_ORDER], self._at[Point.PREDICATE]
         self._job_order, self._task_order = self._at[Point.JOB_ORDER], self._at[Point.TASK_ORDER]

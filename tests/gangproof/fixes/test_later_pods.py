@@ -57,6 +57,17 @@ def test_later_pods_keep_the_quota_of_kueue(tmp_path, nodes, selector, expected)
     assert outlook(tmp_path, *under_kueue(10, nodes), service(selector)) == expected
 
 
+@SERVICES
+def test_an_evicted_service_can_take_the_node_too(tmp_path, selector, expected):
+    rival = stored(service(selector))
+    (replica,) = pods_of(rival, ["n2"])
+    replica["metadata"]["ownerReferences"][0] |= {"apiVersion": "apps/v1", "kind": "Deployment"}
+    high = obj("scheduling.k8s.io/v1", "PriorityClass", "high", value=10)
+    urgent = job("urgent", 1, cpu=8, priorityClassName="high")
+    objects = [*NODES, *under_kueue(10, ["n1"]), rival, replica, high, urgent]
+    assert outlooks(saved(tmp_path, objects))["default/train"] == expected
+
+
 @pytest.mark.parametrize(("reclaims", "expected"), [(False, "unknown"), (True, "wait")])
 def test_a_succeeded_pod_frees_quota_only_with_the_feature_gate(tmp_path, reclaims, expected):
     config = kueue_conf(featureGates={"ReclaimablePods": reclaims}, integrations={"frameworks": ["batch/job"]})
