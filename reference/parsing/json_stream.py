@@ -25,7 +25,7 @@ LARGE_BYTES: Final = 2**16
 CHECKED_BYTES: Final = 2**24
 """A larger List was written by a program, so it is not searched for repeated keys. The last one wins, as in kubectl."""
 
-_SPACE: Final = re.compile(rb"(?:[ \t\r\n]+|\xef\xbb\xbf|Cluster info dumped to .*)*+")
+_SPACE: Final = re.compile(rb"(?>(?:[ \t\r\n]+|\xef\xbb\xbf|Cluster info dumped to .*)*)")
 _TYPED_LIST: Final = re.compile(rb'\{\s*"kind":\s*"(\w+)List"')
 
 

@@ -16,20 +16,21 @@ import ryml
 
 from reference.parsing.yaml_text import MAX_DEPTH
 
+# Groups are atomic instead of possessive, because early releases of Python 3.11 match possessive groups wrongly.
 _INFINITE: Final = r"[-+]?\.?(?i:nan|inf|infinity)"
 _UNUSUAL: Final = rf"True|TRUE|False|FALSE|Null|NULL|{_INFINITE}|-?[0-9]*+\.?[0-9]*+(?:[eE][-+]?[0-9]++)?"
-_WORDS: Final = r"(?:[\w/$(]|-{1,2}[A-Za-z])[^\n:#]*+(?:(?::(?![ \n])|(?<![ ])\#)[^\n:#]*+)*+(?<![ ])"
+_WORDS: Final = r"(?:[\w/$(]|-{1,2}[A-Za-z])[^\n:#]*+(?>(?:(?::(?![ \n])|(?<![ ])\#)[^\n:#]*+)*)(?<![ ])"
 _INDENT: Final = r"\1(?(3)(?(2)[ ]{2}))[ ]{2}"  # of the further lines of a scalar
 _FOLD: Final = rf"(?<![ ])\n{_INDENT}(?=[^ \n])"
 _ENTRY: Final = re.compile(
-    rf"""([ ]*+)(-[ ])?+
+    rf"""([ ]*+)(?>(-[ ])?)
     (?:(?!{_INFINITE}:)(?:[A-Za-z][!-~]{{1,400}}+(?<=[^:]:)|\.:)([ \n]))?
     (?:(?<=:\n)
-      |(?:(?!(?:{_UNUSUAL})\n){_WORDS}(?:{_FOLD}{_WORDS})*+
+      |(?:(?!(?:{_UNUSUAL})\n){_WORDS}(?>(?:{_FOLD}{_WORDS})*)
          |0|-?[1-9][0-9]{{0,17}}|\{{\}}|\[\]
-         |"(?:[^"\\\n]++|\\["\\nt]|{_FOLD})*+"
-         |'(?:[^'\n]++|''|{_FOLD})*+'
-         |\|-?\n{_INDENT}[^ \n].*+(?:\n++{_INDENT}[ ]*+[^ \n].*+)*+
+         |"(?>(?:[^"\\\n]++|\\["\\nt]|{_FOLD})*)"
+         |'(?>(?:[^'\n]++|''|{_FOLD})*)'
+         |\|-?\n{_INDENT}[^ \n].*+(?>(?:\n++{_INDENT}[ ]*+[^ \n].*+)*)
        )\n)
     |(?s:.+)""".encode(),
     re.VERBOSE,
