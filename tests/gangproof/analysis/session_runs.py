@@ -147,9 +147,13 @@ class Sessions(Runs):
         return Decisions(bound, evicted, enqueued, bool(bound) and over_maximum(self.cluster, staying), preemptors)
 
 
+def has_several_roles(jobs: tuple[Job, ...]) -> bool:
+    return any(len(set(job.waiting)) > 1 for job in jobs)
+
+
 class Volcano(Sessions):
     def __init__(self, cluster: Cluster) -> None:
-        self.settings, self.outcomes = cluster.settings.volcano, functools.cache(self.draw_victims)
+        self.settings, self.outcomes = cluster.settings.volcano, functools.cache(self.draw_orders)
         super().__init__(cluster, may_evict=bool({"preempt", "reclaim"} & set(self.settings.actions)))
 
     def scheduler_steps(self, state: State) -> Iterator[State]:
@@ -159,25 +163,35 @@ class Volcano(Sessions):
             self.may_evict or not is_enqueued or any(job.waiting and self.roomy_nodes(state, job) for job in lacking)
         )
         after = self.cycle(state, Choice()) if may_act else state
+        if self.is_free and after != state and has_several_roles(state.jobs):  # an order of UIDs that fails stays
+            others = (self.applied(state, each) for each in self.outcomes(*self.visible(state, "")))
+            after = state if state in others else after
         yield after._replace(is_busy=after != state and not self.is_free)
 
     def random_steps(self, state: State) -> Iterator[State]:
         yield from (each._replace(is_busy=not self.is_free) for each in self.other_ties(state))
-        if self.may_evict and any(job.waiting for job in state.jobs):
+        if has_several_roles(state.jobs) or (self.may_evict and any(job.waiting for job in state.jobs)):
             for decisions in self.outcomes(*self.visible(state, "")):
                 yield self.applied(state, decisions)._replace(is_busy=not self.is_free)
-                yield from [self.applied(state, decisions, binds=False)] if self.is_free else ()
+                yield from [self.applied(state, decisions, binds=False)] if self.is_free and self.may_evict else ()
 
-    def draw_victims(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> list[Decisions]:
-        """An eviction visits nodes and their pods in random order."""
-        outcomes = dict.fromkeys(every_outcome(functools.partial(self.run_scheduler, jobs, ending, Choice())))
-        return list(outcomes) if any(each.evicted for each in outcomes) else []
+    def draw_orders(
+        self, jobs: tuple[Job, ...], ending: tuple[Pod, ...], winners: tuple[str, ...] = ()
+    ) -> list[Decisions]:
+        """An eviction visits nodes and their pods in random order, and new pods of one index go by their UIDs."""
+        outcomes = dict.fromkeys(
+            every_outcome(functools.partial(self.run_scheduler, jobs, ending, Choice("", winners)))
+        )
+        return list(outcomes) if len(outcomes) > 1 or any(each.evicted for each in outcomes) else []
 
     def last_pods(self, job: Job) -> tuple[Pod, ...]:
         return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)
 
     def optional_steps(self, state: State) -> Iterator[State]:
-        return self.random_cycles(state) if self.cycle(state, Choice()) != state else iter(())
+        if self.cycle(state, Choice()) != state:
+            yield from self.random_cycles(state)
+        for winners in itertools.permutations(self.labels) if has_several_roles(state.jobs) else ():
+            yield from (self.applied(state, each) for each in self.outcomes(*self.visible(state, ""), winners))
 
     def reserving(self, state: State) -> set[str]:
         """Pods that every session pipelines keep their room, although the gang is not partly placed."""
