@@ -49,6 +49,11 @@ def depends_on_order(good: State, bad: State, blockers: str) -> str:
     return f"That depends on the order of events. {orders}: {blockers}."
 
 
+def depends_on_own_pods(cause: Reason) -> str:
+    """Describe a gang that can fail although it has no rival."""
+    return f"That depends on the order in which its own pods are placed. In one order, it stays pending: {cause}."
+
+
 def condition(model: Model, state: State, subject: str = "") -> str:
     """Say what must happen for a run to go on from a state in which no work is sure to finish."""
     names = [each.subjects[0] for each in model.endings(state) if not each.is_certain]

@@ -57,6 +57,16 @@ class Blockers:
             return f"{text}. A {workloads[0].kind} cannot finish without its {workloads[0].essential_pod}"
         return f"{text} and cannot finish without more"
 
+    def is_own_obstacle(self, name: str, state: State) -> bool:
+        """Return whether a gang with several kinds of pods waits, although no other work has moved or wants pods."""
+        gang, first = state.gangs.get(name), self._model.snapshot
+        if gang is None or gang.pods or len(gang.waiting) < 2 or state.evictions:
+            return False
+        if cause_of(state, name).code is not ReasonCode.NO_NODE_FITS or self._model.scheduler.has_admission:
+            return False
+        others = state.members.keys() - {gang.workload}
+        return others <= first.running and all(state.pods_of(each) == first.pods_of(each) for each in others)
+
     def _rivals(self, gang: Gang, state: State) -> str:
         """Name the workloads of a final state whose quota or requests keep a gang from starting."""
 

@@ -45,6 +45,7 @@ COVERED_RACES: Final = frozenset(
         "sleeping workloads",
         "terminating pods",
         "tied nodes",
+        "tied pods",
         "unseen gangs",
         "waking queues",
     }

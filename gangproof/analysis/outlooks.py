@@ -138,7 +138,7 @@ class Outlooks:
         if hold is not None and (is_permanent(hold) or (hold.code is ReasonCode.QUOTA and gang and gang.uncreated)):
             return hold
         if gang is not None and not gang.lacks_pods and name not in self._present.looping:
-            text = "it gets its pods in the likeliest order of events, but other workloads compete for the room"
+            text = "it gets its pods in the likeliest order of events, but another order may leave it without room"
             return Reason(text, ReasonCode.QUEUE_ORDER)
         if self._is_given_up(name):
             return Reason("its pods are about to be evicted, which fails the workload", ReasonCode.PREEMPTED)
@@ -269,6 +269,8 @@ class Outlooks:
             return self._waits(name, cause, None)
         starts = self._analysis.starts
         good, bad, doubtful = starts.good.get(name), starts.bad.get(name), starts.doubtful.get(name)
+        if good and bad and self._blockers.is_own_obstacle(name, bad.state):
+            return Answer(Outlook.UNKNOWN, advice.depends_on_own_pods(cause_of(bad.state, name)), True)
         if good and bad:
             text = advice.depends_on_order(good, bad.state, self._blockers.in_words(name, bad.state, cause))
             return Answer(Outlook.UNKNOWN, text, True)

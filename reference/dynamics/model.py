@@ -319,8 +319,8 @@ class Model:
             cycles[:] = [self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
             self._note(cycles[0])
             after = self._after_cycle(state, cycles[0])
-            is_default = not (self.scheduler.choices and self.scheduler.choices.script)
-            return after if is_default else replace(after, is_idle=False)  # its next cycle draws again
+            can_persist = not self.scheduler.choices or self.scheduler.choices.can_persist
+            return after if can_persist else replace(after, is_idle=False)  # its next cycle draws again
 
         for after in self._under_every_choice(state, step, nodes):
             yield self._with_other_causes(after)

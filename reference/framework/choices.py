@@ -16,6 +16,12 @@ class Choices:
         self.script = tuple(script)
         self._counts: list[int] = []
         self._answers: dict[Hashable, int] = {}
+        self._lasting: set[int] = set()
+
+    @property
+    def can_persist(self) -> bool:
+        """Whether the run has deviated only at choices that the scheduler does not draw again."""
+        return all(position in self._lasting for position, option in enumerate(self.script) if option)
 
     @property
     def made(self) -> int:
@@ -33,6 +39,12 @@ class Choices:
             self._counts.append(len(options))
             self._answers[question] = self.script[position] if position < len(self.script) else 0
         return options[self._answers[question] if len(options) > 1 else 0]
+
+    def choose_once(self, options: Sequence[T], question: Hashable) -> T:
+        """Like ``choose``, for an outcome that later runs of the scheduler may keep."""
+        start, option = self.made, self.choose(options, question)
+        self._lasting.update(range(start, self.made))
+        return option
 
     def deviations(self) -> Iterator[tuple[int, ...]]:
         """Yield the scripts that differ from this run at one choice after its script."""

@@ -18,10 +18,11 @@ BEHIND_A_LOOP = "volcano-9093"
 HAS_EVICTED = "yunikorn-12038"
 TOO_MANY_ORDERS = "yunikorn-6005"
 """Its search has more than 10,000 states, and no proof applies."""
+TIED_PODS = "volcano-31062"
 CASES = [
     pytest.param(each, id=each["id"], marks=[pytest.mark.slow] * (each["id"] in SLOW))
     for each in RECORDINGS
-    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED, TOO_MANY_ORDERS)
+    if each["id"] not in (AFTER_A_TIMEOUT, BEHIND_RESERVATIONS, BEHIND_A_LOOP, HAS_EVICTED, TOO_MANY_ORDERS, TIED_PODS)
 ]
 
 
@@ -60,6 +61,13 @@ def test_the_likely_answers_of_an_incomplete_search_are_what_happened():
     answer = score.ask("explain-pending", recording["snapshot"])
     found = {each["gang"]: each.get("likely") or each["outlook"] for each in answer["pending"]}
     assert found == {"etl": "wait", "vision": "wait"}
+
+
+def test_the_first_of_a_master_and_a_worker_decides_the_victims():
+    """The worker of ``llama`` came first, and evicted too little for ``speech`` to be enqueued."""
+    (recording,) = (each for each in RECORDINGS if each["id"] == TIED_PODS)
+    answer, gang = score.ask("explain-pending", recording["snapshot"], 3), recording["workloads"]["speech"]["gang"]
+    assert score.diagnosis_of(answer, gang)["outlook"] == "unknown"
 
 
 def test_an_eviction_that_is_overdue_is_not_promised():

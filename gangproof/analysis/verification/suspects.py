@@ -140,7 +140,8 @@ class Counting(Proof):
             shapes = {shape for shape, _ in each.claim.asks}
             is_equal = len(shapes) == 1 and not any(s.neighbours and s.neighbours.has_required_rules for s in shapes)
             is_free = is_equal and not self._now.left[each.claim.name].all_topology
-            if is_free or not (each.holding and (each.holding.asks or each.holding.held)):
+            has_one_order = len(shapes) == 1 or "tied pods" not in self._model.scheduler.races
+            if is_free or (has_one_order and not (each.holding and (each.holding.asks or each.holding.held))):
                 found.add(each.claim.name)
         return found
 

@@ -21,7 +21,7 @@ class VolcanoScheduler(Scheduler):
 
     charges_failed_jobs = False  # if the operator deletes the PodGroup
     chooses_victims = draws_nodes = True
-    races = frozenset({"random victims", "outdated phases", "tied nodes"})
+    races = frozenset({"random victims", "outdated phases", "tied nodes", "tied pods"})
 
     def may_evict(self, cluster: Cluster) -> bool:
         settings = cluster.settings.volcano

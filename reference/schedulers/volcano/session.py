@@ -215,7 +215,11 @@ class Session:
         return (*[p.job_order(job) for p in self._job_order], *self.ties.job(job))
 
     def task_key(self, task: Task) -> Key:
-        return (*[p.task_order(task) for p in self._task_order], *self.ties.task(task))
+        return (*self.task_rank(task), *self.ties.task(task))
+
+    def task_rank(self, task: Task) -> Key:
+        """Return the part of a task's sort key that the plugins decide."""
+        return tuple([p.task_order(task) for p in self._task_order])
 
     def queue_key(self, queue: str) -> Key:
         if queue not in self._queue_keys:

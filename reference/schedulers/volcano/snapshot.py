@@ -39,12 +39,12 @@ from reference.schedulers.volcano.gangs import namespace_of, network_of, sub_job
 from reference.schedulers.volcano.installation import installation, own_settings
 from reference.schedulers.volcano.options import Options
 from reference.schedulers.volcano.scheduler import Scheduler
+from reference.schedulers.volcano.ties import NOT_CREATED
 
 T = TypeVar("T")
 
 _CRITICAL: Final = ("system-cluster-critical", "system-node-critical")
 _PHASES: Final = frozenset(phase.value for phase in PodGroupPhase)
-_NOT_CREATED: Final = 2**63
 """The creation time of a pod that does not exist yet."""
 
 
@@ -282,7 +282,7 @@ class Snapshot:
                 else:
                     # Without Volcano's pod names, the minimum of every role goes before any elastic pod.
                     index = placed.get(group.name, 0) + i if stored else int(i >= group.min_member)
-                    rank, pod = 0, PendingPod(group.name, index, _NOT_CREATED)
+                    rank, pod = 0, PendingPod(group.name, index, NOT_CREATED)
                 name = pod_name(rest.name, group.name, i)
                 self.groups[name] = group.name
                 yield TaskSpec(

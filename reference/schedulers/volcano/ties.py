@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import itertools
+from collections.abc import Callable, Hashable, Iterable, Iterator
+from typing import Final
+
 from reference.framework.choices import Choices
 from reference.framework.ties import NodeChoices
 from reference.schedulers.volcano.api import Job, Task
 from reference.schedulers.volcano.plugins.plugin import Key
+
+NOT_CREATED: Final = 2**63
+"""The creation time of a pod that does not exist yet."""
 
 
 class Ties:
     """Oldest first, then by name. Upstream compares creation times and then UIDs, and picks nodes at random."""
 
     choices: Choices | None = None
-    """If set, these decide the order in which an eviction visits nodes and their pods."""
+    """If set, these decide the order of new pods, and that in which an eviction visits nodes and their pods."""
     nodes: NodeChoices | None = None
     """If set, these choose among the best nodes and HyperNodes."""
 
@@ -21,6 +28,20 @@ class Ties:
 
     def task(self, task: Task) -> Key:
         return (task.spec.order, task.number, task.name)
+
+    def with_drawn_uids(self, tasks: Iterable[Task], rank: Callable[[Task], Key]) -> Iterator[Task]:
+        """Yield sorted tasks. New pods with the same ``rank`` and index go by their random UIDs."""
+        for (_, order), tied in itertools.groupby(tasks, lambda task: (rank(task), task.spec.order)):
+            if self.choices is None or NOT_CREATED not in order:
+                yield from tied
+                continue
+            shapes: dict[Hashable, list[Task]] = {}
+            for task in tied:
+                rules = task.spec.neighbours.has_required_rules and task.spec.neighbours
+                shapes.setdefault((task.spec.resreq, task.spec.constraints, rules), []).append(task)
+            left = {own[0].name: own for own in shapes.values()}
+            while names := tuple(left):
+                yield from left.pop(self.choices.choose_once(names, ("UIDs", names)))
 
     def queue(self, queue: str) -> Key:
         return (queue,)

@@ -84,4 +84,7 @@ class Turns:
 def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.PENDING) -> list[Task]:
     """Return the job's tasks with ``status`` in reverse order, for ``pop``."""
     tasks = [task for task in job.tasks.values() if task.status is status]
-    return sorted(tasks, key=session.task_key, reverse=True) if tasks[1:] else tasks
+    if not tasks[1:]:
+        return tasks
+    tasks.sort(key=session.task_key, reverse=True)
+    return list(session.ties.with_drawn_uids(tasks, session.task_rank)) if session.ties.choices else tasks

@@ -1,0 +1,20 @@
+"""Volcano orders ``master-0`` and ``worker-0`` by UID, and repeats that order in every session."""
+
+import pytest
+from fix_objects import node, saved, volcano_conf, volcano_job, volcano_queue
+
+import gangproof
+from gangproof.analysis.verification import Question, Verdict, verify
+from reference.manifests import load
+
+
+@pytest.mark.parametrize("sizes", [(1, 4), (4, 1)])
+@pytest.mark.parametrize(("largest", "depends"), [(4, [True]), (5, [])])
+def test_a_small_pod_that_comes_first_can_take_the_only_large_node(tmp_path, sizes, largest, depends):
+    tasks = [volcano_job("", 1, cpu=cpu)["spec"]["tasks"][0] | {"name": f"t{i}"} for i, cpu in enumerate(sizes)]
+    config = volcano_conf("enqueue, allocate", "gang", "predicates", "nodeorder")
+    train = volcano_job("train", 2, job_spec={"tasks": tasks})
+    path = saved(tmp_path, [node(largest), node(1, "n2"), volcano_queue("default"), config, train])
+    assert [each.depends_on_order for each in gangproof.explain_pending(path).pending] == depends
+    (result,) = verify(load(path).cluster, questions=[Question.NEVER_STARTS]).results
+    assert result.verdict is (Verdict.VIOLATED if depends else Verdict.HOLDS)
