@@ -237,6 +237,9 @@ def test_a_machine_without_content(user: str) -> None:
     assert message(f"{user}:empty") == "empty: a spec needs at least one variable"
 
 
+NULL_BYTE_ERROR = "SyntaxError" if sys.version_info >= (3, 11, 4) else "ValueError"
+
+
 @pytest.mark.parametrize(
     ("content", "said"),
     [
@@ -246,7 +249,7 @@ def test_a_machine_without_content(user: str) -> None:
         (b"import sys\nsys.exit('bye')\n", ":2: SystemExit: bye"),
         (b"def f():\n    raise KeyError('k')\nf()\n", ":2: KeyError: 'k'"),
         (b"\xff\xfe\n", ":1: SyntaxError: (unicode error) 'utf-8' codec can't decode byte 0xff"),
-        (b"a\0b\n", ": SyntaxError: source code string cannot contain null bytes"),
+        (b"a\0b\n", f": {NULL_BYTE_ERROR}: source code string cannot contain null bytes"),
         (b"x = 1\n", " has no function 'f'; it has none: a spec function is annotated '-> Machine'"),
     ],
 )

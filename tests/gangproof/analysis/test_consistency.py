@@ -88,7 +88,8 @@ def check_schedule(scheduled, starting, outlooks, *, has_late_pods):
         return
     assert scheduled.after_timeouts.keys().isdisjoint(starting)
     if not any(each.preemptor for each in scheduled.placement.evictions):
-        assert set(starting) == admitted - scheduled.after_timeouts.keys()
+        likeliest = {name for name, each in outlooks.items() if each.starts_in_likeliest_order}
+        assert {*starting, *likeliest} == admitted - scheduled.after_timeouts.keys()
     for name in admitted & outlooks.keys():
         assert outlooks[name].outlook is not Outlook.NEVER or outlooks[name].reason.code is ReasonCode.PREEMPTED
 
