@@ -58,14 +58,14 @@ class Blockers:
         return f"{text} and cannot finish without more"
 
     def is_own_obstacle(self, name: str, state: State) -> bool:
-        """Return whether a gang with several kinds of pods waits, although no other work has moved or wants pods."""
+        """Return whether a gang with several kinds of pods finds no nodes, although no other work has got any."""
         gang, first = state.gangs.get(name), self._model.snapshot
         if gang is None or gang.pods or len(gang.waiting) < 2 or state.evictions:
             return False
-        if cause_of(state, name).code is not ReasonCode.NO_NODE_FITS or self._model.scheduler.has_admission:
+        if cause_of(state, name).code is not ReasonCode.NO_NODE_FITS or "tied pods" not in self._model.scheduler.races:
             return False
-        others = state.members.keys() - {gang.workload}
-        return others <= first.running and all(state.pods_of(each) == first.pods_of(each) for each in others)
+        holding = filter(state.pods_of, state.members)
+        return all(each in first.running and state.pods_of(each) == first.pods_of(each) for each in holding)
 
     def _rivals(self, gang: Gang, state: State) -> str:
         """Name the workloads of a final state whose quota or requests keep a gang from starting."""
