@@ -58,14 +58,15 @@ class Blockers:
         return f"{text} and cannot finish without more"
 
     def is_own_obstacle(self, name: str, state: State) -> bool:
-        """Return whether a gang with several kinds of pods finds no nodes, although no other work has got any."""
+        """Return whether a gang with several kinds of pods waits, although no other work has taken anything."""
         gang, first = state.gangs.get(name), self._model.snapshot
         if gang is None or gang.pods or len(gang.waiting) < 2 or state.evictions:
             return False
-        if cause_of(state, name).code is not ReasonCode.NO_NODE_FITS or "tied pods" not in self._model.scheduler.races:
-            return False
-        holding = filter(state.pods_of, state.members)
-        return all(each in first.running and state.pods_of(each) == first.pods_of(each) for each in holding)
+        others = state.members.keys() - {gang.workload}
+        if cause_of(state, name).code is ReasonCode.NO_NODE_FITS:  # work without pods can hold only quota
+            others = set(filter(state.pods_of, others))
+        is_alone = others <= first.running and all(state.pods_of(each) == first.pods_of(each) for each in others)
+        return is_alone and "tied pods" in self._model.scheduler.races
 
     def _rivals(self, gang: Gang, state: State) -> str:
         """Name the workloads of a final state whose quota or requests keep a gang from starting."""

@@ -20,6 +20,8 @@ from reference.dynamics import Model, State
 from reference.dynamics.workloads import group_name, with_minimum
 
 _NO_NODE: Final = (ReasonCode.NO_NODE_FITS, ReasonCode.NO_TOPOLOGY_DOMAIN)
+_MAX_ORDERS: Final = 64
+"""With more outcomes of one cycle, the gang is left to the search."""
 _SOLVER_SECONDS: Final = 2.0  # float: seconds
 
 
@@ -29,6 +31,8 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
     The scheduler has run from ``before`` to ``after``, and has not placed them.
     """
     gangs = after.members[workload][0] if workload in after.members else []
+    if any(len(gang.waiting) > 1 for gang in gangs) and _may_act_in_another_order(runs, after):
+        return True
     if not any(gang.waiting and cause_of(after, gang.name).code in _NO_NODE for gang in gangs):
         return False
     if any(runs.model.scheduler.may_admit_otherwise(before, gang.name) for gang in gangs):
@@ -46,6 +50,15 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
         return solve(cluster, time_limit=_SOLVER_SECONDS, workers=1, fewest_nodes=False).bound > 0
     except ProblemTooLarge:
         return True
+
+
+def _may_act_in_another_order(runs: DefaultRuns, idle: State) -> bool:
+    """The order of a gang's pods also decides whom they evict, and which of them get the quota."""
+    if "tied pods" not in runs.model.scheduler.races:
+        return False
+    runs.model.before_cycle = runs.budget.spend
+    outcomes = enumerate(runs.model.other_cycles(idle.changed(), pods_end=False))
+    return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)
 
 
 def _is_order_sensitive(app: Application) -> bool:
