@@ -45,7 +45,6 @@ T = TypeVar("T")
 
 _CRITICAL: Final = ("system-cluster-critical", "system-node-critical")
 _PHASES: Final = frozenset(phase.value for phase in PodGroupPhase)
-"""The creation time of a pod that does not exist yet."""
 
 
 class _Source(NamedTuple):
