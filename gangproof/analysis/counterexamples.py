@@ -77,10 +77,10 @@ def reserved_node(analysis: Analysis, state: State, pair: Sequence[str]) -> Viol
     return violation(analysis.cluster, text, {name: holding(state, name) for name in pair}, state.steps)
 
 
-def broken(analysis: Analysis, state: State) -> Violation:
-    """Describe the gangs that the last cycle has left below their minimum."""
-    text = f"{listed(state.broken)} can be left running below the minimum"
-    return violation(analysis.cluster, text, state.broken, state.steps)
+def left_below(analysis: Analysis, state: State, reasons: Mapping[str, Reason]) -> Violation:
+    """Describe the gangs that a run has left below their minimum."""
+    text = f"{listed(reasons)} can be left running below the minimum"
+    return violation(analysis.cluster, text, reasons, state.steps)
 
 
 def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
@@ -109,12 +109,6 @@ def below_minimum(model: Model) -> dict[str, Gang]:
         and not gang.has_minimum
         and not model.initial.gangs[name].awaits_stage
     }
-
-
-def overtaken(analysis: Analysis, state: State, names: Collection[str]) -> Violation:
-    """Describe gangs that were in the middle of their start when others got the rest of their room."""
-    text = f"{listed(names)} can be left running below the minimum"
-    return violation(analysis.cluster, text, {name: holding(state, name) for name in names}, state.steps)
 
 
 def already_below(analysis: Analysis) -> Violation | None:

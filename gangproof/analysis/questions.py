@@ -22,7 +22,7 @@ from gangproof.analysis.verification.quotas import exceeded, impossible_guarante
 from gangproof.analysis.verification.results import Question, Result, Verdict, Violation
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.runs import DefaultRuns
-from reference.cluster import GangStyle, ReasonCode
+from reference.cluster import GangStyle, Reason, ReasonCode
 from reference.dynamics import Action, Event, State
 
 EVERY_ORDER: Final = "every order of arrival and completion was tried"
@@ -214,8 +214,8 @@ class _Minimum(_Invariant):
         self._threats = list(itertools.islice(rules.threats(), _MAX_LISTED_THREATS))
         is_listed = analysis.has_known_races and len(self._threats) < _MAX_LISTED_THREATS
         preemptors = {name for name, _ in self._threats} if is_listed else rules.inventory.left
-        self._starting = [n for n in counterexamples.below_minimum(analysis.model) if not analysis.is_uncontended(n)]
-        self._breaking = {gangs[name].workload for name in (*preemptors, *self._singly, *self._starting)}
+        starting = [n for n in counterexamples.below_minimum(analysis.model) if not analysis.is_uncontended(n)]
+        self._breaking = {gangs[name].workload for name in (*preemptors, *self._singly, *starting)}
         stuck = analysis.may_hold(budget) if self.soft else ()
         self._stuck = {gangs[name].workload for name in self.soft}.intersection(stuck)
         super().__init__(analysis, self._breaking | self._stuck)
@@ -263,20 +263,24 @@ class _Minimum(_Invariant):
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
         state = found.state
-        controllers = self.analysis.model.controllers
-        # A gang whose other pods are about to be created is only in the middle of its start.
-        early = {*controllers.retrying(state), *controllers.competing(state)} if state.broken else ()
-        if not state.timed_out and any(
-            name not in early or why.code is ReasonCode.PREEMPTED for name, why in state.broken.items()
-        ):
-            return counterexamples.broken(self.analysis, state)
-        starting = (state.gangs[name] for name in self._starting if name in state.gangs and state.is_idle)
-        if names := [gang.name for gang in starting if gang.runs_pods and not (gang.has_minimum or gang.has_started)]:
-            return counterexamples.overtaken(self.analysis, state, names)
+        if reasons := {} if state.timed_out else self._left_below(state):
+            return counterexamples.left_below(self.analysis, state, reasons)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
             needed = condition(self.analysis.model, state, listed(stuck))
             self.doubt = f"{listed(stuck)} can avoid a Soft timeout only if {needed}"
         return self._after_soft_timeout(found) if state.is_idle else None
+
+    def _left_below(self, state: State) -> dict[str, Reason]:
+        """Return the gangs that the last cycles have broken, or else those that an idle scheduler leaves incomplete."""
+        waiting = (gang for gang in state.gangs.values() if state.is_idle and gang.pods and gang.lacks_pods)
+        names = [gang.name for gang in waiting if gang.runs_below_minimum and gang.name not in state.looping]
+        if not (names or state.broken):
+            return {}
+        # A gang whose other pods are about to be created is only in the middle of its start.
+        controllers = self.analysis.model.controllers
+        early = {*controllers.retrying(state), *controllers.competing(state)}
+        broken = {n: why for n, why in state.broken.items() if n not in early or why.code is ReasonCode.PREEMPTED}
+        return broken or {name: counterexamples.holding(state, name) for name in names if name not in early}
 
     def _after_soft_timeout(self, found: Found) -> Violation | None:
         gangs = (found.state.gangs.get(name) for name in found.state.timed_out if name in self.soft)

@@ -123,9 +123,7 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
     victims = {each.victim: each for each in cycle.placement.evictions if each.preemptor}
     for name in names:
         gang, old = after.gangs[name], before.gangs.get(name)
-        if old is None or old.pods == gang.pods or not gang.definition.is_gang or gang.has_minimum:
-            continue
-        if not gang.runs_pods or gang.awaits_stage:
+        if old is None or old.pods == gang.pods or not gang.runs_below_minimum:
             continue
         size = f"runs {len(gang.pods)} of the {gang.status.minimum} pods that it needs"
         if len(gang.pods) >= gang.status.minimum:

@@ -73,6 +73,11 @@ class Gang:
         real = {pod.task_group for pod in self.pods if not pod.is_placeholder}
         return bool(real and real - launchers(replace(self.status, definition=self.definition)))
 
+    @property
+    def runs_below_minimum(self) -> bool:
+        """Whether it is a gang, and runs fewer pods than its present stage needs."""
+        return self.definition.is_gang and not self.has_minimum and self.runs_pods and not self.awaits_stage
+
     def without_requests(self) -> Gang:
         """Return the gang as one that keeps its bound pods and asks for no more."""
         return replace(self, left=None, waiting={}, uncreated={})

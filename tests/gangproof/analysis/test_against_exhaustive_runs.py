@@ -117,6 +117,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("yunikorn", "controllers", 3429, id="an ask reserves a node that foreign pods keep too small"),
         pytest.param("kueue", "plain", 3696, id="a blocked admission keeps its Workload"),
         pytest.param("kueue", "controllers", 3788, id="pods under a ResourceQuota are bound in any order"),
+        pytest.param("kueue", "plain", 3881, id="a gang is partly bound before it loses the rest of its room"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
