@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import math
+from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator
 from dataclasses import replace
+from functools import cache
 from typing import Final
 
 from reference.cluster.status import Lifetime
@@ -12,6 +15,7 @@ from reference.dynamics import Action, Event, Model, State, Transitions
 MAX_EXPLORED_GANGS: Final = 12
 """Above this many workloads that differ, a complete search would only use up the time limit."""
 _MAX_EQUAL_WORKLOADS: Final = 48
+_MAX_PARTIAL_ENDINGS: Final = 4096
 _OF_WORKLOADS: Final = (Event.ARRIVE, Event.OBSERVE, Event.FINISH, Event.POD_END)
 
 
@@ -32,7 +36,7 @@ class Reduced:
     def actions(self, state: State) -> list[Action]:
         """Return one action for equal workloads, and one for all those in the background."""
         found: dict[Hashable, Action] = {}
-        shape, actions = _shapes(self.full.model, state), self.full.actions(state)
+        shape, actions = cache(_shapes(self.full.model, state)), self.full.actions(state)
         if self._awaits_arrival(state):
             actions = [each for each in actions if each.event is not Event.POD_END]
         for each in actions:
@@ -81,10 +85,17 @@ def acting(model: Model, state: State, names: Collection[str]) -> list[str]:
 def is_small(model: Model, state: State, names: Collection[str]) -> bool:
     """Return whether every order of these workloads' events can be tried."""
     own = acting(model, state, names)
+    if any(_partial_endings(state, name) > _MAX_PARTIAL_ENDINGS for name in own):
+        return False
     size = len(own) + 2 * max(sum(name in state.absent for name in own) - 4, 0)  # they arrive in every order
     if size <= MAX_EXPLORED_GANGS or len(own) > _MAX_EQUAL_WORKLOADS:
         return size <= MAX_EXPLORED_GANGS
     return len(set(map(_shapes(model, state), own))) <= MAX_EXPLORED_GANGS // 2
+
+
+def _partial_endings(state: State, workload: str) -> int:
+    """Return in how many ways a part of the workload's bound pods can have ended."""
+    return math.prod(count + 1 for count in Counter(pod.node for pod in state.pods_of(workload)).values())
 
 
 def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:

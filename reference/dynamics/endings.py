@@ -16,7 +16,8 @@ from reference.dynamics.stages import after_stage, after_success
 from reference.dynamics.state import State
 
 MAX_ENDING_STEPS: Final = 8
-"""The pods of a workload that ends gradually end in at most this many steps."""
+"""Unless an action names single pods, a workload that ends gradually takes at most this many steps."""
+Steps = tuple[tuple[RunningPod, ...], ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +48,8 @@ class Endings:
         if workloads and self.controllers.stage(state, workloads[0]):
             return self.finish(state, workloads)
         steps = in_steps(state.pods_of(workloads[0])) if workloads else state.ending
-        now = next((pods for pods in steps if pods[0].node == node or pods[0].name == pod), steps[0])
+        single = tuple(each for pods in steps for each in pods if each.name == pod)
+        now = single or next((pods for pods in steps if pods[0].node == node), steps[0])
         name = now[0].application or now[0].name
         text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
@@ -89,7 +91,7 @@ def finishing_statuses(state: State) -> Iterator[GangStatus]:
         yield replace(gang.status, state=GangState.RUNNING, succeeded=succeeded, hold=None)
 
 
-def in_steps(pods: Sequence[RunningPod]) -> tuple[tuple[RunningPod, ...], ...]:
+def in_steps(pods: Sequence[RunningPod]) -> Steps:
     """Return the groups in which the pods of a workload end, if it ends gradually."""
     size = -(-len(pods) // MAX_ENDING_STEPS)
     return tuple(tuple(pods[i : i + size]) for i in range(0, len(pods), size))

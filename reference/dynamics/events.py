@@ -49,7 +49,7 @@ class Action:
     pods: tuple[tuple[str, str], ...] = ()
     """For a BIND without subjects, the gang and task group of each request, in order. An EVICT has one request."""
     pod: str = ""
-    """The pod that ends next in a POD_END."""
+    """The pod that ends next in a POD_END. Without one, a large workload ends several."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -208,6 +208,10 @@ class Scheduler:
         """Release what it has kept for these pods, which have succeeded while others of the gang have yet to run."""
         return state
 
+    def spared(self, pods: Sequence[RunningPod]) -> Collection[str]:
+        """Return the names of the bound pods that it does not evict, although it may evict their equal peers."""
+        return ()
+
     def survivors(self, pods: Sequence[RunningPod], gone: Collection[str]) -> tuple[RunningPod, ...]:
         """Return the bound pods of one application after some have ended or been evicted."""
         return tuple(pod for pod in pods if pod.name not in gone)

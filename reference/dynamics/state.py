@@ -122,7 +122,7 @@ class State:
     absent: Mapping[str, tuple[Gang, ...]] = field(default_factory=dict)
     """The workloads that have not been submitted."""
     ending: tuple[tuple[RunningPod, ...], ...] = ()
-    """The remaining pods of the workloads that end gradually, in the groups in which they end."""
+    """The remaining pods of the workloads that end gradually, in the groups in which they end by default."""
     failed: Mapping[str, Reason] = field(default_factory=dict)
     """The gangs that have ended without starting."""
     steps: tuple[Step, ...] = ()
@@ -296,7 +296,7 @@ _STATE_PARTS: Final[_Parts] = {
     "pods": lambda state: tuple(dict.fromkeys([pod.application for pod in state.pods.values()])),  # victims go by age
     "others": lambda state: frozenset(state.others),
     "absent": lambda state: frozenset(state.absent),
-    "ending": lambda state: frozenset(tuple((p.name, p.node, p.outlives_first) for p in own) for own in state.ending),
+    "ending": lambda state: frozenset((p.name, p.node, p.outlives_first) for own in state.ending for p in own),
     "finishing": lambda state: frozenset((g.name, len(g.pods) + g.status.succeeded) for g in state.finishing),
     "failed": lambda state: frozenset(state.failed),
     "broken": lambda state: frozenset(state.broken),
@@ -310,7 +310,7 @@ _WITHOUT_EVICTIONS: Final[_Parts] = {
     "gangs": lambda state: tuple([gang.key_without_evictions for gang in _by_age(state)]),
     "pods": None,
     "finishing": None,
-    "ending": lambda state: frozenset(Counter(map(_counted, state.ending)).items()),
+    "ending": lambda state: _counted(pod for own in state.ending for pod in own),
 }
 _BY_PRIORITY: Final[_Parts] = {
     "gangs": lambda state: tuple([gang.key for gang in sorted(_by_age(state), key=lambda g: g.definition.priority)]),

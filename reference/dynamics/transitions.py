@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from reference.cluster import RunningPod
-from reference.dynamics.endings import in_steps
+from reference.dynamics.endings import Steps, in_steps
 from reference.dynamics.events import Action, Event
 from reference.dynamics.model import Model, is_new
 from reference.dynamics.state import State
@@ -31,7 +30,7 @@ class Transitions:
     """The runs from ``start``, by default the snapshot. The work in ``staying`` never ends.
 
     With ``any_arrival``, the workloads that hold nothing yet are submitted at any time and in any order.
-    An ARRIVE, FINISH or RETRY with several subjects, or a BIND of several pods, stands for a sequence of single ones.
+    An action with several subjects or several pods is a shortcut for a sequence of single ones.
     """
 
     def __init__(
@@ -150,19 +149,15 @@ class Transitions:
     def _endings(self, state: State) -> list[Action]:
         return [each for each in self.model.endings(state) if each.subjects[0] not in self._staying]
 
-    def _pod_endings(
-        self, subjects: tuple[str, ...], steps: Sequence[Sequence[RunningPod]], is_certain: bool = True
-    ) -> list[Action]:
-        """Return one action for the steps that free the same room, and leave the same choice of victims."""
-        found: dict[Hashable, str] = {}
-        for pods in steps:
-            effect: Hashable = tuple((p.application, p.queue, p.node, p.resources, p.task_group) for p in pods)
-            if self.may_evict:
-                peers = [pod for own in steps for pod in own if pod.application == pods[0].application]
-                left = self.model.scheduler.survivors(peers, {pod.name for pod in pods})
-                effect = effect, tuple((p.created, p.started) for p in pods), any(p.outlives_first for p in left)
-            found.setdefault(effect, pods[0].name)
-        return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in found.values()]
+    def _pod_endings(self, subjects: tuple[str, ...], steps: Steps, is_certain: bool = True) -> list[Action]:
+        """Return one action for the pods that free the same room, and leave the same choice of victims."""
+        pods, found = [pod for own in steps for pod in own], dict[Hashable, str]()
+        spared = self.model.scheduler.spared(pods) if self.may_evict else ()
+        for p in pods:
+            as_victim = self.may_evict and (p.created, p.started, p.name in spared)
+            found.setdefault((p.application, p.queue, p.node, p.resources, p.task_group, as_victim), p.name)
+        names = [""] * any(own[1:] for own in steps) + [*found.values()]
+        return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in names]
 
     def _is_unseen(self, state: State) -> bool:
         """Return whether the scheduler has yet to see some gangs of the snapshot, which it does before work ends."""

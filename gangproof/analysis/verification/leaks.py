@@ -19,9 +19,9 @@ from reference.cluster.settings.volcano import VolcanoSettings
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.errors import sample
+from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
 
 LEAKED_GROUP: Final = "leaked PodGroup"
-_OVERCOMMIT_FACTOR: Final = Fraction(6, 5)
 
 
 def leak_caveats(model: Model, counting: Callable[[], Prover | None]) -> Iterator[Caveat]:
@@ -101,7 +101,7 @@ def _limits(cluster: Cluster, settings: VolcanoSettings) -> Iterator[tuple[set[s
     capacity = total(node.capacity for node in cluster.nodes if node.schedulable)
     if plugin := settings.plugin("overcommit"):
         stated = Fraction(dict(plugin.arguments).get("overcommit-factor", 0))
-        factor = stated if stated >= 1 else _OVERCOMMIT_FACTOR
+        factor = stated if stated >= 1 else Fraction(DEFAULT_FACTOR)
         foreign = total(pod.resources for pod in cluster.foreign if pod.lifetime is not Lifetime.BATCH)
         budget = {name: int(amount * factor) - foreign.amount(name) for name, amount in capacity.items()}
         yield {each.name for each in cluster.queues}, budget

@@ -7,8 +7,8 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 
 from gangproof.systems.kubernetes.dynamics import has_unequal_priorities
+from gangproof.systems.kueue.reclaimable import by_pod_set, completed_pods, present_workloads, reclaimed
 from reference.cluster import (
-    NOTHING,
     Application,
     Caveat,
     Cluster,
@@ -16,7 +16,6 @@ from reference.cluster import (
     Placement,
     Reason,
     ReasonCode,
-    Resources,
     RunningPod,
     Settings,
     TaskGroup,
@@ -24,7 +23,7 @@ from reference.cluster import (
 from reference.cluster.controller import PodLoss
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.flavors import Flavors, with_flavors
-from reference.cluster.settings.kueue import KueueSettings, PodSetAssignment, WaitForPodsReady, Workload
+from reference.cluster.settings.kueue import KueueSettings, WaitForPodsReady, Workload
 from reference.cluster.status import Lifetime, required_pods, without_groups
 from reference.dynamics import Action, Cycle, Event, Gang, Model, Scheduler, State, Step, Timer
 from reference.dynamics.pods import is_transient, refreshed
@@ -147,15 +146,14 @@ class KueueScheduler(Scheduler):
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
         """The pods of a completed Job are reclaimable, and count against no quota."""
-        own = filter(None, map(_reclaiming(state).get, {name for name, _ in groups}))
-        return _with_records(state, (_reclaimed(each, _completed_pods(each, groups)) for each in own))
+        own = filter(None, map(_workloads(state).get, {name for name, _ in groups}))
+        return _with_records(state, (reclaimed(state, each, completed_pods(each, groups)) for each in own))
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
         """So is each pod of a Job that has no more to create."""
-        if (workload := _reclaiming(state).get(gang)) is None:
+        if (workload := _workloads(state).get(gang)) is None:
             return state
-        counts = Counter(each.name for each in workload.pod_sets for pod in pods if pod.task_group in each.task_groups)
-        return _with_records(state, [_reclaimed(workload, counts)])
+        return _with_records(state, [reclaimed(state, workload, by_pod_set(workload, pods))])
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
         settings, flavors = _settings(state.base), Flavors(_settings(state.base))
@@ -181,16 +179,16 @@ class KueueScheduler(Scheduler):
         return _with_workloads(replace(state, looping=cycle.looping, memory=memory), changed)
 
     def visible_settings(self, state: State) -> Settings:
-        settings, gangs = state.base.settings, state.gangs
+        settings = state.base.settings
         if settings.kueue is None:
             return settings
-        present = (each for each in settings.kueue.workloads if each.name in gangs)
-        workloads = (replace(w, has_uncreated_pods=True) if gangs[w.name].uncreated else w for w in present)
+        short = {name for name, gang in state.gangs.items() if gang.uncreated}
+        workloads = (replace(w, has_uncreated_pods=True) if w.name in short else w for w in present_workloads(state))
         return replace(settings, kueue=replace(settings.kueue, workloads=tuple(workloads)))
 
     def key(self, state: State) -> Hashable:
         settings = _settings(state.base)
-        present = [each for each in settings.workloads if each.name in state.gangs]
+        present = list(present_workloads(state))
         held = [each for each in present if each.admission]
         if settings.preempts:  # the newest are preempted first
             held.sort(key=lambda each: each.reserved_at)
@@ -287,28 +285,6 @@ def _without_set_aside(model: Model, state: State) -> tuple[str, ...]:
     admitted = {each.queue for each in waiting if each.name in cycle.enqueued}
     aside = {w.name for w in waiting if w.name not in cycle.enqueued and w.queue in admitted - strict}
     return tuple(n for n, gang in state.gangs.items() if gang.left and n not in aside) if aside else ()
-
-
-def _completed_pods(workload: Workload, groups: Collection[tuple[str, str]]) -> Counter[str]:
-    done = (each for each in workload.pod_sets if all((workload.name, name) in groups for name in each.task_groups))
-    return Counter({each.name: each.count for each in done})
-
-
-def _reclaimed(workload: Workload, counts: Counter[str]) -> Workload:
-    """Return the Workload without the quota for this many pods of each pod set."""
-
-    def smaller(held: PodSetAssignment) -> PodSetAssignment:
-        if (left := held.count - counts[held.name]) <= 0:
-            return replace(held, count=0, usage=NOTHING, domains=())
-        return replace(held, count=left, usage=Resources({r: n * left // held.count for r, n in held.usage.items()}))
-
-    sizes = ((each, max(each.count - counts[each.name], 0)) for each in workload.pod_sets)
-    pod_sets = (replace(each, count=size, min_count=min(each.min_count, size)) for each, size in sizes)
-    return replace(workload, pod_sets=tuple(pod_sets), admission=tuple(map(smaller, workload.admission)))
-
-
-def _reclaiming(state: State) -> dict[str, Workload]:
-    return _workloads(state) if _settings(state.base).reclaims_pods else {}
 
 
 def _with_records(state: State, changed: Iterable[Workload]) -> State:

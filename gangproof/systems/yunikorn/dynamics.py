@@ -253,10 +253,15 @@ class YuniKornScheduler(Scheduler):
     def starts_resumed(self, cluster: Cluster) -> Collection[str]:
         return cluster.settings.yunikorn.without_placeholders if cluster.settings.yunikorn else ()
 
+    def spared(self, pods: Sequence[RunningPod]) -> Collection[str]:
+        """Preemption spares the first pod of an application."""
+        by_age = sorted((pod for pod in pods if not pod.is_placeholder), key=lambda pod: pod.created)
+        first = {pod.application: pod for pod in reversed(by_age)}
+        return {pod.name for pod in first.values() if not pod.outlives_first}
+
     def survivors(self, pods: Sequence[RunningPod], gone: Collection[str]) -> tuple[RunningPod, ...]:
-        """Preemption spares the first pod of an application, and no other pod inherits that."""
-        first = min((pod for pod in pods if not pod.is_placeholder), key=lambda pod: pod.created, default=None)
-        is_gone = any(pod.outlives_first for pod in pods) or (first is not None and first.name in gone)
+        """No other pod inherits the protection of the first."""
+        is_gone = any(pod.outlives_first for pod in pods) or any(name in gone for name in self.spared(pods))
         left = super().survivors(pods, gone)
         return tuple(pod if pod.outlives_first is is_gone else replace(pod, outlives_first=is_gone) for pod in left)
 

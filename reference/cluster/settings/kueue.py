@@ -109,6 +109,8 @@ class PodSet:
     topology: TopologyRequest | None = None
     pod_priority: int = 0
     """The priority that kube-scheduler sees."""
+    reclaim_size: int = 1
+    """How many succeeded pods give their quota back together. With 0, it is kept until the Workload has finished."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -28,6 +28,7 @@ from reference.manifests.core.objects import is_stored, whole_number
 from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.configuration import Configuration
+from reference.manifests.kueue.management import pod_group
 from reference.manifests.kueue.queues import Flavor, KueueQueues
 from reference.parsing.document import Field
 
@@ -74,7 +75,9 @@ class PodSetReader:
             part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
             inner, composite = self._sliced(part, request, flavor)
             parts += inner
-            specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
+            specs.append(
+                replace(spec, task_groups=tuple(each.name for each in inner), reclaim_size=_reclaim_size(part))
+            )
             if composite:
                 composites[part.name] = composite
             if group is not None and part.size:
@@ -153,3 +156,12 @@ class PodSetReader:
         if size == part.size or not part.size:
             return [replace(part, topology=(*part.topology, *near))], None
         return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
+
+
+def _reclaim_size(part: Part) -> int:
+    """Only Kueue's integrations of pods, Jobs, JobSets and TrainJobs report reclaimable pods."""
+    if not part.pods or (job := (pod := part.pods[0]).workload) is None or job.independent or pod_group(pod):
+        return 1
+    if job.source.kind not in ("Job", "CronJob", "JobSet", "TrainJob"):
+        return 0
+    return next((each.job_size for each in job.pod_sets if each.name == pod.role), 1)

@@ -45,6 +45,8 @@ class PodSet:
     """Whether the workload's status says that all of these pods have succeeded."""
     may_have_ended: bool = False
     """Whether late pods that are missing beside started ones may have come and gone."""
+    job_size: int = 1
+    """In a JobSet, how many of them belong to one Job."""
 
     @property
     def required(self) -> int:

@@ -147,7 +147,7 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
         is_late = bool(each.list_of("dependsOn")) or (in_order and position > 0)
         completed = succeeded.get(name, 0) >= replicas
         pods = PodSet(name, replicas * size, template, selector=role, starts_late=is_late, completed=completed)
-        pods = replace(pods, may_have_ended=succeeded.get(name, 0) > 0)
+        pods = replace(pods, may_have_ended=succeeded.get(name, 0) > 0, job_size=size)
         path = ("metadata", "annotations", _EXCLUSIVE)
         if not (key := text_at(each, "template", *path) or text_at(definition, *path)):
             found.append((each, pods))

@@ -1,0 +1,72 @@
+"""A small service can take what the first pod of an ending job frees, and a larger gang then waits for ever."""
+
+from __future__ import annotations
+
+import pytest
+from fix_objects import (
+    job,
+    kueue_conf,
+    kueue_job,
+    kueue_queues,
+    node,
+    obj,
+    pod_spec,
+    pods_of,
+    saved,
+    stored,
+    volcano_conf,
+    volcano_job,
+)
+from test_operator_rules import outlooks
+
+QUEUED = {"kueue.x-k8s.io/queue-name": "team"}
+
+
+def service(metadata=None, **spec):
+    template = {"metadata": {"labels": {"app": "serve"}}, "spec": pod_spec(restartPolicy="Always", **spec)}
+    return obj("apps/v1", "Deployment", "serve", metadata=metadata or {}, spec={"replicas": 1, "template": template})
+
+
+def created(found, minute):
+    found["metadata"]["creationTimestamp"] = f"2026-01-01T00:0{minute}:00Z"
+    return found
+
+
+@pytest.mark.parametrize("pods", [8, 10, 16])
+def test_the_pods_of_a_large_job_end_one_by_one(tmp_path, pods):
+    old, small = stored(job("old", pods, schedulerName="volcano")), {"pool": "b"}
+    train = created(volcano_job("train", 2, nodeSelector=small), 1)
+    rival = created(service(nodeSelector=small, schedulerName="volcano"), 2)
+    running = [old, *pods_of(old, ["n1"] * 2 + ["n2"] * (pods - 2))]
+    objects = [node(2, "n1", small), node(20, "n2"), volcano_conf("allocate", "gang", "predicates"), *running]
+    assert outlooks(saved(tmp_path, [*objects, train, rival]))["default/train"] == "unknown"
+
+
+def pytorch_job():
+    workers = {"Worker": {"replicas": 2, "template": {"spec": pod_spec()}}}
+    return obj(
+        "kubeflow.org/v1", "PyTorchJob", "old", metadata={"labels": QUEUED}, spec={"pytorchReplicaSpecs": workers}
+    )
+
+
+def job_set(replicas):
+    template = {"spec": kueue_job("", 2 // replicas)["spec"]}
+    spec = {"replicatedJobs": [{"name": "w", "replicas": replicas, "template": template}]}
+    return obj("jobset.x-k8s.io/v1alpha2", "JobSet", "old", metadata={"labels": QUEUED}, spec=spec)
+
+
+@pytest.mark.parametrize(
+    ("old", "reclaims", "expected"),
+    [
+        pytest.param(kueue_job("old", 2), True, "unknown", id="a Job"),
+        pytest.param(kueue_job("old", 2), False, "wait", id="a Job without the feature gate"),
+        pytest.param(pytorch_job(), True, "wait", id="a PyTorchJob"),
+        pytest.param(job_set(1), True, "wait", id="a JobSet of one Job"),
+        pytest.param(job_set(2), True, "unknown", id="a JobSet of two Jobs"),
+    ],
+)
+def test_kueue_frees_only_the_quota_of_reclaimable_pods(tmp_path, old, reclaims, expected):
+    kinds = ["batch/job", "kubeflow.org/pytorchjob", "jobset.x-k8s.io/jobset", "deployment", "pod"]
+    config = kueue_conf(featureGates={"ReclaimablePods": reclaims}, integrations={"frameworks": kinds})
+    work = [created(old, 0), created(kueue_job("train", 2), 1), created(service({"labels": QUEUED}), 2)]
+    assert outlooks(saved(tmp_path, [node(8), config, *kueue_queues(2), *work]))["default/train"] == expected
