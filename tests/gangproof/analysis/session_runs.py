@@ -154,6 +154,7 @@ def has_several_roles(jobs: tuple[Job, ...]) -> bool:
 class Volcano(Sessions):
     def __init__(self, cluster: Cluster) -> None:
         self.settings, self.outcomes = cluster.settings.volcano, functools.cache(self.draw_orders)
+        self.lasting = functools.cache(self.draw_uids)
         super().__init__(cluster, may_evict=bool({"preempt", "reclaim"} & set(self.settings.actions)))
 
     def scheduler_steps(self, state: State) -> Iterator[State]:
@@ -164,7 +165,7 @@ class Volcano(Sessions):
         )
         after = self.cycle(state, Choice()) if may_act else state
         if self.is_free and after != state and has_several_roles(state.jobs):  # an order of UIDs that fails stays
-            others = (self.applied(state, each) for each in self.outcomes(*self.visible(state, "")))
+            others = (self.applied(state, each) for each in self.lasting(*self.visible(state, "")))
             after = state if state in others else after
         yield after._replace(is_busy=after != state and not self.is_free)
 
@@ -183,6 +184,11 @@ class Volcano(Sessions):
             every_outcome(functools.partial(self.run_scheduler, jobs, ending, Choice("", winners)))
         )
         return list(outcomes) if len(outcomes) > 1 or any(each.evicted for each in outcomes) else []
+
+    def draw_uids(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> list[Decisions]:
+        """Victims are drawn again in each session, so only an order of UIDs can keep the scheduler idle."""
+        runs = every_outcome(lambda draws: (self.run_scheduler(jobs, ending, Choice(), draws), draws.can_persist))
+        return [decisions for decisions, can_persist in runs if can_persist]
 
     def last_pods(self, job: Job) -> tuple[Pod, ...]:
         return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)

@@ -62,7 +62,13 @@ def check(system, seed, operators, folder, evicts=False):
     outlooks = {each.gang: each for each in report.pending if each.gang not in started}
     assert {*report.starting} | {each.gang for each in report.pending} >= {app.name for app in cluster.applications}
     check_verdict(verified[Question.NEVER_STARTS].verdict, outlooks.values())
-    check_schedule(gangproof.schedule(cluster), report.starting, outlooks, has_late_pods=operators)
+    check_schedule(
+        gangproof.schedule(cluster),
+        report.starting,
+        outlooks,
+        has_late_pods=operators,
+        has_tied_pods=cluster.system == "volcano",
+    )
     if all(gang.lifetime is Lifetime.SERVICE for gang in gangs.values()):
         return set()
     (folder / "settings.json").write_text(SHORT_WORK)
@@ -80,7 +86,7 @@ def check_verdict(verdict, outlooks):
         assert all(each.outlook is Outlook.WAIT for each in outlooks)
 
 
-def check_schedule(scheduled, starting, outlooks, *, has_late_pods):
+def check_schedule(scheduled, starting, outlooks, *, has_late_pods, has_tied_pods):
     """`schedule` has no controllers: all pods exist at once, and evicted ones do not return."""
     admitted = set(scheduled.placement.admitted)
     assert scheduled.after_timeouts.keys() <= admitted
@@ -89,6 +95,7 @@ def check_schedule(scheduled, starting, outlooks, *, has_late_pods):
     assert scheduled.after_timeouts.keys().isdisjoint(starting)
     if not any(each.preemptor for each in scheduled.placement.evictions):
         likeliest = {name for name, each in outlooks.items() if each.starts_in_likeliest_order}
+        assert has_tied_pods or not likeliest
         assert {*starting, *likeliest} == admitted - scheduled.after_timeouts.keys()
     for name in admitted & outlooks.keys():
         assert outlooks[name].outlook is not Outlook.NEVER or outlooks[name].reason.code is ReasonCode.PREEMPTED
