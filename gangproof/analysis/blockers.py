@@ -60,13 +60,12 @@ class Blockers:
     def is_own_obstacle(self, name: str, state: State) -> bool:
         """Return whether a gang with several kinds of pods waits, although no other work has taken anything."""
         gang, first = state.gangs.get(name), self._model.snapshot
-        if gang is None or gang.pods or len(gang.waiting) < 2 or state.evictions:
+        if gang is None or gang.pods or state.evictions or not self._model.scheduler.has_tied_pods(gang.left):
             return False
         others = state.members.keys() - {gang.workload}
         if cause_of(state, name).code is ReasonCode.NO_NODE_FITS:  # work without pods can hold only quota
             others = set(filter(state.pods_of, others))
-        is_alone = others <= first.running and all(state.pods_of(each) == first.pods_of(each) for each in others)
-        return is_alone and "tied pods" in self._model.scheduler.races
+        return others <= first.running and all(state.pods_of(each) == first.pods_of(each) for each in others)
 
     def _rivals(self, gang: Gang, state: State) -> str:
         """Name the workloads of a final state whose quota or requests keep a gang from starting."""

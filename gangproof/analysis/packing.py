@@ -31,7 +31,7 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
     The scheduler has run from ``before`` to ``after``, and has not placed them.
     """
     gangs = after.members[workload][0] if workload in after.members else []
-    if any(len(gang.waiting) > 1 for gang in gangs) and _may_act_in_another_order(runs, after):
+    if any(runs.model.scheduler.has_tied_pods(gang.left) for gang in gangs) and _may_act_in_another_order(runs, after):
         return True
     if not any(gang.waiting and cause_of(after, gang.name).code in _NO_NODE for gang in gangs):
         return False
@@ -54,8 +54,6 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
 
 def _may_act_in_another_order(runs: DefaultRuns, idle: State) -> bool:
     """The order of a gang's pods also decides whom they evict, and which of them get the quota."""
-    if "tied pods" not in runs.model.scheduler.races:
-        return False
     runs.model.before_cycle = runs.budget.spend
     outcomes = enumerate(runs.model.other_cycles(idle.changed(), pods_end=False))
     return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)

@@ -309,6 +309,7 @@ class Model:
         nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
         first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
         may_draw = may_draw or first.has_preempted or self._may_evict_otherwise(state, _victims(first))
+        may_draw = may_draw or any(self.scheduler.has_tied_pods(gang.left) for gang in state.gangs.values())
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
             yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
             return

@@ -146,6 +146,10 @@ class Scheduler:
         """Let a single request that finds no room evict others, and serve it."""
         return Cycle(Placement((), ()))
 
+    def has_tied_pods(self, waiting: Application | None) -> bool:
+        """Return whether ``choices`` decide the order of a gang's waiting pods, and that order can matter."""
+        return False
+
     def tied_nodes(self, state: State) -> Sequence[str]:
         """Deprecated in favour of ``draws_nodes``. Return the nodes that may win a tie for a single pod."""
         return ()

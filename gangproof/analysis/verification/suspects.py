@@ -137,11 +137,11 @@ class Counting(Proof):
         """The gangs for which one run beside the services stands for all. Others may have put pods elsewhere before."""
         found = set()
         for each in self._all:
-            shapes = {shape for shape, _ in each.claim.asks}
+            app, shapes = self._now.left[each.claim.name], {shape for shape, _ in each.claim.asks}
+            if self._model.scheduler.has_tied_pods(app):
+                continue
             is_equal = len(shapes) == 1 and not any(s.neighbours and s.neighbours.has_required_rules for s in shapes)
-            is_free = is_equal and not self._now.left[each.claim.name].all_topology
-            has_one_order = len(shapes) == 1 or "tied pods" not in self._model.scheduler.races
-            if is_free or (has_one_order and not (each.holding and (each.holding.asks or each.holding.held))):
+            if (is_equal and not app.all_topology) or not (each.holding and (each.holding.asks or each.holding.held)):
                 found.add(each.claim.name)
         return found
 

@@ -7,7 +7,7 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import partial
 
-from reference.cluster import NOTHING, PODS, Cluster, ReasonCode, Resources, Settings, total
+from reference.cluster import NOTHING, PODS, Application, Cluster, ReasonCode, Resources, Settings, total
 from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
@@ -26,6 +26,13 @@ class VolcanoScheduler(Scheduler):
     def may_evict(self, cluster: Cluster) -> bool:
         settings = cluster.settings.volcano
         return settings is None or bool(self.options) or not {"preempt", "reclaim"}.isdisjoint(settings.actions)
+
+    def has_tied_pods(self, waiting: Application | None) -> bool:
+        """The spare pods of one role can take the room of another, even if their pods are equal."""
+        if waiting is None or len(groups := waiting.task_groups) < 2:
+            return False
+        shapes = {(g.pod_resource, g.constraints, g.neighbours.has_required_rules and g.neighbours) for g in groups}
+        return len(shapes) > 1 or waiting.members < sum(group.max_pods for group in groups)
 
     def resumed_policy(self, kept: Kept) -> Policy:
         return replace(self.policy, schedule=partial(resume, kept))

@@ -29,8 +29,9 @@ class Ties:
     def task(self, task: Task) -> Key:
         return (task.spec.order, task.number, task.name)
 
-    def with_drawn_uids(self, tasks: Iterable[Task], rank: Callable[[Task], Key]) -> Iterator[Task]:
+    def with_drawn_uids(self, job: Job, tasks: Iterable[Task], rank: Callable[[Task], Key]) -> Iterator[Task]:
         """Yield sorted tasks. New pods with the same ``rank`` and index go by their random UIDs."""
+        has_spare_pods = job.spec.min_available < len(job.tasks)  # those can take the room of another role's minimum
         for (_, order), tied in itertools.groupby(tasks, lambda task: (rank(task), task.spec.order)):
             if self.choices is None or NOT_CREATED not in order:
                 yield from tied
@@ -38,7 +39,8 @@ class Ties:
             shapes: dict[Hashable, list[Task]] = {}
             for task in tied:
                 rules = task.spec.neighbours.has_required_rules and task.spec.neighbours
-                shapes.setdefault((task.spec.resreq, task.spec.constraints, rules), []).append(task)
+                role = has_spare_pods and task.spec.role
+                shapes.setdefault((task.spec.resreq, task.spec.constraints, rules, role), []).append(task)
             left = {own[0].name: own for own in shapes.values()}
             while names := tuple(left):
                 yield from left.pop(self.choices.choose_once(names, ("UIDs", names)))

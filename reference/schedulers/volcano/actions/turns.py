@@ -87,4 +87,4 @@ def tasks_in_order(session: Session, job: Job, status: TaskStatus = TaskStatus.P
     if not tasks[1:]:
         return tasks
     tasks.sort(key=session.task_key, reverse=True)
-    return list(session.ties.with_drawn_uids(tasks, session.task_rank)) if session.ties.choices else tasks
+    return list(session.ties.with_drawn_uids(job, tasks, session.task_rank)) if session.ties.choices else tasks
