@@ -63,6 +63,8 @@ class _FleetRoom(Room):
 
     def place(self, rule: NodeRule, shape: Shape) -> list[Cell] | int:
         fleet, cells = self._current(), list[Cell]()
+        if not self._held:  # nothing will end and cause a retry, so earlier draws must not decide this one
+            fleet.chance.seed(0)
         for number, group in enumerate(self._groups[shape]):
             ask = fleet.ask(group.pod_resource, group.constraints)
             for _ in range(group.min_member):
