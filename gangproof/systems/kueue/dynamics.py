@@ -147,13 +147,13 @@ class KueueScheduler(Scheduler):
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
         """The pods of a completed Job are reclaimable, and count against no quota."""
         own = filter(None, map(_workloads(state).get, {name for name, _ in groups}))
-        return _with_records(state, (reclaimed(state, each, completed_pods(each, groups)) for each in own))
+        return _with_records(state, (reclaimed(each, completed_pods(each, groups)) for each in own))
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
         """So is each pod of a Job that has no more to create."""
         if (workload := _workloads(state).get(gang)) is None:
             return state
-        return _with_records(state, [reclaimed(state, workload, by_pod_set(workload, pods))])
+        return _with_records(state, [reclaimed(workload, by_pod_set(workload, pods))])
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
         settings, flavors = _settings(state.base), Flavors(_settings(state.base))

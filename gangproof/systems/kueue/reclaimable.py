@@ -18,11 +18,9 @@ def present_workloads(state: State) -> Iterator[Workload]:
         if each.name in state.gangs:
             yield each
         elif gang := finishing.get(each.name):
-            ended = by_pod_set(each, (pod for pod in gang.pods if pod.name not in state.pods))
-            left = reclaimed(state, each, ended)
-            # Without domains, the topology counts the pods that are still bound.
-            held = (own if own in each.admission else replace(own, domains=()) for own in left.admission)
-            yield replace(left, admission=tuple(held), is_queued=False, has_uncreated_pods=False)
+            left = by_pod_set(each, (pod for pod in gang.pods if pod.name in state.pods))
+            ended = Counter({own.name: own.count for own in each.admission}) - left
+            yield replace(reclaimed(each, ended), is_queued=False, has_uncreated_pods=False)
 
 
 def by_pod_set(workload: Workload, pods: Iterable[RunningPod]) -> Counter[str]:
@@ -36,16 +34,14 @@ def completed_pods(workload: Workload, groups: Collection[tuple[str, str]]) -> C
     return Counter({each.name: each.count for each in done})
 
 
-def reclaimed(state: State, workload: Workload, succeeded: Counter[str]) -> Workload:
-    """Return the Workload without the quota that these pods of each pod set give back."""
-    if not ((settings := state.base.settings.kueue) and settings.reclaims_pods):
-        return workload
+def reclaimed(workload: Workload, succeeded: Counter[str]) -> Workload:
+    """Return the Workload without the quota that these pods of each pod set give back. It keeps its domains."""
     units = {each.name: each.reclaim_size for each in workload.pod_sets if each.reclaim_size}
     counts = Counter({name: succeeded[name] // unit * unit for name, unit in units.items()})
 
     def smaller(held: PodSetAssignment) -> PodSetAssignment:
         if (left := held.count - counts[held.name]) <= 0:
-            return replace(held, count=0, usage=NOTHING, domains=())
+            return replace(held, count=0, usage=NOTHING)
         return replace(held, count=left, usage=Resources({r: n * left // held.count for r, n in held.usage.items()}))
 
     sizes = ((each, max(each.count - counts[each.name], 0)) for each in workload.pod_sets)

@@ -216,8 +216,6 @@ class KueueSettings:
     """With fair sharing, whether heads that do not borrow go first."""
     prefers_viable_flavors: bool = False
     """Whether a flavor without victims ranks last even under PreemptionOverBorrowing."""
-    reclaims_pods: bool = True
-    """Whether pods that have succeeded free their quota before their Workload finishes."""
 
     @property
     def preempts(self) -> bool:

@@ -42,6 +42,8 @@ _SYSTEMS: Final = {
 }
 """Gang schedulers by their usual schedulerName."""
 SCHEDULER_NAMES: Final = (DEFAULT_SCHEDULER, *_SYSTEMS, "runai-scheduler")
+_SERVING_GROUP: Final = "kueue.x-k8s.io/pod-group-serving"
+"""Such a group keeps its quota after its pods have succeeded."""
 LASTING: Final = (Lifetime.SERVICE, Lifetime.UNCERTAIN)
 
 
@@ -173,7 +175,7 @@ class Pod:
             return Lifetime.SERVICE
         if policy == "Always" and self.workload is None and "volcano.sh/job-name" in self.labels:
             return Lifetime.UNCERTAIN  # only a policy of its Job can end it
-        if self._may_hang:
+        if self._may_hang or self.annotations.raw.get(_SERVING_GROUP) == "true":
             return Lifetime.UNCERTAIN
         return Lifetime.BATCH if is_batch else Lifetime.UNKNOWN
 

@@ -94,7 +94,6 @@ def installed_configuration(collection: Contents) -> Configuration:
         preempts_within_nominal=gates["FairSharingPreemptWithinNominal"],
         prefers_non_borrowing=gates["FairSharingPrioritizeNonBorrowing"],
         prefers_viable_flavors=prefers_viable_flavors(release),
-        reclaims_pods=gates["ReclaimablePods"],
     )
     own_namespace = config.optional("namespace", Field.string, "kueue-system")
     not_system = Requirement(NAMESPACE_NAME, Operator.NOT_IN, ("kube-system", own_namespace))

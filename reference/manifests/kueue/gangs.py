@@ -163,9 +163,8 @@ class WorkloadReader:
         is_finished = each.has_condition("Finished")
         holds_quota = bool(admission) and not is_finished
         pod_sets, unusable = self._with_claims(each, self._with_pods(pod_sets, members))
-        header, parts, workload = self._pod_sets.gang(
-            each.full_name, queue, priority, pod_sets, assignments if holds_quota else None
-        )
+        held, kind = assignments if holds_quota else None, next((kind for kind, _ in each.owners()), "")
+        header, parts, workload = self._pod_sets.gang(each.full_name, queue, priority, pod_sets, held, owner_kind=kind)
         workload, hold = self._access.apply(_with_status(workload, each, requested, pods), queue, local, each.namespace)
         workload, hold = self._with_own_hold(each, workload, hold)
         _add_deadline(pods, whole_number(spec.get("maximumExecutionTimeSeconds"), 0))
@@ -348,7 +347,8 @@ class WorkloadReader:
         local, is_running = label.string() if label else "default", any(pod.is_bound for pod in pods)
         queue = self._implied_queue(local, first.namespace, is_labelled=label is not None)
         pod_sets = [(part, _topology_request(part.pods[0])) for part in parts]
-        header, parts, implied = self._pod_sets.gang(name, queue, priority, pod_sets, {} if is_running else None)
+        held: dict[str, Field] | None = {} if is_running else None
+        header, parts, implied = self._pod_sets.gang(name, queue, priority, pod_sets, held, others=pods)
         source = workload.source if workload else first
         is_ready = is_running and not any(pod.is_waiting for pod in pods)
         implied = replace(implied, reserved_at=first.created or 0, is_ready=is_ready)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from reference.cluster import (
@@ -25,11 +25,12 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import Part, levels_down_to
 from reference.manifests.assembly.slices import Slices, slice_part
 from reference.manifests.core.objects import is_stored, whole_number
+from reference.manifests.core.pods import Pod
 from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.admission import read_assignment
 from reference.manifests.kueue.configuration import Configuration
-from reference.manifests.kueue.management import pod_group
 from reference.manifests.kueue.queues import Flavor, KueueQueues
+from reference.manifests.kueue.reclaimable import reclaim_size, with_succeeded
 from reference.parsing.document import Field
 
 PodSets = list[tuple[Part, Field | None]]
@@ -48,9 +49,20 @@ class PodSetReader:
     tree: Mapping[str, QuotaNode]
 
     def gang(
-        self, name: str, queue: str, priority: int, pod_sets: PodSets, held: Mapping[str, Field] | None
+        self,
+        name: str,
+        queue: str,
+        priority: int,
+        pod_sets: PodSets,
+        held: Mapping[str, Field] | None,
+        *,
+        owner_kind: str = "",
+        others: Sequence[Pod] = (),
     ) -> tuple[Application, list[Part], Workload]:
-        """``held`` has the podSetAssignments that the input states, and is None for a Workload without quota."""
+        """``held`` has the podSetAssignments that the input states, and is None for a Workload without quota.
+
+        ``others`` may have succeeded pods that the sizes of the pod sets leave out.
+        """
         path = queue if isinstance(queue, Reason) else self.queues.queues.paths[queue]
         node = self.tree.get(path)
         specs: list[PodSet] = []
@@ -62,7 +74,10 @@ class PodSetReader:
         for part, stated in pod_sets:
             request = stated if self.config.gates["TopologyAwareScheduling"] else None
             spec, flavor = self._pod_set(part, request), Flavor()
+            unit = reclaim_size(part, stated, owner_kind) * self.config.gates["ReclaimablePods"]
+            spec = replace(spec, reclaim_size=unit)
             if node and held is not None:
+                spec = with_succeeded(spec, part, others)
                 admission.append(self._assignment(node, spec, part, held.get(part.name)))
                 flavor = self._common([[self.flavors[each]] for _, each in admission[-1].flavors])
                 flavor = self._as_injected(flavor, part)
@@ -75,9 +90,7 @@ class PodSetReader:
             part = replace(part, shape=part.shape.at(flavor.constraints), topology=() if group else topology)
             inner, composite = self._sliced(part, request, flavor)
             parts += inner
-            specs.append(
-                replace(spec, task_groups=tuple(each.name for each in inner), reclaim_size=_reclaim_size(part))
-            )
+            specs.append(replace(spec, task_groups=tuple(each.name for each in inner)))
             if composite:
                 composites[part.name] = composite
             if group is not None and part.size:
@@ -156,12 +169,3 @@ class PodSetReader:
         if size == part.size or not part.size:
             return [replace(part, topology=(*part.topology, *near))], None
         return slice_part(part, Slices(size, -(-part.least // size), near), self.builder.notices, request)
-
-
-def _reclaim_size(part: Part) -> int:
-    """Only Kueue's integrations of pods, Jobs, JobSets and TrainJobs report reclaimable pods."""
-    if not part.pods or (job := (pod := part.pods[0]).workload) is None or job.independent or pod_group(pod):
-        return 1
-    if job.source.kind not in ("Job", "CronJob", "JobSet", "TrainJob"):
-        return 0
-    return next((each.job_size for each in job.pod_sets if each.name == pod.role), 1)

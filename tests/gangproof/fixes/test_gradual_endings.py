@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from fix_objects import (
+    KUEUE,
     job,
     kueue_conf,
     kueue_job,
@@ -19,6 +20,7 @@ from fix_objects import (
 )
 from test_operator_rules import outlooks
 
+HOSTNAME = "kubernetes.io/hostname"
 QUEUED = {"kueue.x-k8s.io/queue-name": "team"}
 
 
@@ -66,7 +68,38 @@ def job_set(replicas):
     ],
 )
 def test_kueue_frees_only_the_quota_of_reclaimable_pods(tmp_path, old, reclaims, expected):
+    assert behind(tmp_path, [created(old, 0)], reclaims=reclaims) == expected
+
+
+def behind(tmp_path, old, queues=None, cpu=8, reclaims=True):
     kinds = ["batch/job", "kubeflow.org/pytorchjob", "jobset.x-k8s.io/jobset", "deployment", "pod"]
     config = kueue_conf(featureGates={"ReclaimablePods": reclaims}, integrations={"frameworks": kinds})
-    work = [created(old, 0), created(kueue_job("train", 2), 1), created(service({"labels": QUEUED}), 2)]
-    assert outlooks(saved(tmp_path, [node(8), config, *kueue_queues(2), *work]))["default/train"] == expected
+    work = [*old, created(kueue_job("train", 2), 1), created(service({"labels": QUEUED}), 2)]
+    objects = [node(cpu, labels={HOSTNAME: "n1", "os": "linux"}), config, *(queues or kueue_queues(2)), *work]
+    return outlooks(saved(tmp_path, objects))["default/train"]
+
+
+def test_a_topology_assignment_is_freed_at_once(tmp_path):
+    topology = obj(KUEUE, "Topology", "t", spec={"levels": [{"nodeLabel": HOSTNAME}]})
+    queues = [topology, *kueue_queues(20, {"topologyName": "t", "nodeLabels": {"os": "linux"}})]
+    assert behind(tmp_path, [created(kueue_job("old", 2), 0)], queues, cpu=2) == "wait"
+
+
+def bound(name, phase, **metadata):
+    return stored(obj("v1", "Pod", name, metadata=metadata, spec=pod_spec(nodeName="n1"), status={"phase": phase}))
+
+
+def test_a_pod_that_has_succeeded_before_the_snapshot_keeps_its_quota(tmp_path):
+    old = stored(pytorch_job())
+    owners = [{"apiVersion": old["apiVersion"], "kind": old["kind"], "name": "old", "uid": old["metadata"]["uid"]}]
+    labels = {"training.kubeflow.org/job-name": "old", "training.kubeflow.org/replica-type": "worker"}
+    pods = [bound(each.lower(), each, labels=labels, ownerReferences=owners) for each in ("Running", "Succeeded")]
+    assert behind(tmp_path, [old, *pods]) == "wait"
+
+
+@pytest.mark.parametrize(("serving", "expected"), [("true", "unknown"), ("false", "wait")])
+def test_a_serving_pod_group_may_keep_its_quota(tmp_path, serving, expected):
+    marks = {"kueue.x-k8s.io/pod-group-total-count": "1", "kueue.x-k8s.io/pod-group-serving": serving}
+    old = bound("old", "Running", labels=QUEUED | {"kueue.x-k8s.io/pod-group-name": "old"}, annotations=marks)
+    objects = [node(8), *kueue_queues(2), old, kueue_job("train", 2)]
+    assert outlooks(saved(tmp_path, objects))["default/train"] == expected

@@ -109,7 +109,7 @@ _ANNOTATIONS: Final[dict[str, Rule]] = {
     **_under("volcano.sh", "task-index job-retry-count job-version closed-by-parent", VALUE),
     **_under("kueue.x-k8s.io", "workload prebuilt-workload-name pod-group-name role-hash podset-group-name", NAME),
     **_under("kueue.x-k8s.io", "job-min-parallelism pod-group-total-count podset-slice-size", VALUE),
-    **_under("kueue.x-k8s.io", "podset-unconstrained-topology", VALUE),
+    **_under("kueue.x-k8s.io", "podset-unconstrained-topology pod-group-serving", VALUE),
     **_under("kueue.x-k8s.io", "podset-required-topology podset-preferred-topology", KEY),
     **_under("kueue.x-k8s.io", "podset-slice-required-topology", KEY),
     **_under("kueue.x-k8s.io", "admission-gated-by", NAME),
