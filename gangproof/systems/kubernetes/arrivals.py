@@ -2,11 +2,24 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import replace
+
 from gangproof.analysis.arrivals import Arrivals
+from reference.cluster import Cluster
 
 
 class KubernetesArrivals(Arrivals):
     """Only a higher priority preempts."""
+
+    def with_settings(self, cluster: Cluster, models: Mapping[str, str]) -> Cluster:
+        """Copy the disruptionMode of each group."""
+        if (settings := cluster.settings.kubernetes) is None:
+            return cluster
+        known = settings.disruption_groups
+        groups = (replace(each, gang=new) for new, old in models.items() for each in known if each.gang == old)
+        settings = replace(settings, disruption_groups=(*known, *groups))
+        return replace(cluster, settings=replace(cluster.settings, kubernetes=settings))
 
     def may_evict(self) -> bool:
         """Return whether the shapes and the work that stays have more than one priority."""

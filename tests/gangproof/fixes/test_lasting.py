@@ -1,6 +1,7 @@
 """Whether a verdict lasts, against the verdicts for several numbers of gangs."""
 
 import itertools
+from pathlib import Path
 
 import pytest
 from fix_objects import (
@@ -108,3 +109,9 @@ def test_block_admission_keeps_any_number_of_gangs_out_of_a_deadlock(blocks, exp
     conf = kueue_conf(waitForPodsReady={"timeout": "10m", "blockAdmission": blocks})
     found = gangproof.load(saved(tmp_path, [node(4), *kueue_queues(9), conf, kueue_job("x", 3)])).cluster
     assert lasting(found, [verify(found)[Question.DEADLOCK]])[0].verdict is expected
+
+
+def test_copies_keep_their_disruption_mode():
+    fix = find_fixes(Path(__file__).parents[3] / "examples" / "podgroup-topology").problems[0].fixes[0]
+    assert "disruptionMode" in fix.changes[0]
+    assert fix.lasting.verdict is not Verdict.VIOLATED
