@@ -5,10 +5,13 @@ from __future__ import annotations
 import math
 from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterator
-from dataclasses import replace
+from dataclasses import fields, replace
 from functools import cache
+from operator import attrgetter
 from typing import Final
 
+from reference.cluster import Application, Settings, TaskGroup
+from reference.cluster.settings.volcano import PodGroupStatus
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions
 
@@ -103,9 +106,34 @@ def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
     has_rules = any(each.neighbours.has_required_rules for gang in gangs for each in gang.definition.task_groups)
     has_rules = has_rules or any(pod.neighbours.has_required_rules for _, pod in state.others.values())
-    if has_rules or state.base.resource_quotas or state.base.settings.kueue:
-        return lambda name: name if has_rules or state.members.get(name, [True])[0] else _shape(model, state, name)
-    return lambda name: _shape(model, state, name)
+    has_rules = has_rules or any(
+        g.neighbours.preferred for each in gangs if each.lacks_pods for g in each.definition.task_groups
+    )
+    if has_rules or (model.may_evict and state.base.disruption_budgets):  # these tell pods apart by their labels
+        return lambda name: name
+    if state.base.resource_quotas or state.base.settings.kueue:
+        return lambda name: name if state.members.get(name, [True])[0] else _shape(model, state, name)
+    records = _records(state.base.settings) if state.absent else {}
+    return lambda name: (_shape(model, state, name), *(records.get(g.name) for g in state.absent.get(name, ())))
+
+
+def _records(settings: Settings) -> dict[str, Hashable]:
+    """Return, by gang, what only its scheduler's settings say about it."""
+    found: dict[str, Hashable] = {}
+    if volcano := settings.volcano:
+        for each in volcano.pod_groups:
+            found[each.name] = _POD_GROUP(each), each.pending if each.roles[1:] else None
+    if kubernetes := settings.kubernetes:
+        found.update((each.gang, each.gang) for each in kubernetes.disruption_groups)
+        found.update((each.gang, each.gang) for each in kubernetes.waiting)
+    if yunikorn := settings.yunikorn:
+        names = (
+            *dict(yunikorn.required_nodes),
+            *yunikorn.without_placeholders,
+            *(each.gang for each in yunikorn.undersized),
+        )
+        found.update((name, name) for name in (*names, *(each.gang for each in yunikorn.zonal_pods)))
+    return found
 
 
 def _shape(model: Model, state: State, name: str) -> Hashable:
@@ -120,11 +148,15 @@ def _shape(model: Model, state: State, name: str) -> Hashable:
             (p.node, p.queue, p.resources, p.priority, p.user, p.preemptable, p.controller, p.neighbours.host_ports)
             for p in pods
         ),
-        tuple((a.queue, a.user, a.priority, a.can_preempt, a.min_resources, a.style, a.topology) for a, _ in apps),
-        tuple((a.is_gang, a.namespace, a.composites, s.minimum, s.controller) for a, s in apps),
-        tuple(
-            (g.min_resource, g.constraints, g.min_member, g.max_pods, g.priority)
-            for a, _ in apps
-            for g in a.task_groups
-        ),
+        tuple((_GANG(app), *map(_TASK_GROUP, app.task_groups), own.minimum, own.controller) for app, own in apps),
     )
+
+
+def _all_but(record: type, *ignored: str) -> Callable[[object], Hashable]:
+    """A field that is added later then tells records apart, which is the safe side."""
+    return attrgetter(*(each.name for each in fields(record) if each.name not in ignored))
+
+
+_GANG: Final = _all_but(Application, "name", "application_id", "submitted", "created", "task_groups")
+_TASK_GROUP: Final = _all_but(TaskGroup, "name", "role", "neighbours")
+_POD_GROUP: Final = _all_but(PodGroupStatus, "name", "pending")

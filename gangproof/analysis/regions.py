@@ -15,7 +15,7 @@ from gangproof.analysis.verification.parts import Part
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions
 
-TOO_LARGE: Final = "there are too many gangs to try every order"
+TOO_LARGE: Final = "there are too many gangs or pods to try every order"
 _WORK: Final = 20_000
 """The pods and nodes, summed over all cycles, that one attempt may cost if the search cannot be completed."""
 _MIN_STEPS: Final = 40

@@ -12,7 +12,7 @@ from reference.dynamics.decisions import gang_names
 from reference.dynamics.events import Event, Step, finishing, listed
 from reference.dynamics.pods import Labels
 from reference.dynamics.scheduler import Cycle, Scheduler
-from reference.dynamics.stages import after_stage, after_success
+from reference.dynamics.stages import Stage, after_stage, after_success
 from reference.dynamics.state import State
 
 MAX_ENDING_STEPS: Final = 8
@@ -36,16 +36,16 @@ class Endings:
         for name, stage in stages.items():
             gangs = tuple(sorted({gang for gang, _ in stage.groups})) or (name,)
             text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
-            before, state = state, after_stage(state, name, stage, self.labels)
+            state = self._end_in_stage(state, name, stage, stage.pods)
             kept = [each for each in gangs if each in state.gangs]
-            state = self.scheduler.after_stage(self.with_settings(before, state, kept), stage.groups)
             nodes = tuple(pod.node for pod in stage.pods) if kept else ()
             state = state.changed(Step(Event.POD_END if kept else Event.FINISH, gangs, text, nodes=nodes))
         return state
 
     def end_pods(self, state: State, workloads: tuple[str, ...], node: str, pod: str) -> State:
         """End the next pods of the workloads that are ending, or the first pods of another."""
-        if workloads and self.controllers.stage(state, workloads[0]):
+        stage = self.controllers.stage(state, workloads[0]) if workloads else None
+        if stage and not (pod and stage.pods[1:]):
             return self.finish(state, workloads)
         steps = in_steps(state.pods_of(workloads[0])) if workloads else state.ending
         single = tuple(each for pods in steps for each in pods if each.name == pod)
@@ -53,6 +53,8 @@ class Endings:
         name = now[0].application or now[0].name
         text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
+        if stage:
+            return self._end_in_stage(state, workloads[0], stage, now).changed(step)
         if workloads and self.controllers.has_pods_to_run(state, workloads[0]):
             return self._succeed(state, workloads[0], now).changed(step)
         if workloads:
@@ -60,6 +62,11 @@ class Endings:
             state = state.without_workloads(workloads, keep_pods=True)
             state = replace(state, ending=(*state.ending, *steps), finishing=gangs)
         return self._without_ending(state, now).changed(step)
+
+    def _end_in_stage(self, before: State, workload: str, stage: Stage, pods: Sequence[RunningPod]) -> State:
+        state = after_stage(before, workload, stage, self.labels, pods)
+        kept = sorted({gang for gang, _ in stage.groups if gang in state.gangs})
+        return self.scheduler.after_stage(self.with_settings(before, state, kept), stage.groups)
 
     def _without_ending(self, state: State, pods: Sequence[RunningPod]) -> State:
         gone = {pod.name for pod in pods}

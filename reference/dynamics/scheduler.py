@@ -62,7 +62,7 @@ class Scheduler:
     requests_race = False
     """Whether gangs that are submitted together request their pods in no fixed order."""
     reclaims_by_pod = False
-    """Whether a gang can be admitted beside the last pods of another, so that it matters which pods end first."""
+    """Deprecated: pods end in any order under every scheduler."""
     interleaves = False
     """Whether pods that exist already are placed in no fixed order, unless they are in a gang."""
     races: frozenset[str] = frozenset()
@@ -205,7 +205,7 @@ class Scheduler:
         return gang
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
-        """Release what it has kept for these gangs' task groups, whose pods have succeeded."""
+        """Release what it has kept for the succeeded pods of these gangs' task groups."""
         return state
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:

@@ -68,12 +68,13 @@ class Stages:
         return Stage(tuple(sorted(jobs)), groups, tuple(pod for pod, _ in pods), is_whole)
 
 
-def after_stage(state: State, workload: str, stage: Stage, labels: Labels) -> State:
-    """Return the state after the pods of a stage have succeeded. A gang that had no other pods is gone."""
-    names, changed = {pod.name for pod in stage.pods}, list[Gang]()
+def after_stage(state: State, workload: str, stage: Stage, labels: Labels, only: Sequence[RunningPod] = ()) -> State:
+    """Return the state after the pods of a stage, or ``only`` some, have succeeded. A gang without others is gone."""
+    names, changed = {pod.name for pod in only or stage.pods}, list[Gang]()
     for gang in state.members[workload][0]:
         if groups := {group for name, group in stage.groups if name == gang.name}:
             pods = tuple(pod for pod in gang.pods if pod.name not in names)
+            groups = groups if len(names) == len(stage.pods) else set()
             unbound = sum(gang.waiting.get(name, 0) + gang.uncreated.get(name, 0) for name in groups)
             status = replace(gang.status, succeeded=gang.status.succeeded + unbound)  # they ran one after another
             changed.append(after_success(replace(gang, status=status), groups, pods, labels))

@@ -3,14 +3,22 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable
+from collections.abc import Collection, Hashable, Iterable
+from dataclasses import fields
+from operator import attrgetter
+from typing import Final
 
-from reference.cluster import RunningPod, TaskGroup
+from reference.cluster import Constraints, RunningPod, TaskGroup
 from reference.cluster.status import Lifetime
 from reference.dynamics.scheduler import Cycle
-from reference.dynamics.state import State
-from reference.framework.scores import HOSTNAME
+from reference.dynamics.state import Gang, State
+from reference.framework.scores import HOSTNAME, node_affinity_weight
 from reference.framework.ties import Nodes
+
+_ALL_BUT_PLACE: Final = attrgetter(*(each.name for each in fields(RunningPod) if each.name not in ("name", "node")))
+_AS_IT_ENDS: Final = attrgetter(
+    "application", "task_group", "lifetime", "is_terminating", "resources", "queue", "namespace", "user"
+)
 
 
 def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | None:
@@ -20,30 +28,49 @@ def distinct_nodes(state: State, *, may_evict: bool, pods_end: bool) -> Nodes | 
     groups = [group for app in apps for group in app.task_groups]
     is_additive = all(map(_is_additive, groups)) and not any(app.all_topology for app in apps)
     shapes = {(each.min_resource, each.constraints, _rules(each)) for each in groups}
-    if is_additive and not may_evict and len(shapes) < 2:
+    flavors = _open_flavors(state, gangs, may_evict=may_evict)
+    if is_additive and not may_evict and len(shapes) < 2 and len(flavors) < 2:
         return None
-    has_rules = any(map(_rules, groups)) or any(map(_rules, (*state.pods.values(), *state.base.foreign)))
-    has_labels = has_rules or not is_additive or any(each.constraints.preferred_terms for each in groups)
-    pods = _telling_pods(state, are_all=may_evict or has_rules, pods_end=pods_end, has_rules=has_rules)
-    return Nodes(_kinds(state, groups, pods, has_labels=has_labels), is_additive, pods_end or may_evict or has_rules)
+    bound = (*state.pods.values(), *state.base.foreign)
+    has_rules = any(map(_rules, groups)) or any(map(_rules, bound))
+    returning = (pod.constraints for pod in bound if may_evict and not pod.is_pinned)
+    constraints = {*(each.constraints for each in groups), *flavors, *returning}
+    pods = _telling_pods(bound, are_all=may_evict or has_rules, pods_end=pods_end)
+    kinds = _kinds(state, constraints, pods, has_labels=has_rules or not is_additive)
+    return Nodes(kinds, is_additive, pods_end or may_evict or has_rules)
 
 
-def _telling_pods(state: State, *, are_all: bool, pods_end: bool, has_rules: bool) -> dict[str, Counter[Hashable]]:
+def _open_flavors(state: State, gangs: Collection[Gang], *, may_evict: bool) -> set[Constraints]:
+    """Return what an admission may add to the constraints of a gang."""
+    if (kueue := state.base.settings.kueue) is None:
+        return set()
+    may_admit = may_evict or kueue.pods_ready or any(g.lacks_pods and not g.status.holds_quota for g in gangs)
+    flavors = kueue.flavors if may_admit else ()
+    tolerated = {
+        each for gang in gangs for group in gang.definition.task_groups for each in group.constraints.tolerations
+    }
+    return {Constraints(each.node_labels, (*each.tolerations, *tolerated)) for each in flavors}
+
+
+def _telling_pods(bound: Iterable[RunningPod], *, are_all: bool, pods_end: bool) -> dict[str, Counter[Hashable]]:
     """Return, by node, the pods that make it differ from a node with the same free room."""
     pods = defaultdict[str, Counter[Hashable]](Counter)
-    for pod in (*state.pods.values(), *state.base.foreign):
-        if are_all or pod.is_terminating or (pods_end and pod.lifetime is not Lifetime.SERVICE):
-            pods[pod.node][pod.application or pod.lifetime, pod.resources, has_rules and pod.neighbours] += 1
+    for pod in bound:
+        if are_all:
+            pods[pod.node][_ALL_BUT_PLACE(pod)] += 1
+        elif pod.is_terminating or (pods_end and pod.lifetime is not Lifetime.SERVICE):
+            pods[pod.node][_AS_IT_ENDS(pod)] += 1
     return pods
 
 
 def _kinds(
-    state: State, groups: list[TaskGroup], pods: dict[str, Counter[Hashable]], *, has_labels: bool
+    state: State, constraints: Collection[Constraints], pods: dict[str, Counter[Hashable]], *, has_labels: bool
 ) -> dict[str, int]:
-    constraints, numbers, kinds = {each.constraints for each in groups}, dict[Hashable, int](), {}
+    preferring, numbers, kinds = [each for each in constraints if each.preferred_terms], dict[Hashable, int](), {}
     for node in state.base.nodes:
         labels = frozenset(pair for pair in node.labels.items() if pair[0] != HOSTNAME) if has_labels else None
-        kind = tuple(map(node.admits, constraints)), node.taints, labels, frozenset(pods[node.name].items())
+        weights = tuple(node_affinity_weight(each, node) for each in preferring)
+        kind = tuple(map(node.admits, constraints)), weights, node.taints, labels, frozenset(pods[node.name].items())
         kinds[node.name] = numbers.setdefault(kind, len(numbers))
     return kinds
 

@@ -94,8 +94,9 @@ class Transitions:
         found += rest.harmless if rest else ()
         found += _together(Event.FINISH, [each.subjects[0] for each in endings if not each.is_certain], False)
         for each in endings:
-            pods = state.pods_of(name := each.subjects[0])
-            if pods and (pods[1:] or controllers.has_pods_to_run(state, name)) and not controllers.stage(state, name):
+            stage = controllers.stage(state, name := each.subjects[0])
+            pods = stage.pods if stage else state.pods_of(name)
+            if pods and (pods[1:] or controllers.has_pods_to_run(state, name)):
                 found += self._pod_endings(each.subjects, in_steps(pods), each.is_certain)
         return [*found, *(rest.timeouts if rest else ())]
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, S
 from dataclasses import dataclass, field, replace
 
 from gangproof.systems.kubernetes.dynamics import has_unequal_priorities
-from gangproof.systems.kueue.reclaimable import by_pod_set, completed_pods, present_workloads, reclaimed
+from gangproof.systems.kueue.reclaimable import present_workloads, reclaimed
 from reference.cluster import (
     Application,
     Caveat,
@@ -145,15 +145,10 @@ class KueueScheduler(Scheduler):
         return limited.intersection(each.name for each in _settings(cluster).workloads)
 
     def after_stage(self, state: State, groups: Collection[tuple[str, str]]) -> State:
-        """The pods of a completed Job are reclaimable, and count against no quota."""
-        own = filter(None, map(_workloads(state).get, {name for name, _ in groups}))
-        return _with_records(state, (reclaimed(each, completed_pods(each, groups)) for each in own))
+        return _with_reclaimed(state, {name for name, _ in groups})
 
     def after_success(self, state: State, gang: str, pods: Sequence[RunningPod]) -> State:
-        """So is each pod of a Job that has no more to create."""
-        if (workload := _workloads(state).get(gang)) is None:
-            return state
-        return _with_records(state, [reclaimed(workload, by_pod_set(workload, pods))])
+        return _with_reclaimed(state, {gang})
 
     def shared(self, state: State, gang: Gang) -> set[Hashable]:
         settings, flavors = _settings(state.base), Flavors(_settings(state.base))
@@ -285,6 +280,14 @@ def _without_set_aside(model: Model, state: State) -> tuple[str, ...]:
     admitted = {each.queue for each in waiting if each.name in cycle.enqueued}
     aside = {w.name for w in waiting if w.name not in cycle.enqueued and w.queue in admitted - strict}
     return tuple(n for n, gang in state.gangs.items() if gang.left and n not in aside) if aside else ()
+
+
+def _with_reclaimed(state: State, names: set[str]) -> State:
+    workloads, changed = _workloads(state), []
+    for gang in (state.gangs[name] for name in names & state.gangs.keys() & workloads.keys()):
+        left = Counter(pod.task_group for pod in gang.pods) + Counter(gang.waiting) + Counter(gang.uncreated)
+        changed.append(reclaimed(workloads[gang.name], left))
+    return _with_records(state, changed)
 
 
 def _with_records(state: State, changed: Iterable[Workload]) -> State:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 
-from reference.cluster import NOTHING, Resources, RunningPod
+from reference.cluster import NOTHING, Resources
 from reference.cluster.settings.kueue import PodSetAssignment, Workload
 from reference.dynamics import State
 
@@ -18,26 +18,16 @@ def present_workloads(state: State) -> Iterator[Workload]:
         if each.name in state.gangs:
             yield each
         elif gang := finishing.get(each.name):
-            left = by_pod_set(each, (pod for pod in gang.pods if pod.name in state.pods))
-            ended = Counter({own.name: own.count for own in each.admission}) - left
-            yield replace(reclaimed(each, ended), is_queued=False, has_uncreated_pods=False)
+            left = Counter(pod.task_group for pod in gang.pods if pod.name in state.pods)
+            yield replace(reclaimed(each, left), is_queued=False, has_uncreated_pods=False)
 
 
-def by_pod_set(workload: Workload, pods: Iterable[RunningPod]) -> Counter[str]:
-    """Count pods by their pod set."""
-    return Counter(each.name for pod in pods for each in workload.pod_sets if pod.task_group in each.task_groups)
-
-
-def completed_pods(workload: Workload, groups: Collection[tuple[str, str]]) -> Counter[str]:
-    """Return the sizes of the pod sets whose task groups have all completed."""
-    done = (each for each in workload.pod_sets if all((workload.name, name) in groups for name in each.task_groups))
-    return Counter({each.name: each.count for each in done})
-
-
-def reclaimed(workload: Workload, succeeded: Counter[str]) -> Workload:
-    """Return the Workload without the quota that these pods of each pod set give back. It keeps its domains."""
-    units = {each.name: each.reclaim_size for each in workload.pod_sets if each.reclaim_size}
-    counts = Counter({name: succeeded[name] // unit * unit for name, unit in units.items()})
+def reclaimed(workload: Workload, unfinished: Counter[str]) -> Workload:
+    """Return the Workload when only this many pods of each task group have yet to succeed. It keeps its domains."""
+    admitted, counts = Counter({each.name: each.count for each in workload.admission}), Counter[str]()
+    for each in (each for each in workload.pod_sets if each.reclaim_size):
+        succeeded = max(admitted[each.name] - sum(unfinished[name] for name in each.task_groups), 0)
+        counts[each.name] = succeeded - succeeded % each.reclaim_size
 
     def smaller(held: PodSetAssignment) -> PodSetAssignment:
         if (left := held.count - counts[held.name]) <= 0:

@@ -6,11 +6,12 @@ not show this, so the first reservations are derived from the ages of the gangs 
 
 from __future__ import annotations
 
+import bisect
+import functools
 import itertools
 from collections import Counter
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass
-from typing import Final
 
 from reference.cluster import NOTHING, Application, Cluster, Resources, RunningPod, total
 from reference.cluster.settings.yunikorn import YuniKornSettings
@@ -20,9 +21,6 @@ from reference.schedulers.yunikorn.current.partition_state import PartitionState
 from reference.schedulers.yunikorn.current.reservations import RESERVATION_DELAY_MS, candidate
 from reference.schedulers.yunikorn.current.room import first_node, fits, may_start, passes, user_room
 from reference.schedulers.yunikorn.current.states import ApplicationState
-
-_MAX_PAST_WORK: Final = 20_000
-"""The pods and nodes to look at, over all asks, oldest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -181,7 +179,8 @@ class _Past:
     """An ask chose its node before the pods of later gangs came, and keeps it even if they use up its headroom."""
 
     def __init__(self, cluster: Cluster, partition: PartitionState) -> None:
-        self._cluster, self._partition, self._work = cluster, partition, 0
+        self._partition, self._by_age = partition, sorted(cluster.running, key=lambda pod: pod.created)
+        self._changed = functools.cache(lambda app, created: {pod.node for pod in self._later(app, created)})
 
     def release_for(
         self, node: str, waiting: Request, asks: Mapping[str, list[Request]], created: Mapping[str, int]
@@ -191,10 +190,7 @@ class _Past:
         for name, ask in ((name, ask) for name, own in asks.items() for ask in own):
             app = partition.applications[ask.application]
             if ask.application != waiting.application and created[name] and (old := app.reservations.get(ask.key)):
-                self._work += len(self._cluster.running)
-                if self._work > _MAX_PAST_WORK:
-                    break
-                changed = {pod.node for pod in self._later(app.id, created[name])}
+                changed = self._changed(app.id, created[name])
                 if old in changed and node not in changed and _could_reserve(partition, ask, node):
                     partition.unreserve(app, ask.key)
                     return ask
@@ -202,23 +198,23 @@ class _Past:
 
     def _later(self, application: str, created: int) -> list[RunningPod]:
         since = created + 2 * RESERVATION_DELAY_MS * 1000  # the placeholders of its own time may come this late
-        return [pod for pod in self._cluster.running if pod.created > since and pod.application != application]
+        first = bisect.bisect(self._by_age, since, key=lambda pod: pod.created)
+        return [pod for pod in self._by_age[first:] if pod.application != application]
 
     def reserved_node(self, ask: Request, created: int) -> str | None:
         """Return a node that was full already while the ask had headroom, if there was such a time."""
-        cluster, partition = self._cluster, self._partition
-        self._work += len(cluster.running) + len(cluster.nodes)
-        if not created or self._work > _MAX_PAST_WORK or not _is_allowed(partition, ask, needs_quota=False):
+        partition = self._partition
+        if not created or not _is_allowed(partition, ask, needs_quota=False):
             return None
         app = partition.applications[ask.application]
         later = self._later(app.id, created)
         if not later or not fits(ask, user_room(partition, app)) or first_node(partition, ask):
             return None
-        for queue in app.queue.path():
+        for queue in (each for each in app.queue.path() if each.config.maximum):
             used = queue.allocated - total(p.resources for p in later if f"{p.queue}.".startswith(f"{queue.name}."))
             if not fits(ask, Resources({n: most - used.amount(n) for n, most in (queue.config.maximum or {}).items()})):
                 return None
-        changed = {pod.node for pod in later}
+        changed = self._changed(app.id, created)
         nodes = (n for n in partition.nodes.index if n not in changed and n not in partition.node_reservations)
         return next((node for node in nodes if _could_reserve(partition, ask, node)), None)
 

@@ -38,6 +38,7 @@ from reference.cluster import (
     User,
 )
 from reference.cluster.neighbours import InterPodConstraints
+from reference.cluster.settings.kueue import PodSet
 from reference.manifests.native.old_caveats import effects_of_old
 from reference.manifests.quantity import INT64_MAX
 from reference.parsing.document import Field, only_keys
@@ -242,6 +243,7 @@ _SPECIAL: Final[dict[tuple[type, str], Codec]] = {
         Codec("a mapping", _read_selector, lambda pair: {"key": pair[0], "value": pair[1]})
     ),
     (Application, "weight"): _COUNT,
+    (PodSet, "reclaim_size"): _integer(0),
     (Application, "placeholder_timeout_seconds"): _COUNT,
     (TaskGroup, "min_member"): _COUNT,
     (TaskGroup, "size"): _optional(_integer(1)),

@@ -152,14 +152,17 @@ def _for_pod(candidates: Candidates, pod: Pod, spared: set[Unit], ties: NodeChoi
     for info in candidates.cleared.with_room(pod.spec):
         if choice := _on_node(candidates, (pod, info.node.name), candidates.on([info.node.name]) - spared, ties):
             found.append(choice)
-            if len(found) >= enough and any(cost[0] == 0 for cost, _ in found):
+            if ties is None and len(found) >= enough and any(cost[0] == 0 for cost, _ in found):
                 break
     if not found:
         return Preemption(failure="it fits on no node even without that node's pods of lower priority")
-    least = min(cost for cost, _ in found)
-    tied = {each.nominations[0][1]: each for cost, each in found if cost == least}
+    found.sort(key=lambda each: each[0])
     if ties is None:
-        return next(iter(tied.values()))
+        return found[0][1]
+    # Upstream samples from a random offset, and goes on until one candidate respects the disruption budgets.
+    worst = found[max(len(found) - enough, 0)][0]
+    best = (each for cost, each in found if cost == found[0][0] or (cost <= worst and cost[0] == 0))
+    tied = {each.nominations[0][1]: each for each in best}
     infos = (snapshot.by_name[name] for name in tied)
     return tied[ties.node(pod.name, pod.name, [Candidate(info.node.name, info.key, info.pods) for info in infos])]
 

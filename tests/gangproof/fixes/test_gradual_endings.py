@@ -24,9 +24,9 @@ HOSTNAME = "kubernetes.io/hostname"
 QUEUED = {"kueue.x-k8s.io/queue-name": "team"}
 
 
-def service(metadata=None, **spec):
-    template = {"metadata": {"labels": {"app": "serve"}}, "spec": pod_spec(restartPolicy="Always", **spec)}
-    return obj("apps/v1", "Deployment", "serve", metadata=metadata or {}, spec={"replicas": 1, "template": template})
+def service(metadata=None, name="serve", **spec):
+    template = {"metadata": {"labels": {"app": name}}, "spec": pod_spec(restartPolicy="Always", **spec)}
+    return obj("apps/v1", "Deployment", name, metadata=metadata or {}, spec={"replicas": 1, "template": template})
 
 
 def created(found, minute):
@@ -103,3 +103,15 @@ def test_a_serving_pod_group_may_keep_its_quota(tmp_path, serving, expected):
     old = bound("old", "Running", labels=QUEUED | {"kueue.x-k8s.io/pod-group-name": "old"}, annotations=marks)
     objects = [node(8), *kueue_queues(2), old, kueue_job("train", 2)]
     assert outlooks(saved(tmp_path, objects))["default/train"] == expected
+
+
+def test_the_pods_of_a_stage_end_one_by_one(tmp_path):
+    old = job_set(2)
+    later = {
+        "name": "last",
+        "template": {"spec": job("", 1)["spec"]},
+        "dependsOn": [{"name": "w", "status": "Complete"}],
+    }
+    old["spec"]["replicatedJobs"].append(later)
+    rival = created(service({"labels": QUEUED}, "second"), 3)
+    assert behind(tmp_path, [created(old, 0), rival], kueue_queues(3)) == "unknown"
