@@ -105,6 +105,9 @@ class Sessions(Runs):
                 self.found.violated.add(MINIMUM)
         return after
 
+    def last_pods(self, job: Job) -> tuple[Pod, ...]:
+        return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)
+
     def ending_gangs(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> Iterator[GangStatus]:
         """A PodGroup outlasts its pods, and counts those that have succeeded."""
         for (name, peers), left in Counter((pod.gang, pod.peers) for pod in ending if pod.peers).items():
@@ -189,9 +192,6 @@ class Volcano(Sessions):
         """Victims are drawn again in each session, so only an order of UIDs can keep the scheduler idle."""
         runs = every_outcome(lambda draws: (self.run_scheduler(jobs, ending, Choice(), draws), draws.can_persist))
         return [decisions for decisions, can_persist in runs if can_persist]
-
-    def last_pods(self, job: Job) -> tuple[Pod, ...]:
-        return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)
 
     def optional_steps(self, state: State) -> Iterator[State]:
         if self.cycle(state, Choice()) != state:
