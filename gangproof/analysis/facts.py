@@ -29,7 +29,7 @@ from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats
 from reference.cluster.status import Lifetime
-from reference.dynamics import Action, Event, Model, State, variants
+from reference.dynamics import Action, Event, Model, State, Transitions, variants
 from reference.dynamics.pods import is_held
 from reference.dynamics.stranded import stranded
 from reference.framework import PolicyRun
@@ -235,11 +235,21 @@ class Facts:
         """Return whether a gang that starts at once in the likeliest run is proved to do so in every run."""
         if not (self.rules and self.has_known_races) or self.cluster.resource_quotas or gang in self.rules.contended:
             return False
-        if self.admits_in_order or not self.model.scheduler.has_admission:
+        if not self.model.scheduler.has_admission or self.model.snapshot.gangs[gang].status.holds_quota:
             return True
-        return self.model.snapshot.gangs[gang].status.holds_quota or all(
-            each.status.holds_quota or not each.left for each in self.present().gangs.values()
-        )
+        gangs = self.present().gangs
+        if all(each.status.holds_quota or not each.left for each in gangs.values()):
+            return True
+        needs_quota = gang in gangs and gangs[gang].status.holds_quota
+        return self.admits_in_order and not (needs_quota and any(gang not in each for each in self._other_admissions))
+
+    @cached_property
+    def _other_admissions(self) -> list[set[str]]:
+        """The gangs that get quota in each first cycle that serves only some."""
+        model, scheduler = self.model, self.model.scheduler
+        first = next(Transitions(model).initial_states())
+        served = (each.subjects for each in scheduler.actions(model, first) if each.event is Event.CYCLE)
+        return [{*scheduler.admit(scheduler.with_only(model.cluster_of(first), names)).enqueued} for names in served]
 
     @property
     def hints(self) -> Sequence[Hint]:

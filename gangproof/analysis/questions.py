@@ -273,7 +273,11 @@ class _Minimum(_Invariant):
     def _left_below(self, state: State) -> dict[str, Reason]:
         """Return the gangs that the last cycles have broken, or else those that an idle scheduler leaves incomplete."""
         waiting = (gang for gang in state.gangs.values() if state.is_idle and gang.pods and gang.lacks_pods)
-        names = [gang.name for gang in waiting if gang.runs_below_minimum and gang.name not in state.looping]
+        # Under Kubernetes, a started gang also drops below its minimum when its pods succeed.
+        growing = (
+            gang for gang in waiting if not gang.has_started or self.analysis.model.scheduler.places_singly(gang)
+        )
+        names = [gang.name for gang in growing if gang.runs_below_minimum and gang.name not in state.looping]
         if not (names or state.broken):
             return {}
         # A gang whose other pods are about to be created is only in the middle of its start.

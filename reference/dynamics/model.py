@@ -397,8 +397,7 @@ class Model:
     def _serve_first(self, state: State, names: tuple[str, ...]) -> State:
         before = self.controllers.create(state)
         self.before_cycle()
-        own = tuple(filter(None, (before.gangs[name].left for name in names)))
-        cycle = self.scheduler.cycle(replace(self.cluster_of(before), applications=own), None, before.memory)
+        cycle = self.scheduler.cycle(self.scheduler.with_only(self.cluster_of(before), names), None, before.memory)
         if not (cycle.placement.assignments or cycle.placement.partial or cycle.placement.evictions or cycle.enqueued):
             return state
         self.caveats.update(dict.fromkeys(cycle.caveats))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
 from reference.cluster import Application, Caveat, Cluster, Placement, Reason, RunningPod, Settings
@@ -129,6 +129,11 @@ class Scheduler:
     def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle | None:
         """Run a cycle without its evictions, if these come only after a delay."""
         return None
+
+    def with_only(self, cluster: Cluster, gangs: Sequence[str]) -> Cluster:
+        """Return the cluster in which only these gangs wait."""
+        waiting = {app.name: app for app in cluster.applications}
+        return replace(cluster, applications=tuple(waiting[name] for name in gangs if name in waiting))
 
     def admit(self, cluster: Cluster) -> Cycle:
         """Run only the admission step."""

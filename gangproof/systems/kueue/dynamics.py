@@ -69,8 +69,8 @@ class KueueScheduler(Scheduler):
         yield from dict.fromkeys((*super().actions(model, state), *racing))
         if state.base.resource_quotas and len(model.controllers.create(state).steps) > len(state.steps):
             yield Action(Event.CREATE)
-        if state.is_settling and not state.steps and (names := _without_set_aside(model, state)):
-            yield Action(Event.CYCLE, names)
+        if state.is_settling and not state.steps:
+            yield from (Action(Event.CYCLE, names) for names in _without_set_aside(model, state))
         if state.memory is True:
             yield from (Action(Event.CYCLE, names) for names in _early_queues(state))
 
@@ -107,6 +107,14 @@ class KueueScheduler(Scheduler):
             withheld |= new
         placement = with_gangs_on_hold(cluster, result.placement)
         return replace(_cycle(placement, caveats + assumed, run.changes(), looping), has_woken=memory is True)
+
+    def with_only(self, cluster: Cluster, gangs: Sequence[str]) -> Cluster:
+        """A Workload is queued even if none of its pods exists."""
+        cluster, names = super().with_only(cluster, gangs), set(gangs)
+        if (settings := cluster.settings.kueue) is None:
+            return cluster
+        workloads = tuple(each for each in settings.workloads if each.admission or each.name in names)
+        return replace(cluster, settings=replace(cluster.settings, kueue=replace(settings, workloads=workloads)))
 
     def admit(self, cluster: Cluster) -> Cycle:
         placement, run = admit(reduce_with_caveats(cluster, self.policy.features, "kueue")[0])
@@ -253,33 +261,39 @@ def _workloads(state: State) -> dict[str, Workload]:
     return {each.name: each for each in _settings(state.base).workloads}
 
 
+def _lines(state: State) -> dict[str, list[str]]:
+    """Return the Workloads that wait in each queue."""
+    lines: dict[str, list[str]] = {}
+    for each in _settings(state.base).workloads:
+        if not each.admission and (gang := state.gangs.get(each.name)) and gang.lacks_pods and each.is_queued:
+            lines.setdefault(each.queue, []).append(each.name)
+    return lines
+
+
 def _early_queues(state: State) -> Iterator[tuple[str, ...]]:
     """Yield the waiting Workloads of each queue that may be served before the others after a change.
 
     Kueue tries a StrictFIFO queue all the time, and the others a moment later. With a topology, it wakes them singly.
     """
-    settings, waiting = _settings(state.base), dict[str, list[str]]()
-    for each in settings.workloads:
-        if not each.admission and each.name in state.gangs and state.gangs[each.name].left:
-            waiting.setdefault(each.queue, []).append(each.name)
+    settings, waiting = _settings(state.base), _lines(state)
     has_topology = any(each.levels for each in settings.flavors)
     early = (each.name for each in settings.queues if each.name in waiting and (has_topology or each.strict_fifo))
     return (tuple(waiting[name]) for name in early if len(waiting) > 1)
 
 
-def _without_set_aside(model: Model, state: State) -> tuple[str, ...]:
-    """Return the waiting gangs without the Workloads that Kueue may have tried and set aside before the snapshot.
+def _without_set_aside(model: Model, state: State) -> Iterator[tuple[str, ...]]:
+    """Yield the waiting gangs without the Workloads that one queue, or each, may have set aside before the snapshot.
 
     The Workloads behind those become heads earlier, and so meet other heads of their cohort.
     """
-    settings = _settings(state.base)
-    waiting = [w for w in settings.workloads if not w.admission and w.name in state.gangs and state.gangs[w.name].left]
-    if len({each.queue for each in waiting}) < 2:
-        return ()
-    cycle, strict = model.cycle(state), {each.name for each in settings.queues if each.strict_fifo}
-    admitted = {each.queue for each in waiting if each.name in cycle.enqueued}
-    aside = {w.name for w in waiting if w.name not in cycle.enqueued and w.queue in admitted - strict}
-    return tuple(n for n, gang in state.gangs.items() if gang.left and n not in aside) if aside else ()
+    settings, lines = _settings(state.base), _lines(state)
+    strict, refused = {each.name for each in settings.queues if each.strict_fifo}, list[frozenset[str]]()
+    for queue, line in lines.items() if len(lines) > 1 else ():
+        if queue not in strict and len(line) > 1:
+            alone = model.scheduler.admit(model.scheduler.with_only(model.cluster_of(state), line)).enqueued
+            refused += [frozenset(line).difference(alone)] * bool(alone)
+    for aside in filter(None, dict.fromkeys((frozenset[str]().union(*refused), *refused))):
+        yield tuple(name for name, gang in state.gangs.items() if gang.lacks_pods and name not in aside)
 
 
 def _with_reclaimed(state: State, names: set[str]) -> State:
