@@ -106,7 +106,9 @@ class Sessions(Runs):
         return after
 
     def last_pods(self, job: Job) -> tuple[Pod, ...]:
-        return tuple(pod._replace(peers=len(job.pods) * self.may_evict) for pod in job.pods)
+        """Their PodGroup matters to evictions, and to Volcano's enqueue, which ignores pods above a minimum."""
+        has_effect = self.may_evict or self.cluster.system == "volcano"
+        return tuple(pod._replace(peers=len(job.pods) * has_effect) for pod in job.pods)
 
     def ending_gangs(self, jobs: tuple[Job, ...], ending: tuple[Pod, ...]) -> Iterator[GangStatus]:
         """A PodGroup outlasts its pods, and counts those that have succeeded."""

@@ -120,6 +120,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kueue", "plain", 3881, id="a gang is partly bound before it loses the rest of its room"),
         pytest.param("kueue", "controllers", 4092, id="a Workload behind one that was set aside wins its cohort"),
         pytest.param("kubernetes", "controllers", 4034, id="an ending group is no cheaper victim than another"),
+        pytest.param("volcano", "evictions", 4308, id="the last pods of a gang are not elastic"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
