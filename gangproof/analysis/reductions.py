@@ -18,7 +18,8 @@ from reference.dynamics import Action, Event, Model, State, Transitions
 MAX_EXPLORED_GANGS: Final = 12
 """Above this many workloads that differ, a complete search would only use up the time limit."""
 _MAX_EQUAL_WORKLOADS: Final = 48
-_MAX_PARTIAL_ENDINGS: Final = 4096
+_MAX_ENDING_WORK: Final = 50_000
+"""For one workload, its partial endings times its pods. That admits 12 pods on 12 nodes."""
 _OF_WORKLOADS: Final = (Event.ARRIVE, Event.OBSERVE, Event.FINISH, Event.POD_END)
 
 
@@ -88,7 +89,7 @@ def acting(model: Model, state: State, names: Collection[str]) -> list[str]:
 def is_small(model: Model, state: State, names: Collection[str]) -> bool:
     """Return whether every order of these workloads' events can be tried."""
     own = acting(model, state, names)
-    if any(_partial_endings(state, name) > _MAX_PARTIAL_ENDINGS for name in own):
+    if any(_partial_endings(state, name) * len(state.pods_of(name)) > _MAX_ENDING_WORK for name in own):
         return False
     size = len(own) + 2 * max(sum(name in state.absent for name in own) - 4, 0)  # they arrive in every order
     if size <= MAX_EXPLORED_GANGS or len(own) > _MAX_EQUAL_WORKLOADS:
