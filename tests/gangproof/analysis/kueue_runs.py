@@ -152,13 +152,12 @@ class World:
         return None
 
     def is_outranked(self, state, i):
-        """Heads that wait together share a cycle. One that does not borrow goes first, then the higher priority."""
+        """Heads that wait together share a cycle. One that does not borrow goes first, then priority and age decide."""
 
         def rank(j):
             job, flavor = self.jobs[j], self.flavor_for(state, j)
-            return self.used(state, job.queue, flavor) + job.count * job.size > self.quota[job.queue][
-                flavor
-            ], -job.priority
+            borrows = self.used(state, job.queue, flavor) + job.count * job.size > self.quota[job.queue][flavor]
+            return borrows, -job.priority, state.ages.index(j)
 
         for queue in range(len(self.quota)) if self.has_cohort else ():
             line = [j for j in state.ages if j in state.queued and self.jobs[j].queue == queue]
