@@ -61,7 +61,7 @@ class YuniKornScheduler(Scheduler):
     has_tied_victims = True
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
-        """The shim creates placeholders one by one, so the core may get those of several new gangs in any order.
+        """The shim creates placeholders one by one, so the core may get those of new gangs and groups in any order.
 
         Once an ask has waited, the core serves it first.
         """
@@ -70,7 +70,7 @@ class YuniKornScheduler(Scheduler):
             return
         gangs = self._unordered(model, state, memory)
         requests = [((gang.name, group),) for gang in gangs for group in gang.waiting]
-        if gangs[1:] or state.absent or model.may_evict:
+        if requests[1:] or state.absent or model.may_evict:
             yield from (Action(Event.BIND, pods=each) for each in requests)
         spent = dict(memory.preempted)
         for ((name, group),) in requests if model.may_evict else ():

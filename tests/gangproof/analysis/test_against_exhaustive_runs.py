@@ -121,6 +121,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kueue", "controllers", 4092, id="a Workload behind one that was set aside wins its cohort"),
         pytest.param("kubernetes", "controllers", 4034, id="an ending group is no cheaper victim than another"),
         pytest.param("volcano", "evictions", 4308, id="the last pods of a gang are not elastic"),
+        pytest.param("yunikorn", "controllers", 4714, id="the task groups of a single gang come in any order"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
