@@ -384,7 +384,7 @@ class Runs:
             job, lost = job._replace(pods=()), [*lost, *(pod.group for pod in job.pods)]
         job = job._replace(uncreated=tuple(sorted((*job.uncreated, *lost))))
         job = job if job.name in self.charged else self.created(job, lost)
-        if self.is_whole(old) and self.is_short(job._replace(has_succeeded=False)):
+        if (self.is_whole(old) or old.is_reserving) and self.is_short(job._replace(has_succeeded=False)):
             self.found.violated.add(MINIMUM)
         state = self.with_job(state, job)
         return self.restarted(state, job.name) if reaction is PodLoss.RESTART else state
