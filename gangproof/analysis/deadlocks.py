@@ -26,28 +26,33 @@ def holders(model: Model, state: State) -> list[str]:
 
 def deadlocked(runs: DefaultRuns, state: State) -> list[str]:
     """Return the holders of a state at rest, if there are several and one would get further without the others."""
+    looping = {state.gangs[name].workload for name in state.looping & state.gangs.keys()}  # they keep nothing
+    names = [name for name in holders(runs.model, state) if name not in looping]
+    return sorted(names) if names[1:] and any(_gets_further(runs, state, name) for name in names) else []
 
-    def pods(state: State, name: str) -> tuple[int, int]:
+
+def _gets_further(runs: DefaultRuns, state: State, name: str, *rivals: str) -> bool:
+    """Return whether a workload gets more pods beside only the services, without ``rivals`` and placeholders."""
+
+    def pods(state: State) -> tuple[int, int]:
         gangs = state.members.get(name, ((), ()))[0]
         uncreated = sum(sum(gang.uncreated.values()) for gang in gangs)
         if runs.model.workloads[name].has_stages:  # a later stage may have fewer pods
             return -uncreated - sum(sum(gang.waiting.values()) for gang in gangs), -uncreated
         return len(state.pods_of(name)), -uncreated
 
-    looping = {state.gangs[name].workload for name in state.looping & state.gangs.keys()}  # they keep nothing
-    names = [name for name in holders(runs.model, state) if name not in looping]
-    reserving = {name for name in names if any(pod.is_placeholder for pod in state.pods_of(name))}  # also services
-    alone = ((name, runs.alone(variants.without(state, reserving - {name}), name)) for name in names)
-    return sorted(names) if names[1:] and any(pods(each, name) > pods(state, name) for name, each in alone) else []
+    reserving = (each for each in holders(runs.model, state) if any(p.is_placeholder for p in state.pods_of(each)))
+    return pods(runs.alone(variants.without(state, {*reserving, *rivals} - {name}), name)) > pods(state)
 
 
-def behind_reservation(state: State) -> tuple[str, ...]:
+def behind_reservation(runs: DefaultRuns, state: State) -> tuple[str, ...]:
     """Return a gang that holds a part while another reserves the node that it needs, and that other gang."""
     for name, gang in state.gangs.items():
         is_partial = gang.pods and gang.lacks_pods and gang.workload not in state.running
         if is_partial and (cause := cause_of(state, name)).code is ReasonCode.NODE_RESERVED:
             rivals = (n for n, g in state.gangs.items() if g.left and g.left.counts_as == cause.details.get("holder"))
-            if other := next((each for each in rivals if each != name), ""):
+            other = next((each for each in rivals if each != name), "")
+            if other and _gets_further(runs, state, gang.workload, state.gangs[other].workload):
                 return name, other
     return ()
 

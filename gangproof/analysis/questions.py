@@ -164,8 +164,8 @@ class _Deadlock(_Invariant):
             return None
         if any(gang.pods and name in self._covered and not gang.has_started for name, gang in state.gangs.items()):
             return None
-        stuck = deadlocked(DefaultRuns(analysis.model, budget), state)
-        pair = () if stuck else behind_reservation(state)
+        stuck = deadlocked(runs := DefaultRuns(analysis.model, budget), state)
+        pair = () if stuck else behind_reservation(runs, state)
         if rest.optional and (stuck or pair):
             text = f"{listed(stuck or pair)} can each hold a part, and then go on only if"
             self.doubt = f"{text} {condition(analysis.model, state)}"

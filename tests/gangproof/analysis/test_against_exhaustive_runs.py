@@ -122,6 +122,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kubernetes", "controllers", 4034, id="an ending group is no cheaper victim than another"),
         pytest.param("volcano", "evictions", 4308, id="the last pods of a gang are not elastic"),
         pytest.param("yunikorn", "controllers", 4714, id="the task groups of a single gang come in any order"),
+        pytest.param("volcano", "controllers", 4864, id="a reservation does not deadlock a gang that never fits"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
