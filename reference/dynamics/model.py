@@ -379,7 +379,7 @@ class Model:
 
     def _after_cycle(self, state: State, cycle: Cycle) -> State:
         after = self._decisions.apply(state, cycle)
-        has_changed = len(after.steps) != len(state.steps)
+        has_changed = len(after.steps) != len(state.steps) or cycle.has_preempted
         after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
         if _victims(cycle) and self.controllers.retrying(after):  # those race with the victims for the freed quota
             return after

@@ -123,6 +123,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("volcano", "evictions", 4308, id="the last pods of a gang are not elastic"),
         pytest.param("yunikorn", "controllers", 4714, id="the task groups of a single gang come in any order"),
         pytest.param("volcano", "controllers", 4864, id="a reservation does not deadlock a gang that never fits"),
+        pytest.param("yunikorn", "controllers", 4949, id="a pod that is bound and evicted in one cycle returns"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
     ],
