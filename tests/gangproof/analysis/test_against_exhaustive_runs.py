@@ -7,7 +7,7 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from false_answers import SEARCHES, checked, compare
+from false_answers import SEARCHES, checked, compare, search_of
 from small_clusters import snapshot, with_spare_node
 
 from gangproof.analysis.verification import Question, Verdict, verify
@@ -132,6 +132,12 @@ def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) 
     (found,) = checked(system, [seed], family)
     assert found.verdicts
     assert not found.unchecked
+
+
+def test_a_job_whose_pods_succeed_is_not_below_its_minimum() -> None:
+    cluster = search_of("kubernetes", "controllers", 4026).cluster
+    (found,) = verify(cluster, questions=[Question.BELOW_MINIMUM], time_limit=2).results
+    assert found.verdict is not Verdict.VIOLATED
 
 
 def test_a_late_pod_does_not_block_its_own_gang() -> None:
