@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from gangproof.analysis.verification.inventory import needs_peers
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangStyle, ReasonCode
@@ -45,15 +47,21 @@ def _gets_further(runs: DefaultRuns, state: State, name: str, *rivals: str) -> b
     return pods(runs.alone(variants.without(state, {*reserving, *rivals} - {name}), name)) > pods(state)
 
 
-def behind_reservation(runs: DefaultRuns, state: State) -> tuple[str, ...]:
-    """Return a gang that holds a part while another reserves the node that it needs, and that other gang."""
+def reservation_waits(state: State) -> Iterator[tuple[str, str]]:
+    """Yield each gang that holds a part while another reserves the node that it needs, with that other gang."""
     for name, gang in state.gangs.items():
         is_partial = gang.pods and gang.lacks_pods and gang.workload not in state.running
         if is_partial and (cause := cause_of(state, name)).code is ReasonCode.NODE_RESERVED:
             rivals = (n for n, g in state.gangs.items() if g.left and g.left.counts_as == cause.details.get("holder"))
-            other = next((each for each in rivals if each != name), "")
-            if other and _gets_further(runs, state, gang.workload, state.gangs[other].workload):
-                return name, other
+            if other := next((each for each in rivals if each != name), ""):
+                yield name, other
+
+
+def behind_reservation(runs: DefaultRuns, state: State) -> tuple[str, ...]:
+    """Return the first pair of ``reservation_waits`` in which the gang would get further without the other."""
+    for name, other in reservation_waits(state):
+        if _gets_further(runs, state, state.gangs[name].workload, state.gangs[other].workload):
+            return name, other
     return ()
 
 

@@ -11,7 +11,7 @@ import pytest
 from provers import answers, model_of
 from small_clusters import snapshot, with_spare_node
 
-from gangproof.analysis.deadlocks import behind_reservation, holders
+from gangproof.analysis.deadlocks import holders, reservation_waits
 from reference.cluster import Cluster, Queue, QueueTree
 from reference.cluster.status import Lifetime
 from reference.dynamics import Event, Model, State, Transitions
@@ -77,7 +77,8 @@ def check_runs(cluster: Cluster, seed: int, runs: int) -> Counter[str]:
             assert stuck <= found.waiting, (seed, number)
             if not state.looping:
                 assert set(holders(model, state)) <= found.holding, (seed, number)
-                assert found.deadlocked or not (holders(model, state)[1:] or behind_reservation(state)), (seed, number)
+                may_deadlock = holders(model, state)[1:] or any(reservation_waits(state))
+                assert found.deadlocked or not may_deadlock, (seed, number)
     return Counter(proved=len(waiting - found.waiting), stuck=len(stuck))
 
 
