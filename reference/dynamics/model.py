@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-from collections import Counter
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property, partial
@@ -29,6 +28,7 @@ from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
 from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step, arriving, listed
 from reference.dynamics.first_state import read_state, without_uncreated
+from reference.dynamics.loops import LoopDetector
 from reference.dynamics.pods import first_pods, in_node_order, is_held
 from reference.dynamics.released import bind_preferring
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
@@ -45,8 +45,6 @@ _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
 _NODE_VISITS_PER_CYCLE: Final = 20_000
 """So does the search for tied nodes."""
-_MAX_REPEATS: Final = 64
-"""An eviction loop counts as endless if no controller has given up after this many turns."""
 DEADLINE: Final = "deadline"
 """The name of a controller's timer."""
 _NOTHING_PLACED: Final = Placement((), ())
@@ -283,22 +281,13 @@ class Model:
 
     def cycles(self, state: State) -> Iterator[State]:
         """Yield the state after each run of the scheduler and the controllers' reaction to it. The last one is idle."""
-        seen: dict[Hashable, int] = {}
-        turns: Counter[Hashable] = Counter()
-        history: list[Collection[str]] = []
-        state = self._before_cycle(state)
+        loops, state = LoopDetector(self.caveats), self._before_cycle(state)
         while True:
-            seen[self._visible_key(state)] = len(history)
             cycle = self.cycle(state)
-            victims = _victims(cycle)
-            history.append([n for n, gang in state.gangs.items() if any(pod.name in victims for pod in gang.pods)])
+            loops.record(state, self._visible_key(state), _victims(cycle))
             state = self._after_cycle(state, cycle)
             if not state.is_idle:
-                start = seen.get(self._visible_key(state))
-                turns[where := frozenset((pod.name, pod.node) for pod in state.pods.values())] += 1
-                if start is not None or turns[where] > _MAX_REPEATS:
-                    loop = history[len(history) // 2 if start is None else start :]
-                    state = replace(state, is_idle=True, looping=frozenset(n for names in loop for n in names))
+                state = loops.closed(state, self._visible_key(state))
             yield (state := self._with_other_causes(state))
             if state.is_idle:
                 return

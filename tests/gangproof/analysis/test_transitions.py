@@ -39,6 +39,16 @@ def test_a_gang_that_fails_at_its_seventh_eviction_is_in_no_endless_loop():
     assert (after.looping, set(after.failed), after.has_started("g1")) == (set(), {"g0"}, True)
 
 
+@pytest.mark.parametrize("tolerated", [300, 2**31 - 1])
+def test_a_loop_that_is_too_long_to_follow_is_not_called_endless(tolerated):
+    found = snapshot("volcano", Random(429).choice)
+    limited = Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit", tolerated_losses=tolerated)
+    statuses = tuple(replace(each, controller=limited) if each.name == "g0" else each for each in found.statuses)
+    clusters = (found, replace(found, statuses=statuses))
+    results = [verify(each, questions=[Question.NEVER_STARTS], max_states=150).results[0] for each in clusters]
+    assert [each.verdict for each in results] == [Verdict.VIOLATED, Verdict.UNKNOWN]
+
+
 def singles(action):
     """Return the offered actions that a combined one stands for."""
     if action.event is Event.BIND and action.pods:
