@@ -163,7 +163,7 @@ def what_if_claims(recording: Json, time_limit: float | None = None) -> Iterator
             grade = "order" if found["code"] == "unsupported" else "wrong"
         yield grade, f"{gang} {real}, predicted {pending['outlook'] if pending else 'now'}"
     lost = sorted({_work_named(recording, each) for each in lost})
-    possible = set() if plan else {_work_named(recording, each) for each in answer["may_be_lost"]}
+    possible = {_work_named(recording, each) for each in (plan or answer).get("may_be_lost", ())}
     differing = set(lost).symmetric_difference(question["lost"])
     grade = "wrong" if differing - possible else "order" if differing else "right"
     yield grade, f"{question['lost']} were lost, predicted {lost}"

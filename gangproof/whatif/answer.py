@@ -55,7 +55,7 @@ _START = View(
 _MOVES = View(
     "Moves",
     "The fewest pods to move so that the gang fits. restarts and lost are the workloads that this restarts or fails.",
-    "fits is_proved restarts lost",
+    "fits is_proved restarts lost may_be_lost",
     moves=each("moves", MOVE),
 )
 _GANG = View(

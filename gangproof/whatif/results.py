@@ -36,6 +36,8 @@ class Moves:
     """The workloads that lose other pods too if these are moved, and start again."""
     lost: tuple[str, ...] = ()
     """The workloads that fail, or whose moved pods nothing creates again."""
+    may_be_lost: tuple[str, ...] = ()
+    """The workloads that fail only if their operator sees a moved pod before it is gone."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -198,5 +198,6 @@ def _moves(found: Moves) -> str:
     effects = (
         (found.restarts, "That restarts {}, with pods that are not moved."),
         (found.lost, "That ends {} for good."),
+        (found.may_be_lost, "That may end {} for good."),
     )
     return "\n".join([*lines, *(_line(each.format(series(names))) for names, each in effects if names)])

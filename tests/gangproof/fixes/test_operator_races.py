@@ -76,6 +76,12 @@ def test_a_preempted_training_job_may_be_lost(tmp_path):
     assert not result.lost
 
 
+def test_a_moved_training_job_may_be_lost(tmp_path):
+    objects = [node(2), node(2, "n2"), *STOCK, *fragile(), volcano_job("big", 1, cpu=2)]
+    plan = answer(tmp_path, objects, gangs=["big"], moves=True).gangs[0].moves
+    assert (plan.fits, plan.lost, plan.may_be_lost) == (True, (), ("default/w",))
+
+
 def in_queue(name, waiting):
     return [volcano_queue(name), {**waiting, "spec": {**waiting["spec"], "queue": name}}]
 
