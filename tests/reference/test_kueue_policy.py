@@ -255,3 +255,12 @@ def test_a_cluster_queue_without_a_namespace_selector_admits_nothing() -> None:
     objects = queue("q", {"a": 4}, namespaceSelector=None)
     del objects[0]["metadata"]["uid"]
     assert codes(run(*objects, waiting("w", 1))) == {"w": ReasonCode.REJECTED}
+
+
+def test_a_workload_that_is_evicted_often_during_a_long_reclaim_is_in_no_loop() -> None:
+    queues = [*queue("q", {"a": 240}, preemption={"reclaimWithinCohort": "Any"}), *queue("r", {"a": 0})]
+    borrowers = [waiting(f"old{i}", 4, at="r") | {"status": admitted(4, at="r")[0]["status"]} for i in range(60)]
+    owners = [waiting(f"w{i}", 3) for i in range(60)]
+    changes = run(*queues, *queue("s", {"a": 0}), *borrowers, *owners, waiting("small", 1, -1, at="s")).state
+    assert not changes.has_loops
+    assert {f"default/w{i}" for i in range(60)} <= set(changes.admitted)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import bisect
 from collections import Counter, defaultdict
-from collections.abc import Collection, Iterable, Iterator, Mapping
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -19,7 +19,7 @@ from reference.schedulers.kueue.fair_sharing import next_head
 from reference.schedulers.kueue.state import State, WorkloadState
 
 MAX_EVICTIONS: Final = 12
-"""A Workload that is evicted more often is in a preemption loop, and the run of its cohort ends."""
+"""Once a Workload is evicted more often, the run looks for a repeated state of its cohort: a preemption loop."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,8 +58,9 @@ class Admission:
         self._nominations: dict[tuple[object, ...], Nomination] = {}
         """A preemptor whose victims are taken tries again in every cycle, with the same result until usage changes."""
         self._preemptions: list[tuple[WorkloadState, WorkloadState]] = []
-        self._evictions: defaultdict[WorkloadState, list[int]] = defaultdict(list)
-        """Where each victim is in ``_preemptions``."""
+        self._evictions: Counter[WorkloadState] = Counter()
+        self._visited: dict[Hashable, int] = {}
+        """For states of cohorts, the length of ``_preemptions`` at the first visit."""
         for spec in waiting:
             self.workloads[spec.name] = state.track(spec)
             self._enqueue(self.workloads[spec.name])
@@ -122,15 +123,24 @@ class Admission:
             for waiting in self.lines[each.queue]:
                 waiting.next_flavor = {}
             self._enqueue(each)
-        for each in victims:
-            if len(self._evictions[each]) > MAX_EVICTIONS and each.queue.path()[-1] not in self.loops:
-                self._stop_loop(each)
+        for root in dict.fromkeys(each.queue.path()[-1] for each in victims if self._evictions[each] > MAX_EVICTIONS):
+            start = self._visited.setdefault(self._cohort_key(root), len(self._preemptions))
+            if start < len(self._preemptions):
+                self._stop_loop(root, start)
         return [each.queue.path()[-1] for each in victims]
 
-    def _stop_loop(self, victim: WorkloadState) -> None:
-        root = victim.queue.path()[-1]
-        recent = self._preemptions[self._evictions[victim][MAX_EVICTIONS // 2] :]
-        members = {each for pair in recent for each in pair if each.queue.path()[-1] is root}
+    def _cohort_key(self, root: QuotaNode) -> Hashable:
+        """Return a value that is equal for states of a cohort with the same future."""
+        queues = dict.fromkeys(root.walk())
+        waiting = [each for queue in queues for each in self.lines.get(queue, ())]
+        return (
+            tuple((each, each.admission) for each in self.state.holders() if each.queue in queues),
+            tuple((each, self._failures.get(each), *each.next_flavor.items()) for each in waiting),
+            tuple(map(self._sticky.get, queues)),
+        )
+
+    def _stop_loop(self, root: QuotaNode, start: int) -> None:
+        members = {each for pair in self._preemptions[start:] for each in pair if each.queue.path()[-1] is root}
         for each in members:
             if each.admission:
                 self.state.release(each)
@@ -248,6 +258,6 @@ class Admission:
             if not victim.is_evicted:
                 victim.is_evicted = True
                 self.preemptors.setdefault(victim, head)
-                self._evictions[victim].append(len(self._preemptions))
+                self._evictions[victim] += 1
                 self._preemptions.append((victim, head))
                 self.log.append(f"{victim.name} is preempted for {head.name}")
