@@ -9,7 +9,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.support import ON_PURPOSE
-from gangproof.analysis.verification import Question, Violation
+from gangproof.analysis.verification import Question, Verdict, Violation
 from gangproof.fixes import Fix, Fixes
 from gangproof.fixes.report import without_fix
 from gangproof.render.causes import about, cause_key, cause_sentence, is_same_quota
@@ -48,11 +48,13 @@ class Remedy:
     numbers: list[int]
     fixes: Sequence[Fix]
     why_none: str = ""
+    partial: set[int] = field(default_factory=set)
+    """The numbers of the problems with a gang that the best fix is not known to help."""
 
     @property
     def label(self) -> str:
         """For example, ``Fix for problems 1 and 2``."""
-        numbers = series(map(str, self.numbers), 9)
+        numbers = series((f"{each} (in part)" if each in self.partial else str(each) for each in self.numbers), 9)
         return f"{'Fix' if self.fixes else 'No fix'} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
 
 
@@ -198,7 +200,15 @@ def remedies(found: Sequence[Problem], fixes: Fixes | None) -> list[Remedy]:
             key = remedy.fixes[0].changes if remedy.fixes else remedy.why_none
             if number not in (numbers := shared.setdefault(key, remedy).numbers):
                 numbers.append(number)
+            if remedy.fixes and _is_partial(remedy.fixes[0], problem):
+                shared[key].partial.add(number)
     return sorted(shared.values(), key=lambda each: not each.fixes)
+
+
+def _is_partial(fix: Fix, problem: Problem) -> bool:
+    resolved = {*fix.likely_holds, *(question for question, _, new in fix.verdicts if new is Verdict.HOLDS)}
+    others = set(problem.gangs).difference(fix.gains, fix.unblocks, fix.likely_starts)
+    return 0 < len(others) < len(problem.gangs) and resolved.isdisjoint(problem.questions)
 
 
 def _remedies_of(problem: Problem, fixes: Fixes) -> list[Remedy]:

@@ -219,7 +219,7 @@ _CONSEQUENCES = {
     Feature.ELASTIC: "only the minimum of each group is placed",
     Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
     Feature.COMPOSITE: "the first sufficient groups become required, and their topology applies to the whole gang",
-    Feature.RESERVED: "other queues may use them (Volcano's guarantees still lower the limit of each other queue)",
+    Feature.RESERVED: "other queues may use them (Volcano caps each other queue, but not their sum)",
     Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
     Feature.NODE_TYPES: "only existing nodes are used",
     Feature.DEVICES: "a pod that asks for a share gets a whole device",
@@ -228,7 +228,7 @@ _CONSEQUENCES = {
     Feature.FLAVORS: "the flavors are added up, and only bound pods use quota",
     Feature.PREFERRED_TOPOLOGY: "it is ignored",
     Feature.PRIORITY: "they are ignored",
-    Feature.SHARES: "they are ignored",
+    Feature.SHARES: "only its own placement ignores them",
     Feature.NAMESPACE_WEIGHTS: (
         "they are ignored (Volcano removed them in 2023; --policy volcano --option edition=design applies them)"
     ),

@@ -159,3 +159,12 @@ def test_harm_comes_first_and_a_shared_fix_is_not_denied():
 def test_long_amounts_are_rounded_for_people_and_not_for_patches():
     amount = 42929274 * 2**20
     assert (show("memory", amount), exact("memory", amount), show("memory", 2**33)) == ("40.94Ti", "42929274Mi", "8Gi")
+
+
+@pytest.mark.parametrize(("gains", "partial"), [(("default/a",), {1}), (("default/a", "default/b"), set())])
+def test_a_fix_for_some_gangs_of_a_problem_is_partial(tmp_path, gains, partial):
+    objects = [node(8), volcano_queue("q", capability={"cpu": 2}), volcano_job("a", 3, "q"), volcano_job("b", 4, "q")]
+    fixes = Fixes((Problem(None, ("default/a",), (Fix(("raise it",), gains, (), (), "", ()),)),))
+    (remedy,) = remedies(problems(review(saved(tmp_path, objects))), fixes)
+    assert (remedy.numbers, remedy.partial) == ([1], partial)
+    assert (remedy.label != replace(remedy, partial=set()).label) == bool(partial)
