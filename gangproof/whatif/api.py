@@ -21,7 +21,7 @@ from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
 from gangproof.whatif.durations import Durations
 from gangproof.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
-from gangproof.whatif.losses import lost_in, racing_jobs
+from gangproof.whatif.losses import lost_in, uncertain_losses
 from gangproof.whatif.missed_losses import with_missed_losses
 from gangproof.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from reference.cluster import Cluster
@@ -137,8 +137,8 @@ def _consequences(
     hit = {*found.requeued, *(victim.name for each in answers for victim in each.evicts)}.difference(lost)
     met = dict.fromkeys((*found.cluster.caveats, *(forecast.analysis.model.caveats if hit and names else ())))
     doubts = [each for each in met if each.subject == EVICTION_OUTCOME and each.gang in hit]
-    racing = racing_jobs(forecast.analysis.model, lost) if lost else ()
-    unsure = {*found.may_be_lost, *(name for job in racing for name in job.intersection(lost))}.difference(found.lost)
+    racing = uncertain_losses(forecast.analysis.model, lost) if lost else ()
+    unsure = {*found.may_be_lost, *racing}.difference(found.lost)
     may_be_lost = tuple(sorted({*may_be_lost, *unsure, *(each.gang for each in doubts)}))
     own = (each for each in caveats if not each.gang or each.gang in names)
     return WhatIf(

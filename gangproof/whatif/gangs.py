@@ -15,7 +15,7 @@ from gangproof.fixes.forecast import Forecast
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed
 from gangproof.whatif.durations import Durations
-from gangproof.whatif.losses import losses, racing_jobs, with_fragile_pods_pinned
+from gangproof.whatif.losses import losses, uncertain_losses, with_fragile_pods_pinned
 from gangproof.whatif.results import GangAnswer, Moves, Victim, may_start_now
 from gangproof.whatif.timing import Timing
 from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
@@ -128,7 +128,7 @@ def _moves(model: Model, gang: str, seconds: float) -> Moves:
         found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
         moves, is_proved = found.placement.moves, all(each.proven for each in found.phases)
         cost = losses(model, {each.pod for each in moves}, is_drain=True)
-        racing = frozenset[str]().union(*racing_jobs(model, cost.lost)).intersection(cost.lost)
+        racing = uncertain_losses(model, cost.lost)
         lost, fits = tuple(name for name in cost.lost if name not in racing), gang in found.placement.admitted
         return Moves(fits, moves, is_proved, cost.restarts, lost, tuple(sorted(racing))), cost.pods
 

@@ -47,6 +47,11 @@ def racing_jobs(model: Model, lost: Collection[str]) -> tuple[frozenset[str], ..
     return tuple(frozenset(jobs[name]) for name in sorted(jobs) if not jobs[name].isdisjoint(lost))
 
 
+def uncertain_losses(model: Model, lost: Collection[str]) -> set[str]:
+    """Return those of ``lost`` that belong to one of the ``racing_jobs``."""
+    return {name for job in racing_jobs(model, lost) for name in job.intersection(lost)}
+
+
 def lost_in(model: Model, state: State) -> set[str]:
     """Return the gangs and single pods that have failed or lost pods for good, in a run in which no work has ended."""
 
