@@ -93,6 +93,8 @@ class Findings:
     starting: set[str] = field(default_factory=set)
     pending: set[str] = field(default_factory=set)
     looping: set[str] = field(default_factory=set)
+    looping_later: set[str] = field(default_factory=set)
+    """They start in every run, and get into an eviction loop only after other work has ended."""
     stranded: set[str] = field(default_factory=set)
     """They have started, but their last pods never do."""
 
@@ -115,6 +117,7 @@ class Runs:
         self.labels = {node.name: node.labels for node in cluster.nodes}
         self.found, self.is_free, self.may_exceed_quota = Findings(), False, False
         self._victims: set[str] = set()
+        self._kept_waiting: set[str] = set()
         self._running: dict[tuple, RunningPod] = {}
         self.view, self.noted = functools.cache(self._view), functools.cache(self._noted)
         self.first = tuple(self.first_job(name) for name in self.gangs)
@@ -125,6 +128,7 @@ class Runs:
     def as_observed(self) -> Findings:
         """Return the required runs in which all gangs are there from the start."""
         *_, found = self.search([self.opened(State(self.first, is_busy=True))], is_free=False)
+        found.looping_later = found.looping - self._kept_waiting
         return found
 
     def in_any_order(self, *, is_free: bool) -> Iterator[Findings]:
@@ -143,12 +147,18 @@ class Runs:
             self.found, self.is_free = found, is_free
             states, rests = self.closure([todo.pop()], seen)
             for rest, looping in rests:
+                self._kept_waiting |= set() if self.has_work_ended(rest[0]) else looping
                 todo += self.at_rest(rest, looping)
             for state in (each for each in states if is_free or not any(map(self.is_creating, each.jobs))):
                 todo += self.random_steps(state)
                 todo += self.other_steps(state) if is_free or not state.is_busy else ()
             if states:
                 yield found
+
+    def has_work_ended(self, state: State) -> bool:
+        """A gang that its controller may have given up does not count."""
+        gone = self.gangs.keys() - {job.name for job in (*state.jobs, *state.coming)} - state.failed
+        return any(not self.controllers[name].may_abort for name in gone)
 
     def closure(self, todo: list[State], seen: set[State]) -> tuple[list[State], list[tuple[list[State], set[str]]]]:
         """Follow the certain steps. Return the new states, and each set that no such step leaves, with its victims."""
@@ -185,11 +195,13 @@ class Runs:
             found.violated.add(DEADLOCK)
         if state.coming:  # a later arrival may evict what blocks a gang
             return
-        pending = {job.name for job in state.jobs if not job.has_started} | state.failed | looping
+        unstarted = {job.name for job in state.jobs if not job.has_started} | state.failed
+        pending = unstarted | looping
         stranded = {job.name for job in state.jobs if job.has_succeeded and job.lacks}
         if pending - self.started or state.has_timed_out or (stranded and self.is_free):
             found.violated.add(START)
         if not state.has_timed_out:
+            self._kept_waiting |= unstarted
             found.pending |= pending
             found.starting |= self.gangs.keys() - pending
             found.looping |= looping
@@ -200,7 +212,9 @@ class Runs:
         holders = [job for job in state.jobs if (job.pods or self.holds_quota(job)) and not self.runs(job)]
         holders = [job for job in holders if (job.pods or job.uncreated) and (self.is_free or not job.has_succeeded)]
         holders = [job for job in holders if job.name not in looping]  # what they hold changes all the time
-        if not holders or len({job.name for job in holders} | self.reserving(state)) < 2:
+        # A ResourceQuota alone keeps nothing from a pod that exists and has reserved a node.
+        reserving = self.reserving(state) if any(job.pods for job in holders) else set()
+        if len({job.name for job in holders} | reserving) < 2:
             return False
         for job in holders:
             staying = (j for j in state.jobs if j is job or (j.pods and j.name in self.services and not j.is_reserving))
@@ -456,7 +470,13 @@ class Runs:
         gang = replace(gang, task_groups=tuple(groups), is_gang=is_atomic)
         rest = remainder(gang, bound, {pod.group: self.labels[pod.node] for pod in job.pods})
         state = GangState.WAITING if not job.pods else GangState.PARTLY_PLACED if rest else GangState.RUNNING
-        return GangStatus(gang, state, minimum, holds_quota=job.enqueued), rest
+        done = self.succeeded_groups(job)
+        gang = replace(gang, task_groups=(*done, *gang.task_groups))
+        return GangStatus(gang, state, minimum, sum(each.max_pods for each in done), holds_quota=job.enqueued), rest
+
+    def succeeded_groups(self, job: Job) -> list:
+        """Return the task groups whose pods have ended and still count for its minimum."""
+        return []
 
     def is_atomic(self, job: Job) -> bool:
         return self.gangs[job.name].is_gang

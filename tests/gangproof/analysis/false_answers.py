@@ -63,6 +63,10 @@ class Oracle:
     def start(self, gang: str) -> str:
         return "it stays pending in some run" if gang in self._observed.pending - self._started else ""
 
+    def start_now(self, gang: str) -> str:
+        """This answer does not say what happens after other work has ended. `every_gang_can_start` does."""
+        return "" if gang in self._observed.looping_later else self.start(gang)
+
     def outlook(self, answer: Diagnosis) -> str:
         gang, found = answer.gang, self._observed
         if gang in self._started:  # the search does not follow how a gang grows beyond its minimum
@@ -119,7 +123,7 @@ def compare(search: Search, time_limit: float = TIME_LIMIT) -> Comparison:
     outlooks = ["depends on order" if each.depends_on_order else each.outlook.value for each in expected.pending]
     answers: list[tuple[str, Callable[[], str]]] = [
         *((f"{each.question.value} {each.verdict.name}", partial(oracle.verdict, each)) for each in verified.results),
-        *((f"{gang} starts now", partial(oracle.start, gang)) for gang in expected.placement.admitted),
+        *((f"{gang} starts now", partial(oracle.start_now, gang)) for gang in expected.placement.admitted),
         *(
             (f"{d.gang}: {text}", partial(oracle.outlook, d))
             for d, text in zip(expected.pending, outlooks, strict=True)

@@ -211,6 +211,12 @@ class Volcano(Sessions):
         ).placement.pending
         return {why.details["holder"] for why in map(Reason.of, pending.values()) if "holder" in why.details}
 
+    def succeeded_groups(self, job: Job) -> list:
+        """The pods of its first stage keep a job ready, so the gang plugin serves other jobs first."""
+        late, groups = self.late[job.name], {*job.waiting, *job.uncreated, *(pod.group for pod in job.pods)}
+        is_past = self.controllers[job.name].has_stages and groups == {late}
+        return [group for group in self.gangs[job.name].task_groups if is_past and group.name != late]
+
     def may_create(self, job: Job) -> bool:
         """The Job controller waits until the PodGroup is enqueued. Only a ResourceQuota makes that visible."""
         if job.enqueued or job.name not in self.charged or "enqueue" not in self.settings.actions:
