@@ -15,11 +15,10 @@ from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import may_stay
 from reference.cluster import NOTHING, Caveat, Cluster, Effect, GangState, GangStatus, Queue, Resources, total
-from reference.cluster.settings.volcano import VolcanoSettings
+from reference.cluster.settings.volcano import DEFAULT_OVERCOMMIT_FACTOR, VolcanoSettings
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.errors import sample
-from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
 
 LEAKED_GROUP: Final = "leaked PodGroup"
 
@@ -101,7 +100,7 @@ def _limits(cluster: Cluster, settings: VolcanoSettings) -> Iterator[tuple[set[s
     capacity = total(node.capacity for node in cluster.nodes if node.schedulable)
     if plugin := settings.plugin("overcommit"):
         stated = Fraction(dict(plugin.arguments).get("overcommit-factor", 0))
-        factor = stated if stated >= 1 else Fraction(DEFAULT_FACTOR)
+        factor = stated if stated >= 1 else Fraction(DEFAULT_OVERCOMMIT_FACTOR)
         foreign = total(pod.resources for pod in cluster.foreign if pod.lifetime is not Lifetime.BATCH)
         budget = {name: int(amount * factor) - foreign.amount(name) for name, amount in capacity.items()}
         yield {each.name for each in cluster.queues}, budget

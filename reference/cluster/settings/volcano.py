@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Final
 
+DEFAULT_OVERCOMMIT_FACTOR: Final = "1.2"
 TIER_LABEL: Final = "topology.volcano.sh/tier-"
 """With a tier's number, the node label that names the node's highest HyperNode up to that tier."""
 

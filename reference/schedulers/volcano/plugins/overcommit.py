@@ -7,6 +7,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.settings.volcano import DEFAULT_OVERCOMMIT_FACTOR
 from reference.schedulers.volcano.amounts import Amounts, change, dimensions, quantity, rounded
 from reference.schedulers.volcano.api import Job
 from reference.schedulers.volcano.plugins.plugin import Plugin
@@ -14,7 +15,7 @@ from reference.schedulers.volcano.plugins.plugin import Plugin
 if TYPE_CHECKING:
     from reference.schedulers.volcano.session import Session
 
-DEFAULT_FACTOR: Final = "1.2"
+DEFAULT_FACTOR: Final = DEFAULT_OVERCOMMIT_FACTOR
 
 
 class Overcommit(Plugin):
