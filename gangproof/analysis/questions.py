@@ -106,7 +106,7 @@ class _Invariant(Inquiry):
                 self._closed.update(self.regions)
 
     def is_relevant(self, region: Region, state: State, action: Action) -> bool:
-        return before_timeouts(state, action) and _can_change(state)
+        return _can_change(state) and _is_due(region, state, action)
 
     def completed(self, region: Region) -> None:
         self._closed.add(region)
@@ -154,7 +154,7 @@ class _Deadlock(_Invariant):
     def is_relevant(self, region: Region, state: State, action: Action) -> bool:
         left = (name for name in self.suspects if name in state.absent or name in state.members)
         unfinished = [name for name in left if region.transitions.may_evict or name not in state.running]
-        return len(unfinished) > 1 and _can_change(state) and _is_due(region, state, action)
+        return len(unfinished) > 1 and super().is_relevant(region, state, action)
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
         """A gang that has yet to arrive might end the deadlock, but it may come much later."""
@@ -232,12 +232,11 @@ class _Minimum(_Invariant):
         return own
 
     def is_relevant(self, region: Region, state: State, action: Action) -> bool:
-        if before_timeouts(state, action):
-            return _can_change(state)
-        is_open = any(
+        is_open = bool(self._breaking) or before_timeouts(state, action)
+        is_open = is_open or any(
             name in state.absent or (name in state.members and name not in state.running) for name in self._stuck
         )
-        return is_open and _is_due(region, state, action)
+        return is_open and super().is_relevant(region, state, action)
 
     def strategies(self, region: Region, attempt: Attempt) -> Iterable[run.Phase]:
         if attempt is Attempt.FIRST_RUN and self._breaking:
@@ -263,7 +262,8 @@ class _Minimum(_Invariant):
 
     def violation(self, region: Region, found: Found, budget: Budget) -> Violation | None:
         state = found.state
-        if reasons := {} if state.timed_out else self._left_below(state):
+        resumed = set(state.timed_out).intersection(self.soft)  # their timeout is the cause
+        if reasons := {name: why for name, why in self._left_below(state).items() if name not in resumed}:
             return counterexamples.left_below(self.analysis, state, reasons)
         if (stuck := soft_holders(state)) and (rest := region.transitions.rest(state)) and rest.optional:
             needed = condition(self.analysis.model, state, listed(stuck))
