@@ -261,11 +261,20 @@ class Facts:
         """The bound pods that may be evicted."""
         if not self.model.may_evict:
             return frozenset()
-        cluster, kueue = self.cluster, self.cluster.settings.kueue
+        cluster, managed = self.cluster, self.preemptible_admissions
         if self._prover is None:
             return {pod.name for pod in (*cluster.running, *cluster.foreign)}
-        managed = {each.name for each in kueue.workloads} if kueue and kueue.preempts else ()
         return {*self._prover.victims.evictable, *(pod.name for pod in cluster.running if pod.application in managed)}
+
+    @cached_property
+    def preemptible_admissions(self) -> Collection[str]:
+        """The gangs whose admission a preemption may take back."""
+        kueue = self.cluster.settings.kueue
+        return {each.name for each in kueue.workloads} if kueue and kueue.preempts else ()
+
+    def may_lose_pods(self, workload: str) -> bool:
+        """Return whether the scheduler may evict a pod of this workload, now or once it is bound."""
+        return self.model.may_evict and (self._prover is None or workload in self._prover.victims.workloads)
 
     # Parts and single runs
 

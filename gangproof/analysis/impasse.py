@@ -18,7 +18,9 @@ from gangproof.analysis.packing import may_fit_on_other_nodes
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
-from reference.dynamics import State, variants
+from reference.cluster.controller import Needs
+from reference.dynamics import State, Workload, variants
+from reference.dynamics.workloads import SPARK
 
 
 class ImpasseProof:
@@ -71,10 +73,19 @@ class ImpasseProof:
         if (key := (id(first), candidates)) not in self._stalled:
             self._stalled[key] = self._never_finishing(first, candidates, gang, runs)
         before, after = self._served_first(first, workload.name, self._stalled[key], gang, runs)
-        is_free = after.has_started(gang) or may_fit_on_other_nodes(
-            runs, before, after, workload.name, workload.may_need
-        )
-        return None if is_free else after
+        if after.has_started(gang) or self._may_gain_by_eviction(first, after, workload, gang):
+            return None
+        return None if may_fit_on_other_nodes(runs, before, after, workload.name, workload.may_need) else after
+
+    def _may_gain_by_eviction(self, first: State, after: State, workload: Workload, gang: str) -> bool:
+        """An evicted gang can return to other nodes or flavors. Without its placeholders, it may need fewer pods."""
+        if self._preemptors <= {gang}:
+            return False
+        if first.gangs[gang].status.holds_quota and gang in self._facts.preemptible_admissions:
+            return True
+        needs_few = workload.kind == SPARK or workload.may_need is Needs.ANY_POD
+        reserves_more = needs_few and any(pod.is_placeholder for pod in after.pods_of(workload.name))
+        return bool(reserves_more or first.pods_of(workload.name)) and self._facts.may_lose_pods(workload.name)
 
     def _stays(self, state: State, workload: str, gang: str) -> bool:
         """Return whether the workload keeps its pods, unless the gang itself evicts them."""
