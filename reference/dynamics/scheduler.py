@@ -111,8 +111,12 @@ class Scheduler:
         if self.interleaves or not state.is_settling:
             yield from (Action(Event.BIND, (name,)) for name in model.interleaved(state))
         for node in self.tied_nodes(state):
-            loose = dict.fromkeys(g.workload for g in state.gangs.values() if g.left and self.places_singly(g))
-            yield from (Action(Event.BIND, (name,), node=node) for name in loose)
+            yield from (replace(each, node=node) for each in self.single_bindings(state))
+
+    def single_bindings(self, state: State) -> list[Action]:
+        """Return the action that binds one pod, for each workload whose waiting pods are placed singly."""
+        names = dict.fromkeys(g.workload for g in state.gangs.values() if g.left and self.places_singly(g))
+        return [Action(Event.BIND, (name,)) for name in names]
 
     def after_change(self, state: State, *, has_new_nodes: bool, is_restarted: bool) -> Iterator[State]:
         """Yield the states in which it can be when its cluster has been changed. ``state`` has its old memory."""

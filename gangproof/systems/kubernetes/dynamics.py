@@ -26,10 +26,16 @@ class KubernetesScheduler(Scheduler):
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """A group that has failed is tried again when its back-off ends, so any waiting gang can get freed room."""
-        yield from super().actions(model, state)
         waiting = [gang for gang in model.controllers.create(state).gangs.values() if gang.left]
+        has_groups = any(gang.definition.is_gang for gang in waiting)
+        # Each single pod has its own cycle and its own victims, and a group can be retried between two of them.
+        single = [] if state.is_settling else self.single_bindings(state)
+        if single and not has_groups:
+            preemptors = {gang.workload for gang in _preemptors(state, waiting)}
+            single = [each for each in single if each.subjects[0] in preemptors]
+        yield from dict.fromkeys((*super().actions(model, state), *single))
         has_failed = not state.is_settling or state.memory is not None or any(gang.status.message for gang in waiting)
-        if has_failed and waiting[1:] and any(gang.definition.is_gang for gang in waiting):
+        if has_failed and waiting[1:] and has_groups:
             hopeful = (gang for gang in _hopeful(state, waiting) if not _is_behind_a_nomination(state, gang))
             yield from (Action(Event.CYCLE, (gang.name,)) for gang in hopeful)
 
@@ -102,11 +108,16 @@ def has_unequal_priorities(cluster: Cluster) -> bool:
     return bool(waiting) and max(waiting) > min([*waiting, *bound])
 
 
-def _hopeful(state: State, gangs: Iterable[Gang]) -> Iterator[Gang]:
+def _preemptors(state: State, gangs: Iterable[Gang]) -> Iterator[Gang]:
+    """Yield the gangs that may preempt, and outrank a bound pod."""
+    lowest = min((pod.priority for pod in (*state.pods.values(), *state.base.foreign)), default=0)
+    return (gang for gang in gangs if gang.left and gang.left.can_preempt and gang.left.priority > lowest)
+
+
+def _hopeful(state: State, gangs: Collection[Gang]) -> Iterator[Gang]:
     """Yield the gangs with a pod that has room on some node, if need be without the pods that it outranks."""
     cluster = replace(state.base, running=tuple(state.pods.values()))
-    lowest = min((pod.priority for pod in (*cluster.running, *cluster.foreign)), default=0)
-    free = cluster.free_by_node()
+    free, preemptors = cluster.free_by_node(), {gang.name for gang in _preemptors(state, gangs)}
 
     @cache
     def has_room(size: Resources, constraints: Constraints) -> bool:
@@ -114,9 +125,7 @@ def _hopeful(state: State, gangs: Iterable[Gang]) -> Iterator[Gang]:
 
     for gang in gangs:
         app = gang.left or gang.definition
-        if (app.can_preempt and app.priority > lowest) or any(
-            has_room(group.pod_resource, group.constraints) for group in app.task_groups
-        ):
+        if gang.name in preemptors or any(has_room(each.pod_resource, each.constraints) for each in app.task_groups):
             yield gang
 
 

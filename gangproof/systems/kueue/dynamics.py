@@ -64,8 +64,8 @@ class KueueScheduler(Scheduler):
 
     def actions(self, model: Model, state: State) -> Iterator[Action]:
         """Admitted jobs create their pods in any order, and kube-scheduler retries the waiting ones in any order."""
-        loose = dict.fromkeys(gang.workload for gang in state.gangs.values() if gang.left and self.places_singly(gang))
-        racing = (Action(Event.BIND, (name,)) for name in loose if len(loose) > 1)
+        single = self.single_bindings(state)
+        racing = single if single[1:] or (single and _pods_may_preempt(model.cluster)) else ()
         yield from dict.fromkeys((*super().actions(model, state), *racing))
         if state.base.resource_quotas and len(model.controllers.create(state).steps) > len(state.steps):
             yield Action(Event.CREATE)
@@ -79,10 +79,7 @@ class KueueScheduler(Scheduler):
         yield replace(state, memory=True)
 
     def may_evict(self, cluster: Cluster) -> bool:
-        settings = _settings(cluster)
-        priorities = {own.pod_priority for each in settings.workloads for own in each.pod_sets}
-        is_outranked = any(pod.priority < max(priorities, default=0) for pod in (*cluster.running, *cluster.foreign))
-        return settings.preempts or is_outranked or len(priorities) > 1 or has_unequal_priorities(cluster)
+        return _settings(cluster).preempts or _pods_may_preempt(cluster) or has_unequal_priorities(cluster)
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         check_names("kueue", self.options)
@@ -268,6 +265,13 @@ def _lines(state: State) -> dict[str, list[str]]:
         if not each.admission and (gang := state.gangs.get(each.name)) and gang.lacks_pods and each.is_queued:
             lines.setdefault(each.queue, []).append(each.name)
     return lines
+
+
+def _pods_may_preempt(cluster: Cluster) -> bool:
+    """Return whether kube-scheduler may evict a pod for that of a Workload."""
+    priorities = {own.pod_priority for each in _settings(cluster).workloads for own in each.pod_sets}
+    highest = max(priorities, default=0)
+    return len(priorities) > 1 or any(pod.priority < highest for pod in (*cluster.running, *cluster.foreign))
 
 
 def _early_queues(state: State) -> Iterator[tuple[str, ...]]:

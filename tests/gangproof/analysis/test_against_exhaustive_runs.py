@@ -126,6 +126,14 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("yunikorn", "controllers", 4949, id="a pod that is bound and evicted in one cycle returns"),
         pytest.param("volcano", "evictions", 2668, id="the last pods of a gang keep their PodGroup"),
         pytest.param("volcano", "controllers", 2481, id="only another draw of victims evicts"),
+        pytest.param("yunikorn", "evictions", 5063, id="an eviction follows a timeout"),
+        pytest.param("yunikorn", "evictions", 5738, id="Spark needs fewer pods once its placeholder is evicted"),
+        pytest.param("yunikorn", "controllers", 5926, id="a gang without a node is in no deadlock of a reservation"),
+        pytest.param("kubernetes", "controllers", 5556, id="each single pod evicts on its own"),
+        pytest.param("kubernetes", "controllers", 5929, id="a single pod evicts a part of a service"),
+        pytest.param("kubernetes", "plain", 5762, id="a driver is bound between two single pods"),
+        pytest.param("volcano", "controllers", 5369, id="a job stays ready between its stages"),
+        pytest.param("volcano", "plain", 5607, id="a gang starts now and loops after other work has ended"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
