@@ -60,6 +60,8 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
     if not is_proved and not has_grown(alone := _alone(analysis, start, gang, budget), name):
         if not one_by_one and "volcano.sh/job-name" in gang.definition.task_groups[0].neighbours.label_map:
             return Answer(Outlook.UNKNOWN, "Only if some of its own running pods finish first.")
+        if analysis.impasse.may_gain_by_eviction(start, alone, name):
+            return Answer(Outlook.UNKNOWN, "Only if it is evicted, and then finds more room on other nodes.")
         return Answer(Outlook.NEVER, f"No. {advice.never('Its remaining pods stay', cause, cause_of(alone, name))}")
     if _may_be_stranded(model, gang):
         text = "Only if room becomes free before its own pods finish. Succeeded pods do not count for minCount."

@@ -14,12 +14,12 @@ from gangproof._aliases import moved_names
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.opening import Opening
-from gangproof.analysis.packing import may_fit_on_other_nodes
+from gangproof.analysis.packing import depends_on_nodes, may_fit_on_other_nodes
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.runs import DefaultRuns
 from reference.cluster.controller import Needs
-from reference.dynamics import State, Workload, variants
+from reference.dynamics import State, variants
 from reference.dynamics.workloads import SPARK
 
 
@@ -73,19 +73,24 @@ class ImpasseProof:
         if (key := (id(first), candidates)) not in self._stalled:
             self._stalled[key] = self._never_finishing(first, candidates, gang, runs)
         before, after = self._served_first(first, workload.name, self._stalled[key], gang, runs)
-        if after.has_started(gang) or self._may_gain_by_eviction(first, after, workload, gang):
+        if after.has_started(gang) or self.may_gain_by_eviction(first, after, gang):
             return None
         return None if may_fit_on_other_nodes(runs, before, after, workload.name, workload.may_need) else after
 
-    def _may_gain_by_eviction(self, first: State, after: State, workload: Workload, gang: str) -> bool:
-        """An evicted gang can return to other nodes or flavors. Without its placeholders, it may need fewer pods."""
+    def may_gain_by_eviction(self, first: State, after: State, gang: str) -> bool:
+        """Return whether an eviction may help a gang that gets from ``first`` only to ``after`` on its own.
+
+        It can return to other nodes or flavors. Without its placeholders, it may need fewer pods.
+        """
+        workload = self._model.workloads[first.gangs[gang].workload]
         if self._preemptors <= {gang}:
             return False
         if first.gangs[gang].status.holds_quota and gang in self._facts.preemptible_admissions:
             return True
         needs_few = workload.kind == SPARK or workload.may_need is Needs.ANY_POD
         reserves_more = needs_few and any(pod.is_placeholder for pod in after.pods_of(workload.name))
-        return bool(reserves_more or first.pods_of(workload.name)) and self._facts.may_lose_pods(workload.name)
+        may_move = bool(first.pods_of(workload.name)) and depends_on_nodes(first, workload.name)
+        return (reserves_more or may_move) and self._facts.may_lose_pods(workload.name)
 
     def _stays(self, state: State, workload: str, gang: str) -> bool:
         """Return whether the workload keeps its pods, unless the gang itself evicts them."""

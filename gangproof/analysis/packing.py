@@ -59,6 +59,12 @@ def _may_act_in_another_order(runs: DefaultRuns, idle: State) -> bool:
     return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)
 
 
+def depends_on_nodes(state: State, workload: str) -> bool:
+    """Return whether the nodes of a workload's bound pods can decide how many of its pods fit."""
+    (gang, *more), others = state.members[workload]
+    return bool(more or others or gang.definition.all_topology) or _is_order_sensitive(gang.definition)
+
+
 def _is_order_sensitive(app: Application) -> bool:
     """Equal pods without rules about their neighbours fill the same slots in any order."""
     shapes = {(group.pod_resource, group.constraints) for group in app.task_groups}

@@ -117,3 +117,33 @@ def test_an_eviction_loop_that_only_some_orders_reach_is_found_among_many_gangs(
     (path := tmp_path / "c.json").write_bytes(gzip.decompress(packed.read_bytes()))
     found = diagnose(load(path).cluster, "volcano", time_limit=300)
     assert {each.gang for each in found if each.depends_on_order} >= {"team-01/pytorch-67", "team-06/pytorch-59"}
+
+
+def misplaced(minimum):
+    """A pod of ``g`` is on the only node that its peer can use, and ``urgent`` will evict it."""
+    on_n0 = Constraints((("host", "n0"),))
+    nodes = tuple(Node(name, Resources(vcore=1000, pods=9), {"host": name}) for name in ("n0", "n1"))
+    whole = Application(
+        "g", "root.a", (TaskGroup("picky", minimum - 1, CPU, on_n0, size=1), TaskGroup("any", 1, CPU)), 0
+    )
+    running = (
+        RunningPod("g-0", "n0", "root.a", POD, "g", task_group="any", lifetime=Lifetime.BATCH),
+        RunningPod("old-0", "n1", "root.a", POD, "old", priority=9, lifetime=Lifetime.BATCH),
+    )
+    urgent = Application("urgent", "root.a", (TaskGroup("main", 2, CPU),), 1, priority=5)
+    left = replace(whole, task_groups=(TaskGroup("picky", 1, CPU, on_n0),))
+    status = GangStatus(whole, GangState.PARTLY_PLACED, minimum)
+    return Cluster(nodes, QUEUES, (left, urgent), running, statuses=(status,), system="kubernetes")
+
+
+def test_a_started_gang_may_grow_after_its_eviction():
+    (found,) = diagnose(misplaced(1), "kubernetes", gangs=["g"])
+    assert found.outlook is Outlook.UNKNOWN
+
+
+def test_an_eviction_can_move_a_pod_off_the_node_that_its_peer_needs():
+    cluster = misplaced(2)
+    analysis = Analysis(cluster, default_policy(cluster))
+    assert analysis.impasse.blocks("g", None, Budget(30, 10**6)) is None
+    (found,) = diagnose(cluster, default_policy(cluster), gangs=["g"])
+    assert found.outlook is Outlook.WAIT or found.depends_on_order
