@@ -316,7 +316,9 @@ class Model:
             yield self._with_other_causes(after)
             # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
             if (evictions := cycles[0].placement.evictions) and self.scheduler.chooses_victims:
-                early = self._decisions.apply(state, Cycle(Placement((), (), evictions=evictions)))
+                early = self._decisions.apply(
+                    state, replace(cycles[0], placement=Placement((), (), evictions=evictions))
+                )
                 if len(early.pods) < len(state.pods) - len(evictions):
                     yield replace(early.changed(), broken=early.broken)
 
