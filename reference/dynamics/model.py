@@ -315,10 +315,9 @@ class Model:
         for after in self._under_every_choice(state, step, nodes):
             yield self._with_other_causes(after)
             # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
-            if (evictions := cycles[0].placement.evictions) and self.scheduler.chooses_victims:
-                early = self._decisions.apply(
-                    state, replace(cycles[0], placement=Placement((), (), evictions=evictions))
-                )
+            cycle = cycles[0].first_part or cycles[0]
+            if (evictions := cycle.placement.evictions) and self.scheduler.chooses_victims:
+                early = self._decisions.apply(state, replace(cycle, placement=Placement((), (), evictions=evictions)))
                 if len(early.pods) < len(state.pods) - len(evictions):
                     yield replace(early.changed(), broken=early.broken)
 
@@ -369,9 +368,10 @@ class Model:
         return state if is_resuming or self.controllers.is_between_stages(state) else self.controllers.create(state)
 
     def _after_cycle(self, state: State, cycle: Cycle) -> State:
-        after = self._decisions.apply(state, cycle)
+        after = self._decisions.apply(state, cycle.first_part or cycle)
         has_changed = len(after.steps) != len(state.steps) or cycle.has_preempted
-        after = replace(after, is_idle=not _victims(cycle) and not (has_changed and self._lacks_a_cause(after)))
+        is_busy = cycle.first_part or _victims(cycle) or (has_changed and self._lacks_a_cause(after))
+        after = replace(after, is_idle=not is_busy)
         if _victims(cycle) and self.controllers.retrying(after):  # those race with the victims for the freed quota
             return after
         if self.controllers.competing(after) or (later := self.controllers.create(after)) is after:
@@ -486,4 +486,4 @@ def _observe(state: State, workloads: Collection[str]) -> State:
 
 
 def _victims(cycle: Cycle) -> set[str]:
-    return {each.victim for each in cycle.placement.evictions if each.preemptor}
+    return {each.victim for each in (cycle.first_part or cycle).placement.evictions if each.preemptor}

@@ -38,6 +38,8 @@ class Cycle:
     """What the scheduler keeps for its next cycle, and no snapshot shows."""
     has_preempted: bool = field(default=False, kw_only=True)
     """Whether it has evicted pods of waiting gangs. ``placement`` omits those that it has also bound."""
+    first_part: Cycle | None = field(default=None, kw_only=True)
+    """Its decisions until it evicts a pod that it has just bound. A run stops there, so that controllers can react."""
 
 
 @dataclass(frozen=True, slots=True)

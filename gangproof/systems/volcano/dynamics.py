@@ -11,6 +11,7 @@ from reference.cluster import NOTHING, PODS, Application, Cluster, ReasonCode, R
 from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
 from reference.framework.kept import Kept
+from reference.framework.result import ScheduleResult
 from reference.schedulers.volcano import Step, StepKind
 from reference.schedulers.volcano.batch import resume
 from reference.schedulers.volcano.plugins.overcommit import DEFAULT_FACTOR
@@ -39,7 +40,11 @@ class VolcanoScheduler(Scheduler):
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """A PodGroup whose pods are gone becomes Pending after one session, and must be enqueued again."""
-        cycle = super().cycle(cluster, known, memory)
+        run = known or self.resumed_policy(self.tables(cluster)).run(cluster, self.options)
+        cycle = super().cycle(cluster, run, memory)
+        if isinstance(part := run.state, ScheduleResult):
+            first = replace(run, placement=part.placement, log=part.log, state=None)
+            cycle = replace(cycle, first_part=self.cycle(cluster, first, memory))
         return replace(cycle, dequeued=(*cycle.dequeued, *emptied)) if (emptied := _emptied(cluster)) else cycle
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:

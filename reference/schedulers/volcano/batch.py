@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Hashable, Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
@@ -69,7 +69,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     run.snapshot.keep(kept)
     placement = run.placement(kept)
     caveats = tuple(_caveats(cluster, placement)) if run.snapshot.settings else ()
-    return ScheduleResult("volcano", placement, tuple(run.log), caveats)
+    return ScheduleResult("volcano", placement, tuple(run.log), caveats, run.first_part)
 
 
 def _caveats(cluster: Cluster, placement: Placement) -> Iterator[Caveat]:
@@ -98,6 +98,9 @@ class _Run:
         self._evictions: list[Eviction] = []
         self._preempted: dict[str, Reason] = {}
         self._pipelined: dict[str, str] = {}
+        self._bound: list[tuple[str, str]] = []
+        self.first_part: ScheduleResult | None = None
+        """The sessions before the first one that evicts a pod of this run, which no placement can show."""
 
     def settle(self) -> None:
         """Run sessions until the state repeats. A pod is bound and evicted at most once, so this ends."""
@@ -106,6 +109,9 @@ class _Run:
         seen = {self._state()}
         while True:
             record = scheduler.run_session()
+            if self.first_part is None and any(task not in self.snapshot.pods for task in record.evicted):
+                self.first_part = ScheduleResult("volcano", self._placed_so_far(), tuple(self.log))
+            self._bound += record.bound
             self.log += [step for step in record.steps if step.kind in _LOGGED]
             for task, (preemptor, action) in zip(record.evicted, record.preemptors, strict=True):
                 if task in self.snapshot.pods:
@@ -122,6 +128,22 @@ class _Run:
                 self._pipelined = self._left_pipelined(record)
                 return
             seen.add(state)
+
+    def _placed_so_far(self) -> Placement:
+        groups, tasks = self.snapshot.groups, self._scheduler.tasks
+        cells = Counter((tasks[task].job.name, groups[task], node) for task, node in self._bound if task in groups)
+        counts = defaultdict[str, Counter[str]](Counter)
+        for (gang, group, _), count in cells.items():
+            counts[gang][group] += count
+        apps = self.snapshot.cluster.applications
+        admitted = {app.name for app in apps if app.name in counts and is_whole(app, counts[app.name])}
+        placed = sorted(Assignment(*cell, count) for cell, count in cells.items())
+        return Placement(
+            tuple(each for each in placed if each.application in admitted),
+            tuple(sorted(admitted)),
+            evictions=tuple(sorted(self._evictions)),
+            partial=tuple(each for each in placed if each.application not in admitted),
+        )
 
     def _left_pipelined(self, record: Record) -> dict[str, str]:
         """Return the jobs that kept resources from allocate without being bound, and the action that pipelined them."""
