@@ -141,6 +141,8 @@ class Sessions(Runs):
             (volcano if is_volcano else kubernetes).resume(kept, cluster),
             {new: name for name, new in nodes.items()},
         )
+        if is_volcano and result.state:  # the next session evicts a new pod, and its controller must see that
+            result = result.state
         cells = sorted((*result.placement.assignments, *result.placement.partial))
         bound = tuple(Pod(c.application, c.task_group, original[c.node]) for c in cells for _ in range(c.count))
         evicted = frozenset(names[each.victim] for each in result.placement.evictions)
