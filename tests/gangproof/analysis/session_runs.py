@@ -253,11 +253,12 @@ class Kubernetes(Sessions):
         for job in (job for job in state.jobs if job.waiting):
             if self.roomy_nodes(state, job) or self.outranks_a_pod(state, job.name):
                 yield self.cycle(state, Choice(job.name))
-                yield from self.other_ties(state, job.name)
+                yield from () if self.is_free else self.other_ties(state, job.name)
 
     def optional_steps(self, state: State) -> Iterator[State]:
         yield self.cycle(state, Choice())
         for job in state.jobs:
+            yield from self.other_ties(state, job.name)  # a retry need not break a tie differently
             if job.waiting and self.cycle(state, Choice(job.name)) != state:
                 for after in self.random_cycles(state, job.name):
                     yield after

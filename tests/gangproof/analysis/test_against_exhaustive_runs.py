@@ -135,6 +135,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("volcano", "controllers", 5369, id="a job stays ready between its stages"),
         pytest.param("volcano", "plain", 5607, id="a gang starts now and loops after other work has ended"),
         pytest.param("volcano", "controllers", 6146, id="a preemptor is enqueued before its victim restarts"),
+        pytest.param("kubernetes", "plain", 6250, id="every retry loses the same tie"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
