@@ -397,8 +397,7 @@ class Model:
             steps=(*before.steps, Step(Event.RETRY, names, f"{listed(names, 'is', 'are')} tried before the others")),
         )
         after = self._decisions.apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
-        is_settling = state.is_settling or bool(_victims(cycle))
-        return replace(after.changed(), broken=after.broken, is_settling=is_settling, memory=before.memory)
+        return replace(after.changed(), broken=after.broken, memory=before.memory)
 
     def _lacks_a_cause(self, state: State) -> bool:
         """A gang that has just grown, or just lost its new pods, has not been refused yet."""

@@ -136,6 +136,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("volcano", "plain", 5607, id="a gang starts now and loops after other work has ended"),
         pytest.param("volcano", "controllers", 6146, id="a preemptor is enqueued before its victim restarts"),
         pytest.param("kubernetes", "plain", 6250, id="every retry loses the same tie"),
+        pytest.param("kubernetes", "evictions", 6253, id="a preemptor finishes during the back-off of a group"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
