@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 from small_clusters import TAINT, bound_pod
 
-from gangproof.analysis.diagnosis import prospects
+from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
@@ -196,7 +196,9 @@ def test_a_caveat_names_a_victim_that_needs_all_its_pods_but_declares_no_minimum
 def test_a_gang_starts_if_another_one_evicts_what_blocks_it() -> None:
     gangs = [gang(1, 3, priority=5), gang(2, 4, priority=9), gang(2, 4)]
     found = with_pods(cluster("kubernetes", [4, 4, 3], *gangs), {"g0": [0]}, "g0")
-    assert verdicts(found)[3] == "H"
+    assert {each.gang: each.outlook for each in diagnose(found, "kubernetes")} == {"g2": Outlook.WAIT}
+    # If g1 finishes before the evicted pod is tried again, that pod returns to its old node.
+    assert verdicts(found)[3] == "V"
 
 
 def test_counting_clears_a_volcano_job_without_requests_beside_any_services() -> None:
