@@ -43,7 +43,8 @@ class VolcanoScheduler(Scheduler):
         run = known or self.resumed_policy(self.tables(cluster)).run(cluster, self.options)
         cycle = super().cycle(cluster, run, memory)
         if isinstance(part := run.state, ScheduleResult):
-            first = replace(run, placement=part.placement, log=part.log, state=None)
+            causes = {name: why for name, why in run.placement.pending.items() if name not in part.placement.admitted}
+            first = replace(run, placement=replace(part.placement, pending=causes), log=part.log, state=None)
             cycle = replace(cycle, first_part=self.cycle(cluster, first, memory))
         return replace(cycle, dequeued=(*cycle.dequeued, *emptied)) if (emptied := _emptied(cluster)) else cycle
 

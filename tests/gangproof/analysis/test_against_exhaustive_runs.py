@@ -137,6 +137,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("volcano", "controllers", 6146, id="a preemptor is enqueued before its victim restarts"),
         pytest.param("kubernetes", "plain", 6250, id="every retry loses the same tie"),
         pytest.param("kubernetes", "evictions", 6253, id="a preemptor finishes during the back-off of a group"),
+        pytest.param("volcano", "plain", 6255, id="an eviction loop of new pods is no state at rest"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
