@@ -118,7 +118,7 @@ def check_run(run, verified, starting, outlooks):
 
 
 def test_pods_that_are_evicted_whenever_they_return_are_a_loop():
-    cluster = snapshot("volcano", Random(429).choice)
+    cluster = snapshot("volcano", Random(5394).choice)
     found = {each.gang: each for each in gangproof.explain_pending(cluster).pending}
     assert (found["g1"].outlook, found["g1"].reason.code) == (Outlook.STUCK, ReasonCode.PREEMPTED)
     assert "eviction loop" in found["g1"].reason
@@ -127,12 +127,12 @@ def test_pods_that_are_evicted_whenever_they_return_are_a_loop():
 
 @pytest.mark.parametrize(("has_other_work", "outlook"), [(False, Outlook.STUCK), (True, Outlook.WAIT)])
 def test_a_running_gang_leaves_its_eviction_loop_when_other_work_ends(has_other_work, outlook):
-    analysis = Analysis(snapshot("volcano", Random(474).choice), "volcano")
+    analysis = Analysis(snapshot("volcano", Random(2213).choice), "volcano")
     cluster = analysis.model.cluster_of(analysis.present(Budget(100, 1000)))
     full = [replace(node, name=f"{node.name}-b", occupied=node.capacity) for node in cluster.nodes if has_other_work]
     pods = (RunningPod(node.name, node.name, "", node.capacity, lifetime=Lifetime.BATCH) for node in full)
     cluster = replace(cluster, nodes=(*cluster.nodes, *full), foreign=(*cluster.foreign, *pods))
-    assert {each.gang: each.outlook for each in gangproof.explain_pending(cluster).pending}["g2"] is outlook
+    assert {each.gang: each.outlook for each in gangproof.explain_pending(cluster).pending}["g1"] is outlook
 
 
 def test_a_running_gang_that_loses_its_pods_stalls():

@@ -31,7 +31,7 @@ def test_a_new_field_is_part_of_the_key(kind):
 
 
 def test_a_gang_that_fails_at_its_seventh_eviction_is_in_no_endless_loop():
-    found = snapshot("volcano", Random(429).choice)
+    found = snapshot("volcano", Random(5394).choice)
     limited = Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit", tolerated_losses=6)
     statuses = tuple(replace(each, controller=limited) if each.name == "g0" else each for each in found.statuses)
     before, after = (Analysis(each, "volcano").present() for each in (found, replace(found, statuses=statuses)))
