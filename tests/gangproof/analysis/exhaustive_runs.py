@@ -95,6 +95,8 @@ class Findings:
     looping: set[str] = field(default_factory=set)
     looping_later: set[str] = field(default_factory=set)
     """They start in every run, and get into an eviction loop only after other work has ended."""
+    evicted_for_good: set[str] = field(default_factory=set)
+    """Whenever they start, the run ends with them waiting below their minimum."""
     stranded: set[str] = field(default_factory=set)
     """They have started, but their last pods never do."""
 
@@ -117,7 +119,7 @@ class Runs:
         self.labels = {node.name: node.labels for node in cluster.nodes}
         self.found, self.is_free, self.may_exceed_quota = Findings(), False, False
         self._victims: set[str] = set()
-        self._kept_waiting: set[str] = set()
+        self._kept_waiting, self._kept_running = set[str](), set[str]()
         self._running: dict[tuple, RunningPod] = {}
         self.view, self.noted = functools.cache(self._view), functools.cache(self._noted)
         self.first = tuple(self.first_job(name) for name in self.gangs)
@@ -129,6 +131,7 @@ class Runs:
         """Return the required runs in which all gangs are there from the start."""
         *_, found = self.search([self.opened(State(self.first, is_busy=True))], is_free=False)
         found.looping_later = found.looping - self._kept_waiting
+        found.evicted_for_good = found.starting - self._kept_running
         return found
 
     def in_any_order(self, *, is_free: bool) -> Iterator[Findings]:
@@ -202,6 +205,8 @@ class Runs:
             found.violated.add(START)
         if not state.has_timed_out:
             self._kept_waiting |= unstarted
+            short = {job.name for job in state.jobs if not (self.runs(job) or job.has_succeeded)}
+            self._kept_running |= self.gangs.keys() - pending - short
             found.pending |= pending
             found.starting |= self.gangs.keys() - pending
             found.looping |= looping
