@@ -42,11 +42,12 @@ class VolcanoScheduler(Scheduler):
         """A PodGroup whose pods are gone becomes Pending after one session, and must be enqueued again."""
         run = known or self.resumed_policy(self.tables(cluster)).run(cluster, self.options)
         cycle = super().cycle(cluster, run, memory)
+        cycle = replace(cycle, dequeued=(*cycle.dequeued, *_emptied(cluster)))
         if isinstance(part := run.state, ScheduleResult):
             causes = {name: why for name, why in run.placement.pending.items() if name not in part.placement.admitted}
-            first = replace(run, placement=replace(part.placement, pending=causes), log=part.log, state=None)
-            cycle = replace(cycle, first_part=self.cycle(cluster, first, memory))
-        return replace(cycle, dequeued=(*cycle.dequeued, *emptied)) if (emptied := _emptied(cluster)) else cycle
+            placement, enqueued = replace(part.placement, pending=causes), self.enqueued(replace(run, log=part.log))
+            return replace(cycle, first_part=replace(cycle, placement=placement, enqueued=enqueued))
+        return cycle
 
     def enqueued(self, run: PolicyRun) -> tuple[str, ...]:
         settings = run.cluster.settings.volcano

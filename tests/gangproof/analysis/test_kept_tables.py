@@ -71,7 +71,8 @@ def walk(cluster, random, steps):
 
 def decisions(cycle):
     reasons = [(name, why, why.code, why.details) for name, why in cycle.placement.pending.items()]
-    return replace(cycle, placement=replace(cycle.placement, pending={})), reasons
+    first = cycle.first_part and decisions(cycle.first_part)
+    return replace(cycle, placement=replace(cycle.placement, pending={}), first_part=None), reasons, first
 
 
 def check(system, seeds, folder):
