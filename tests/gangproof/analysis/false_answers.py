@@ -74,7 +74,8 @@ class Oracle:
         if answer.outlook is Outlook.WAIT:
             return "" if answer.after_timeouts else self.start(gang)  # Kueue's search has no timeouts
         if answer.outlook is not Outlook.UNKNOWN:
-            return "it starts in some run" if gang in found.starting - found.looping - found.evicted_for_good else ""
+            is_undone = gang in found.looping or (answer.outlook is Outlook.STUCK and gang in found.evicted_for_good)
+            return "it starts in some run" if gang in found.starting and not is_undone else ""
         if answer.depends_on_order and not self.is_permitted("starting", gang):
             return "it starts in no run"
         return "it starts in every run" if answer.depends_on_order and not self.is_permitted("pending", gang) else ""
