@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Hashable, Iterator, Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
@@ -98,7 +99,6 @@ class _Run:
         self._evictions: list[Eviction] = []
         self._preempted: dict[str, Reason] = {}
         self._pipelined: dict[str, str] = {}
-        self._bound: list[tuple[str, str]] = []
         self.first_part: ScheduleResult | None = None
         """The sessions before the first one that evicts a pod of this run, which no placement can show."""
 
@@ -106,12 +106,12 @@ class _Run:
         """Run sessions until the state repeats. A pod is bound and evicted at most once, so this ends."""
         scheduler = self._scheduler
         terminating: tuple[str, ...] = ()
-        seen = {self._state()}
+        seen, placed = {self._state()}, Placement((), ())
+        may_evict = not {"preempt", "reclaim"}.isdisjoint(scheduler.configuration.actions)
         while True:
             record = scheduler.run_session()
             if self.first_part is None and any(task not in self.snapshot.pods for task in record.evicted):
-                self.first_part = ScheduleResult("volcano", self._placed_so_far(), tuple(self.log))
-            self._bound += record.bound
+                self.first_part = ScheduleResult("volcano", placed, tuple(self.log))
             self.log += [step for step in record.steps if step.kind in _LOGGED]
             for task, (preemptor, action) in zip(record.evicted, record.preemptors, strict=True):
                 if task in self.snapshot.pods:
@@ -122,6 +122,8 @@ class _Run:
                 scheduler.delete_task(task)
             if record.bound or record.evicted or terminating:
                 seen.clear()
+            if may_evict and (record.bound or record.evicted):
+                placed = self._placed()
             terminating = record.evicted
             self.snapshot.create_pods()
             if (state := self._state()) in seen:
@@ -129,20 +131,26 @@ class _Run:
                 return
             seen.add(state)
 
-    def _placed_so_far(self) -> Placement:
-        groups, tasks = self.snapshot.groups, self._scheduler.tasks
-        cells = Counter((tasks[task].job.name, groups[task], node) for task, node in self._bound if task in groups)
-        counts = defaultdict[str, Counter[str]](Counter)
-        for (gang, group, _), count in cells.items():
-            counts[gang][group] += count
-        apps = self.snapshot.cluster.applications
-        admitted = {app.name for app in apps if app.name in counts and is_whole(app, counts[app.name])}
-        placed = sorted(Assignment(*cell, count) for cell, count in cells.items())
+    def _placed(self) -> Placement:
+        """Return the decisions so far, without the reasons of the pending gangs."""
+        groups, jobs = self.snapshot.groups, self._scheduler.jobs
+        assignments, partial, admitted = list[Assignment](), list[Assignment](), []
+        for app in self.snapshot.cluster.applications:
+            if app.name in self.snapshot.refused:
+                continue
+            job = jobs[app.name]
+            new = [(groups[task.name], task.node) for task in job.in_status(TaskStatus.RUNNING) if task.name in groups]
+            cells = [Assignment(app.name, *cell, count) for cell, count in Counter(new).items()]
+            if job.ready_task_num >= job.min_available and is_whole(app, Counter(group for group, _ in new)):
+                admitted.append(app.name)
+                assignments += cells
+            else:
+                partial += cells
         return Placement(
-            tuple(each for each in placed if each.application in admitted),
+            tuple(sorted(assignments)),
             tuple(sorted(admitted)),
             evictions=tuple(sorted(self._evictions)),
-            partial=tuple(each for each in placed if each.application not in admitted),
+            partial=tuple(sorted(partial)),
         )
 
     def _left_pipelined(self, record: Record) -> dict[str, str]:
@@ -163,24 +171,15 @@ class _Run:
         return tuple(job.phase for job in self._scheduler.jobs.values()), nominated
 
     def placement(self, kept: Kept) -> Placement:
-        groups, jobs = self.snapshot.groups, self._scheduler.jobs
-        assignments, partial, admitted, waiting = list[Assignment](), list[Assignment](), [], []
-        pending = dict(self.snapshot.refused)
+        placed, jobs = self._placed(), self._scheduler.jobs
+        pending, admitted, waiting = dict(self.snapshot.refused), set(placed.admitted), []
         for app in self.snapshot.cluster.applications:
-            if app.name in pending:
+            if app.name in pending or app.name in admitted:
                 continue
-            job = jobs[app.name]
-            new = [(groups[task.name], task.node) for task in job.in_status(TaskStatus.RUNNING) if task.name in groups]
-            cells = [Assignment(app.name, *cell, count) for cell, count in Counter(new).items()]
-            if job.ready_task_num >= job.min_available and is_whole(app, Counter(group for group, _ in new)):
-                admitted.append(app.name)
-                assignments += cells
-                continue
-            partial += cells
             if app.name in self._preempted:
                 pending[app.name] = self._preempted[app.name]
             else:
-                waiting.append(job)
+                waiting.append(jobs[app.name])
         # A controller creates no pods for a PodGroup that is not enqueued, so the refusal is the real cause.
         for name, hold in self.snapshot.cluster.on_hold().items():
             held = jobs.get(name) if hold.code is ReasonCode.SHORT_OF_PODS else None
@@ -191,13 +190,7 @@ class _Run:
             diagnosis = Diagnosis(self.snapshot, self._pipelined)
             return {job.name: diagnosis.reason(job) for job in sorted(waiting, key=lambda j: -j.spec.priority)}
 
-        return Placement(
-            tuple(sorted(assignments)),
-            tuple(sorted(admitted)),
-            kept.defer({**pending, **{job.name: None for job in waiting}}, explain),
-            evictions=tuple(sorted(self._evictions)),
-            partial=tuple(sorted(partial)),
-        )
+        return replace(placed, pending=kept.defer({**pending, **{job.name: None for job in waiting}}, explain))
 
 
 KNOWS = SUPPORTED_FEATURES  # released name
