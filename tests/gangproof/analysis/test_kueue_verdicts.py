@@ -10,12 +10,14 @@ import pytest
 from bench.peers.kueue.clusters import HOST, pod_spec
 from gangproof.analysis.diagnosis import prospects
 from gangproof.analysis.lasting import lasting
+from gangproof.analysis.search import Search
 from gangproof.analysis.verification import Question, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.systems.kueue.backing import unbacked_quotas
 from gangproof.systems.kueue.room import Pods, QuotaRoom, Rival
 from reference.cluster import Resources
+from reference.dynamics import Transitions
 from tests.reference.test_kueue_policy import admitted, job, queue, run, waiting
 
 TIMEOUT = {"waitForPodsReady": {"timeout": "70s"}}
@@ -249,3 +251,20 @@ def test_too_many_jobs_to_explore_are_not_told_to_wait_if_they_can_deadlock():
     _, pending = answers(*queue("q", {"b": 8}), *jobs)
     assert pending
     assert any(each.outlook.value != "wait" for each in pending.values())
+
+
+def test_each_pod_of_a_workload_evicts_on_its_own():
+    spec = pod_spec({"cpu": 2}, nodeName="b1")
+    victims = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name}, "spec": spec} for name in "uv"]
+    urgent = waiting("w", 2, template={"spec": pod_spec({"cpu": 2}, priority=9)})
+    model = Analysis(run(*queue("q", {"b": 4}), *victims, urgent).cluster, "kueue").model
+    nodes = Search(Transitions(model)).explore(lambda state, action: True)
+    assert {len(node.state.evictions) for node in nodes} == {0, 1, 2}
+
+
+@pytest.mark.parametrize(("policy", "may_move"), [("Never", False), ("LowerPriority", True)])
+def test_a_workload_that_is_preempted_may_get_another_flavor(policy, may_move):
+    own = queue("q", {"a": 9, "b": 9}, preemption={"withinClusterQueue": policy})
+    analysis = Analysis(run(*own, admitted(9)[0], waiting("w", 1, 1)).cluster, "kueue")
+    first = analysis.model.initial
+    assert analysis.impasse.may_gain_by_eviction(first, analysis.present(), "default/old") is may_move

@@ -12,7 +12,7 @@ from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy, scheduler_of
-from reference.cluster import GangState, GangStatus, Queue, QueueTree, Settings
+from reference.cluster import GangState, GangStatus, Queue, QueueTree, Resources, Settings
 from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime, remainder
@@ -196,3 +196,23 @@ def test_a_deadlock_stays_stuck_beside_any_amount_of_other_work(others):
     )
     pending = prospects(found, "yunikorn-current").pending
     assert [(each.outlook, each.is_sampled) for each in pending] == [(Outlook.STUCK, False)] * 2
+
+
+def test_a_controller_reacts_to_a_pod_that_volcano_binds_and_evicts_in_one_cycle():
+    found = snapshot("volcano", Random(6255).choice)
+    fragile = Controller(on_pod_loss=PodLoss.ABORT, loss_rule="backoffLimit")
+    statuses = tuple(replace(each, controller=fragile) if each.name == "g1" else each for each in found.statuses)
+    before, after = (Analysis(each, "volcano").present() for each in (found, replace(found, statuses=statuses)))
+    assert before.looping == {"g0", "g1", "g2"}
+    assert "g1" not in after.gangs
+
+
+@pytest.mark.parametrize(("deadline", "verdict"), [(0, Verdict.HOLDS), (60, Verdict.VIOLATED)])
+def test_a_maximum_can_be_exceeded_only_after_a_timeout(deadline, verdict):
+    """One large pod fills the node until its job gives up. Then three small ones run where two are allowed."""
+    found = with_pods(cluster("volcano", [4], gang(2, 4), gang(3), maximum=Resources(pods=2)), {"g0": [0]})
+    first, second = found.statuses
+    first = replace(first, state=GangState.PARTLY_PLACED, controller=Controller(deadline_seconds=deadline))
+    waiting = (remainder(first.definition, {"w": 1}, {"w": {}}), second.definition)
+    found = replace(found, applications=waiting, statuses=(first, second))
+    assert verify(found, questions=[Question.QUOTA]).results[0].verdict is verdict
