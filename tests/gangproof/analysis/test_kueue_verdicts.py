@@ -104,8 +104,9 @@ def test_a_preemption_loop_is_found_before_it_starts():
     policy = {"preemption": {"withinClusterQueue": "LowerPriority", "reclaimWithinCohort": "Any"}}
     queues = [*queue("q", {"a": 4}, **policy), *queue("r", {"a": 2}, **policy)]
     jobs = [waiting("other", 5), waiting("small", 2, at="r"), waiting("large", 5, 1, at="r")]
-    assert answers(*queues, *jobs)[0][3] == "h"
-    assert answers(*queues, *jobs, fairSharing={})[0][3] == "v"
+    clusters = run(*queues, *jobs).cluster, run(*queues, *jobs, fairSharing={}).cluster
+    results = [verify(each, questions=[Question.NEVER_STARTS]).results[0] for each in clusters]
+    assert [each.verdict.value for each in results] == ["holds", "violated"]
 
 
 @pytest.mark.parametrize(("fits_nominal", "is_proved"), [(False, False), (True, True)])
