@@ -16,6 +16,7 @@ from reference.manifests.workloads import ADAPTERS, Workload
 from reference.parsing.document import Field
 
 _ANYTHING: Final = Effect.BLOCKS | Effect.ADMITS | Effect.EVICTS
+_VOLCANO: Final = "scheduling.volcano.sh"
 _ROLLS_OUT: Final = ("Deployment", "LeaderWorkerSet", "RayService", "StatefulSet")
 _GROWS: Final = ("Deployment", "ReplicaSet", "StatefulSet")
 """The reader adds the missing replicas of these."""
@@ -41,6 +42,8 @@ def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tupl
             if group and (now := workloads.get(was.name)):
                 updates, other = follow_group(group, was, now)
                 edits, doubt = [*edits, *updates], doubt or other
+                if old.kind == "RayJob" and group.group == _VOLCANO and now.suspended and not was.suspended:
+                    doubt = "keep the quota of its PodGroup before KubeRay 1.7"  # a snapshot does not show the release
             edits += _deletion(before, old, gone, is_whole=len(gone) == len(pods))
             if has_new_work and group and old.kind == "RayCluster" and gone and len(gone) == len(pods):
                 doubt = "race the new workloads for the quota of its empty PodGroup"
@@ -112,5 +115,5 @@ def _deletion(source: Source, owner: Object, pods: Sequence[Pod], *, is_whole: b
     if pods and is_whole and (owner.group == "kubeflow.org" or owner.kind == "RayJob"):
         objects += source.dependents(owner)
     elif pods and is_whole and owner.group == "apps":  # Volcano deletes the PodGroup of a set without replicas
-        objects += [each for each in source.dependents(owner) if each.group == "scheduling.volcano.sh"]
+        objects += [each for each in source.dependents(owner) if each.group == _VOLCANO]
     return [delete(each.field) for each in {each.number: each for each in objects}.values()]

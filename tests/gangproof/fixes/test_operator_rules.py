@@ -525,10 +525,11 @@ def running_ray_job(nodes, **spec):
     return [owner, *pods, pod_group("ray-w-pg", 2, owner)]
 
 
-def test_a_suspended_ray_job_gives_up_its_quota(tmp_path):
+def test_a_suspended_ray_job_may_keep_its_quota(tmp_path):
+    """KubeRay 1.5 and 1.6 do not touch its PodGroup, and 1.7 empties it."""
     objects = [node(6), *STOCK, *running_ray_job(["n1", "n1"]), *running_job(4), volcano_job("next", 6)]
     patch = obj("ray.io/v1", "RayJob", "w", spec={"suspend": True})
-    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "wait"
+    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "unknown"
 
 
 def running_mpi_job(api, **spec):
