@@ -201,7 +201,8 @@ def _volcano_caveats(
     predicates = cluster.settings.volcano.plugin("predicates") if cluster.settings.volcano else None
     switches = dict(predicates.arguments) if predicates else {}
     is_old = () < version_of(cluster.release) < _DRA_BY_DEFAULT
-    if has_devices and switches.get(_DRA_SWITCH, "false" if is_old else "true") == "false":
+    may_read_switch = version_of(cluster.release) < _DRA_BY_DEFAULT
+    if has_devices and may_read_switch and switches.get(_DRA_SWITCH, "false" if is_old else "true") == "false":
         text = f"Volcano allocates no ResourceClaim unless {_DRA_SWITCH} is true"
         yield Caveat(SUBJECT, text, effects=Effect.BLOCKS | Effect.SKIPS_FILTERS)
     for key in (each for each in _VOLUME_SWITCHES if has_volumes and switches.get(each) == "false"):

@@ -430,15 +430,25 @@ def test_a_class_as_an_extended_resource(resource, expression, expected, answer)
     assert answer(NODES, own, GPUS[1:], gang("kubernetes", 2, containers=containers)) == expected
 
 
-@pytest.mark.parametrize(("switch", "expected"), [(True, "starts"), (False, "unknown")])
-def test_volcano_has_a_switch_for_devices(switch, expected, answer):
+@pytest.mark.parametrize(
+    ("switch", "tag", "expected"),
+    [
+        (True, "latest", "starts"),
+        (False, "latest", "unknown"),
+        (False, "v1.14.2", "unknown"),
+        (False, "v1.15.0", "starts"),
+    ],
+)
+def test_volcano_has_a_switch_for_devices(switch, tag, expected, answer):
     plugins = [
         {"name": "gang"},
         {"name": "predicates", "arguments": {"predicate.DynamicResourceAllocationEnable": switch}},
     ]
     data = {"volcano-scheduler.conf": yaml.safe_dump({"actions": "enqueue, allocate", "tiers": [{"plugins": plugins}]})}
     settings = obj("v1", "ConfigMap", "volcano-scheduler-configmap", data=data)
-    assert answer(NODES, GPUS, claim_template(), settings, gang("volcano", 2, **FROM_TEMPLATE)) == expected
+    scheduler = holder(NODES[0]["metadata"]["name"])
+    scheduler["spec"]["containers"] = [{"name": "c", "image": f"volcanosh/vc-scheduler:{tag}"}]
+    assert answer(NODES, GPUS, claim_template(), settings, scheduler, gang("volcano", 2, **FROM_TEMPLATE)) == expected
 
 
 @pytest.mark.parametrize(("zones", "expected"), [("ab", "starts"), ("b", "unknown")])
