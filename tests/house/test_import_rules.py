@@ -96,6 +96,15 @@ def test_the_packages_of_reference_form_no_cycle() -> None:
     assert list(networkx.simple_cycles(graph)) == []
 
 
+@pytest.mark.parametrize("package", ["gangproof/analysis", "reference/manifests"])
+def test_the_modules_of_a_package_form_no_cycle(package: str) -> None:
+    graph = networkx.DiGraph()
+    for path, text in modules(ROOT, package):
+        graph.add_edges_from((".".join(path.with_suffix("").parts), name) for _, name in imported(path, text))
+    assert graph.edges
+    assert next(networkx.simple_cycles(graph), None) is None
+
+
 def test_the_packages_of_gangproof_form_no_cycle() -> None:
     assert list(against_layers(ROOT)) == []
 
