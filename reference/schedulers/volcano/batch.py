@@ -122,7 +122,7 @@ class _Run:
                 scheduler.delete_task(task)
             if record.bound or record.evicted or terminating:
                 seen.clear()
-            if may_evict and (record.bound or record.evicted):
+            if may_evict and self.first_part is None and (record.bound or record.evicted):
                 placed = self._placed()
             terminating = record.evicted
             self.snapshot.create_pods()
