@@ -49,7 +49,7 @@ def _effects(fix: Fix) -> Iterator[str]:
     if fix.gains:
         yield f"{series(fix.gains)} can start"
     if fix.unblocks:
-        yield f"{series(fix.unblocks)} can start after running work ends"
+        yield f"{series(fix.unblocks)} can start after other work ends"
     if fix.orders_tried:
         yield from (f"'{question.title}' holds" for question in fix.likely_holds)
         yield from [f"{series(fix.likely_starts)} can start"] if fix.likely_starts else []

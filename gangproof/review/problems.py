@@ -15,7 +15,7 @@ from gangproof.fixes.report import without_fix
 from gangproof.render.causes import about, cause_key, cause_sentence, is_same_quota
 from gangproof.review.build import Review
 from gangproof.review.deadlock import Deadlock, deadlock_of
-from reference.cluster import Reason
+from reference.cluster import Reason, ReasonCode
 from reference.dynamics.events import Step, listed
 from reference.errors import series
 
@@ -102,21 +102,34 @@ def _of_check(
             else:
                 results.setdefault(known, []).append(gang)
     for known, gangs in results.items():
-        _add_result(earlier[known], question, list(dict.fromkeys(gangs)), violations)
+        _add_result(earlier[known], question, list(dict.fromkeys(gangs)), violations, diagnoses)
     for reasons in groups.values():
         yield _of_cause(question, reasons, violations, earlier, diagnoses)
     yield from _of_queues(question, [each for each in violations if not each.reasons])
 
 
-def _add_result(problem: Problem, question: Question, gangs: Sequence[str], violations: Sequence[Violation]) -> None:
+def _add_result(
+    problem: Problem,
+    question: Question,
+    gangs: Sequence[str],
+    violations: Sequence[Violation],
+    diagnoses: Mapping[str, Diagnosis],
+) -> None:
     opening = "As a result" if problem.questions == [Question.DEADLOCK] else "Also"
     problem.questions.append(question)
     text, names = _summary(gangs, violations) or f"{listed(gangs)} {_OUTCOMES[question]}", f"{listed(gangs)} "
     if gangs[1:] and set(gangs) == set(problem.gangs) and text.startswith(names):
         text = f"they {text.removeprefix(names)}"
-    advice_has_soft_timeout = len(problem.gangs) == 1 and any(each.endswith("(Soft).") for each in problem.why)
-    if not (advice_has_soft_timeout and tuple(gangs) == problem.gangs and text.endswith("(Soft)")):
+    if text != problem.title and not _advice_has_timeout(problem, violations, diagnoses.get(gangs[0])):
         problem.why.append(f"{opening}, {text}.")
+
+
+def _advice_has_timeout(problem: Problem, violations: Sequence[Violation], own: Diagnosis | None) -> bool:
+    """Return whether a violation is the timeout that the advice about the problem's only gang describes."""
+    if not (own and own.times_out and problem.gangs == (own.gang,) and problem.questions[0] is Question.NEVER_STARTS):
+        return False
+    reasons = (each.reasons[own.gang] for each in violations if own.gang in each.reasons)
+    return all(each.code is ReasonCode.PLACEHOLDER_TIMEOUT for each in reasons)
 
 
 def _summary(gangs: Collection[str], violations: Sequence[Violation]) -> str:

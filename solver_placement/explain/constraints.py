@@ -308,7 +308,7 @@ def _running(cluster: Cluster, app: Application) -> Iterator[Constraint]:
         whose = f"{'other queues in' if inner else 'queue'} {queue}" if queue else "other queues"
         whose = f"{'gang' if key in ending else 'service'} {application}" if application else whose
         pods = "1 running pod" if count == 1 else f"{count} running pods"
-        relax = f"wait for the running pods of {whose} to end, or preempt them"
+        relax = f"preempt the running pods of {whose}, or wait if they can finish"
         if key not in ending:
             relax = f"scale down {whose}"
         elif (gang := gangs.get(application)) and gang.definition.is_gang and count + gang.succeeded < gang.minimum:

@@ -25,7 +25,7 @@ def test_beside_a_scheduler_the_quota_blocks(capsys: pytest.CaptureFixture[str])
     assert [each["kind"] for each in said["blocking"]] == ["queue maximum", "running pods"]
     assert [each["steps"] for each in said["corrections"]] == [
         ["raise max vcore of queue root.spark from 20 to 24"],
-        ["wait for the running pods of gang hourly-report to end, or preempt them"],
+        ["preempt the running pods of gang hourly-report, or wait if they can finish"],
     ]
     assert sum(each["count"] for each in said["corrections"][0]["placements"]) == 8
 

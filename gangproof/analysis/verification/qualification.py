@@ -96,7 +96,7 @@ def _held_parts(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator
     short = [name for name, hold in holds.items() if _lacks_pods(gangs[name], hold)]
     spaces = Counter(gangs[name].definition.namespace for name in short if gangs[name].status.minimum > 1)
     if names := [name for name in short if spaces[gangs[name].definition.namespace] > 1]:
-        yield f"{listed(names)} each have only some of their pods; a ResourceQuota may keep it that way"
+        yield f"{listed(names)} each have only some of their pods; a rollout or a ResourceQuota may keep it that way"
 
 
 def _held_gangs(gangs: Mapping[str, Gang], holds: dict[str, Reason]) -> Iterator[str]:

@@ -248,7 +248,7 @@ def explained(cluster: Cluster) -> Explanation:
             replace(PLAIN, running=(RunningPod("p", "n1", "root.web", Resources({VCORE: 1000, PODS: 1}), "site"),)),
             {Kind.RUNNING_PODS, Kind.NODE_CAPACITY},
             "1 running pod of gang site",
-            "wait for the running pods of gang site to end, or preempt them",
+            "preempt the running pods of gang site, or wait if they can finish",
         ),
         (
             worker(min_member=3),

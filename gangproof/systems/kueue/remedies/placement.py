@@ -132,7 +132,7 @@ def flavor_labels(kueue: KueueObjects, short_groups: Sequence[tuple[Application,
                 if values and not any(n.labels.get(key) == old for n in nodes) and (flavor.name, key) not in seen:
                     seen.add((flavor.name, key))
                     new = closest(old, values)
-                    text = f"set the node label {key} of ResourceFlavor {flavor.name} to {new}"
+                    text = f"set the node label {key} of ResourceFlavor {flavor.name} to {new} instead of {old}"
                     yield from _flavor_change(kueue, flavor.name, text, (("nodeLabels", key), new))
 
 

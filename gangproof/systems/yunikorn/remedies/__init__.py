@@ -27,7 +27,7 @@ from reference.manifests.quantity import is_gpu
 from reference.parsing.document import Field
 
 _CHECK_FOR_LEAKS: Final = (
-    "Ended gangs can count too, so first check that the queue's allocatingAcceptedApps (REST API) lists none."
+    "If the queue's allocatingAcceptedApps (REST API) lists a gang that has ended, restart YuniKorn first."
 )
 _BEFORE_1_9: Final = tuple(f"1.{minor}." for minor in range(9))
 _MAX_SERIALISED: Final = 12
