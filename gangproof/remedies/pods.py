@@ -81,13 +81,17 @@ def selectors(scope: Scope, groups: Groups) -> Iterator[Setting]:
                 wanted.setdefault((gang.name, key, value), {}).update(
                     dict.fromkeys(filter(None, [node.labels.get(key)]))
                 )
+    # Kueue copies these into the jobs that it admits, so the cause is in the flavor.
+    kueue = scope.cluster.settings.kueue
+    of_flavors = {label for each in kueue.flavors for label in each.node_labels} if kueue else set()
     for (name, key, value), others in wanted.items():
         work, changes = scope.work(name), []
         is_unknown = not any(node.labels.get(key) == value for node in scope.cluster.nodes)
         if others and is_unknown and key != HOSTNAME:
             new = closest(value, list(others))
             text = f"let {work.title} select the nodes with {key}={new} instead of {value}"
-            changes.append(scope.resubmit(work, text, Risk.CAUSE, _reselected(work, key, value, new)))
+            risk = Risk.WORKLOAD if (key, value) in of_flavors else Risk.CAUSE
+            changes.append(scope.resubmit(work, text, risk, _reselected(work, key, value, new)))
         text = f"remove the selector {key}={value} from {work.title}"
         changes.append(scope.resubmit(work, text, Risk.WORKLOAD, _reselected(work, key, value, None)))
         if changes[0].edits:
