@@ -13,13 +13,13 @@ _MANY: Final = 100_000
 @contextlib.contextmanager
 def collector_paused() -> Iterator[None]:
     """Reading creates millions of containers and almost no cycles. Scanning them repeatedly doubles the time."""
-    was_enabled = gc.isenabled()
+    was_enabled, before = gc.isenabled(), gc.get_count()[0]
     gc.disable()
     try:
         yield
     finally:
         if was_enabled:
-            if gc.get_count()[0] > _MANY and not gc.get_freeze_count():
+            if gc.get_count()[0] - before > _MANY and not gc.get_freeze_count():  # that call visits every frozen object
                 # This moves the new objects to the oldest generation without a scan.
                 gc.freeze()
                 gc.unfreeze()
