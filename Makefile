@@ -4,7 +4,7 @@
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
 #   false-answers    Compare the answers about CLUSTERS small clusters of SYSTEM with an exhaustive search
 #   test-slow        Run all slow tests, with more random examples
-#   test-newest      Run a review and the language tests on the newest Python
+#   test-newest      Run a review, the language tests and a binding on the newest Python
 #   test-page        Test the review page and the page of --html (needs Chromium)
 #   test-snapshot    Test `snapshot` on a local API server (needs micromamba)
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
@@ -97,7 +97,8 @@ test-newest: NEWEST_VENV = $(VENV)/$(shell $(NEWEST) -c 'import sys; print(sys.i
 test-newest:
 	$(MAKE) --no-print-directory VENV=$(NEWEST_VENV) PYTHON=$(NEWEST) review
 	@$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov
-	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py
+	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py \
+		tests/specs/binding/test_yunikorn_faults.py
 
 test-verdicts: $(READY)
 	$(BIN)/python -m pytest -q -n $(WORKERS) --dist worksteal -m slow -k "not thousand" tests/gangproof/analysis \

@@ -12,6 +12,7 @@ from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime, remainder, required_pods, without_groups
 from reference.framework import Policy
 from reference.framework.online import Bound, Change, Released
+from reference.framework.serial_numbers import serial_numbers
 
 
 class PolicyScheduler:
@@ -25,8 +26,8 @@ class PolicyScheduler:
         self._pods: dict[str, dict[int, RunningPod]] = {}
         self._views: dict[str, tuple[Application | None, GangStatus | None]] = {}
         """What waits of each gang, and its status. An entry is dropped when the gang changes."""
-        self._submissions = itertools.count()
-        self._numbers, self._lost = itertools.count(1), list[Change]()
+        self._submissions = serial_numbers()
+        self._numbers, self._lost = serial_numbers(1), list[Change]()
 
     def fresh(self) -> PolicyScheduler:
         """Return a scheduler without nodes and gangs."""

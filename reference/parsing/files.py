@@ -57,7 +57,7 @@ def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
                     raise ManifestError(f"the {what} has no manifests (*{', *'.join(SUFFIXES[:4])})", "", str(path))
                 for each in inside:
                     found.setdefault(each.resolve(), (each, False))
-            elif path.exists():
+            elif _exists(path):
                 found[path.resolve()] = (path, True)
             else:
                 raise ManifestError("no such file or directory", "", str(path))
@@ -68,6 +68,15 @@ def find_files(paths: Sequence[Path | str]) -> list[tuple[Path, bool]]:
     if not found:
         raise ManifestError("no input: name at least one file or directory", "")
     return list(found.values())
+
+
+def _exists(path: Path) -> bool:
+    """Since Python 3.14, ``Path.exists`` hides every error, such as a denied permission."""
+    try:
+        path.stat()
+    except (FileNotFoundError, NotADirectoryError, ValueError):
+        return False
+    return True
 
 
 def _walk(directory: Path) -> list[Path]:

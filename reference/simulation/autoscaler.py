@@ -6,12 +6,12 @@ its type's launch time. The autoscaler runs at multiples of its interval, but on
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol
 
 from reference.cluster import Application, Node
+from reference.framework.serial_numbers import serial_numbers
 from reference.simulation.jobs import TrackedJob
 from reference.simulation.meter import Meter
 from reference.simulation.settings import AutoscalerSettings, NodeTypeSettings
@@ -76,7 +76,7 @@ class Fleet:
         self._autoscaler = autoscaler
         self._settings = settings
         self._kinds = {kind.name: kind for kind in settings.node_types}
-        self._numbers = itertools.count(1)
+        self._numbers = serial_numbers(1)
         self._types: dict[str, str] = {}
         self._launching: dict[str, Node] = {}
         self._touched: dict[str, int] = {}

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import enum
 import heapq
-import itertools
 from dataclasses import dataclass
 
 from gangproof._aliases import renamed_argument
+from reference.framework.serial_numbers import serial_numbers
 
 MS_PER_SECOND = 1000
 MS_PER_HOUR = 3_600_000
@@ -47,7 +47,7 @@ class EventQueue:
 
     def __init__(self) -> None:
         self._heap: list[tuple[int, Rank, int, Event]] = []
-        self._numbers = itertools.count()
+        self._numbers = serial_numbers()
         self.foreground = 0
         """The number of queued events that are not background."""
 

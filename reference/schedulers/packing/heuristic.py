@@ -29,6 +29,7 @@ from reference.cluster.features import Feature
 from reference.cluster.resources import dominant_share
 from reference.framework.online import Bound, Change, Closed, Ending, Released
 from reference.framework.quotas import Quotas
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape, why_no_room
 
 Rank = tuple[Fraction | int, ...]
@@ -79,7 +80,7 @@ class HeuristicScheduler:
         self._gangs: dict[str, Gang] = {}
         self._lines: dict[object, Line] = {}
         self._changes: list[Change] = []
-        self._arrivals, self._numbers = itertools.count(), itertools.count(1)
+        self._arrivals, self._numbers = serial_numbers(), serial_numbers(1)
         self._ended: list[tuple[Gang, Cell]] = []
         """The pods whose room has not been freed yet. Freeing those of one cell together is faster."""
         self._no_room: dict[Shape, int] = {}

@@ -7,13 +7,13 @@ such as removing a node twice, changes nothing and returns the reason, which ups
 from __future__ import annotations
 
 import enum
-import itertools
 from collections import Counter
 from collections.abc import Callable, Container, Iterable, Mapping
 from dataclasses import dataclass, replace
 
 from reference.cluster import Node, Resources, RunningPod
 from reference.framework.neighbourhood import Neighbourhood
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.volcano.actions import ACTIONS
 from reference.schedulers.volcano.amounts import Amounts, change
 from reference.schedulers.volcano.api import (
@@ -108,7 +108,7 @@ class Scheduler:
         self.quotas: dict[tuple[str, str], int] = {}
         """volcano.sh/namespace.weight by namespace and ResourceQuota, including invalid values."""
         self._given_hyper_nodes = tuple(hyper_nodes)
-        self._numbers = itertools.count()
+        self._numbers = serial_numbers()
         self._held: dict[str, Resources] = {}
         self._around, self._usage = Neighbourhood(), QueueUsage()
         self.nodes: dict[str, NodeInfo] = {}

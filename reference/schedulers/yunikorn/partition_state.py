@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import bisect
-import itertools
 from collections import Counter
 
 from reference.cluster import Cluster, Resources, SortPolicy, TaskGroup
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.yunikorn.nodes import Nodes
 from reference.schedulers.yunikorn.options import Options
 from reference.schedulers.yunikorn.queues import Queues, QueueState
@@ -43,8 +43,8 @@ class PartitionState:
         self.epoch = 0
         """Grows whenever something is released, which may let a blocked application start."""
         self._known = {app.name: app for app in cluster.applications}
-        self._keys = itertools.count(1)
-        self._arrivals = itertools.count()
+        self._keys = serial_numbers(1)
+        self._arrivals = serial_numbers()
 
     def policy(self, leaf: QueueState) -> SortPolicy:
         """Return the effective sort policy of ``leaf``."""

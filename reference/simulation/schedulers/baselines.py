@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import enum
 import heapq
-import itertools
 from array import array
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -21,6 +20,7 @@ from reference.cluster.features import Feature
 from reference.framework.fragmentation import gpu_resource
 from reference.framework.options import check_names, parse_fields
 from reference.framework.quotas import Quotas
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.packing.heuristic import Gang, HeuristicScheduler, Line, Rank
 from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape
 
@@ -85,7 +85,7 @@ class BaselineScheduler(HeuristicScheduler):
         self._lengths: dict[Line, array[int]] = {}
         """The durations of the gangs in each line, to find a short one without a loop."""
         self._running: dict[Gang, list[_End]] = {}
-        self._cells = itertools.count()
+        self._cells = serial_numbers()
 
     @property
     def name(self) -> str:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import itertools
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -17,6 +16,7 @@ from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
 from reference.framework.policy import PolicyName
+from reference.framework.serial_numbers import serial_numbers
 from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
 
@@ -65,7 +65,7 @@ class DynamicsScheduler:
         self._open: dict[str, set[str]] = {}
         self._reported: dict[tuple[str, str, bool], tuple[str, int]] = {}
         """The job and the number of each pod, by its name, its node and whether it is a placeholder."""
-        self._numbers, self._withdrawn = itertools.count(1), set[str]()
+        self._numbers, self._withdrawn = serial_numbers(1), set[str]()
         self._deadlines: dict[str, int] = {}
         self._limits = _time_left(model)
         """When each workload's active deadline passes."""

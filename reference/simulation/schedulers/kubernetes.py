@@ -7,7 +7,6 @@ retried after kube-scheduler's five minutes, because nothing would have changed.
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
@@ -15,6 +14,7 @@ from reference.cluster import Application, Cluster, Node, TaskGroup
 from reference.cluster.features import Feature
 from reference.cluster.settings.kubernetes import KubernetesSettings
 from reference.framework.quotas import Quotas
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.domains import Keys, labelled
 from reference.schedulers.kubernetes import Options, Outcome, Record, Scheduler
 from reference.schedulers.kubernetes.api import Pod
@@ -57,7 +57,7 @@ class KubernetesScheduler:
         )
         self._quotas = Quotas(cluster)
         self._own = OwnNodes(cluster)
-        self._numbers = itertools.count(1)
+        self._numbers = serial_numbers(1)
         self._gangs: dict[str, _Gang] = {}
         self._of_pod: dict[str, _Gang] = {}
         self._waiting: list[_Gang] = []

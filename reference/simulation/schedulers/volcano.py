@@ -5,12 +5,12 @@ A job waits without a timeout. Its controller deletes it when it has finished, a
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Hashable, Sequence
 from dataclasses import replace
 
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
 from reference.schedulers.volcano.batch import SUPPORTED_FEATURES
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
@@ -40,7 +40,7 @@ class VolcanoScheduler:
         self._own = OwnNodes(cluster)
         self._network = LiveNetwork(cluster, self.scheduler)
         self._open_groups: dict[str, set[str]] = {}
-        self._numbers = itertools.count(1)
+        self._numbers = serial_numbers(1)
         self._pods: dict[int, str] = {}
         self._number_of: dict[str, int] = {}
         self._changes: list[Change] = []

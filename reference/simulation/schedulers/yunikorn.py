@@ -8,13 +8,13 @@ after ``release_ms``. The placeholder timer starts with the first placeholder, a
 from __future__ import annotations
 
 import heapq
-import itertools
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Any
 
 from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.yunikorn import ApplicationState, Event, EventName, Options, Outcome, Record
 from reference.schedulers.yunikorn.changing import ChangingCore
 from reference.schedulers.yunikorn.reasons import why_timed_out
@@ -36,7 +36,7 @@ class YuniKornScheduler:
         self._release_ms, self._waiting_ms = release_ms, waiting_ms
         self._changes: list[Change] = []
         self._timers: list[_Timer] = []
-        self._numbers = itertools.count()
+        self._numbers = serial_numbers()
         self._deadlines: dict[str, int] = {}
         self._now = 0
 

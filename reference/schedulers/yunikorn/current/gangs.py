@@ -19,6 +19,7 @@ from reference.cluster.placement import Eviction, EvictionRule
 from reference.cluster.reasons import Reason, ReasonCode
 from reference.cluster.settings.yunikorn import YuniKornSettings
 from reference.framework.reasons import reworded
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.yunikorn.current import cycle, timers
 from reference.schedulers.yunikorn.current.application import Request
 from reference.schedulers.yunikorn.current.from_cluster import ClusterPartition
@@ -105,7 +106,7 @@ class Gangs:
         self._release_ms, self._interval_ms = release_ms, interval_ms
         self._going: deque[tuple[int, AllocationRelease]] = deque()
         self._starting: deque[tuple[int, Gang]] = deque()
-        self._keys: Iterator[str] = map(str, itertools.count(1))
+        self._keys: Iterator[str] = map(str, serial_numbers(1))
         self._gang_of: dict[str, Gang] = {}
         self._pod_names: dict[str, str] = {}
         self._has_originator: set[str] = set()

@@ -6,13 +6,13 @@ accounting stays correct, and each such place says so.
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, replace
 
 from reference.cluster import NOTHING, Resources, total
 from reference.cluster.settings.yunikorn import DEFAULT_WEIGHTS
 from reference.framework.choices import Choices
+from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.yunikorn.current.application import (
     COMPLETING_TIMEOUT_MS,
     TERMINATED_TIMEOUT_MS,
@@ -87,7 +87,7 @@ class PartitionState:
         self.epoch = 0
         """Grows with every change that may help an ask that has failed."""
         self.predicates: Predicates | None = None
-        self._arrivals = itertools.count()
+        self._arrivals = serial_numbers()
         self._terminated: list[Application] = []
 
     # --- queries ---

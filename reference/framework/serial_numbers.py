@@ -1,0 +1,11 @@
+"""A counter for schedulers that are copied or pickled. Since Python 3.14, ``itertools.count`` allows neither."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+
+
+def serial_numbers(start: int = 0) -> Iterator[int]:
+    """Count from ``start``. A copy goes on from the same number."""
+    return iter(range(start, sys.maxsize))
