@@ -10,7 +10,7 @@ from collections import Counter
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from reference.cluster import Application as Gang
@@ -290,6 +290,7 @@ def run(seed: int, events: int) -> Counter[str]:
 
 
 @given(seed=st.integers(0, 2**32), events=st.integers(1, 120))
+@example(seed=476813, events=99)  # the clock stops exactly at a timer
 @settings(max_examples=50, deadline=None)
 def test_random_events(seed: int, events: int) -> None:
     run(seed, events)

@@ -239,7 +239,7 @@ class Partition(PartitionState):
     def advance(self, to: int) -> None:
         """Advance the clock to ``to``, firing each timer at its own time. The clock never goes back."""
         while (due := timers.next_due(self)) is not None and due <= to:
-            self.now = max(self.now, due)
+            self.set_clock(due)
             timers.fire_due(self)
         self.set_clock(to)
 
