@@ -32,7 +32,7 @@ def test_a_sample(system: str) -> None:
 @pytest.mark.parametrize("count", [200, pytest.param(1000, id="thousand")])
 @pytest.mark.parametrize("system", SEARCHES)
 def test_many_clusters(system: str, count: int) -> None:
-    compared = checked(system, range(count), "plain", time_limit=60)  # some need about 30 s on a slow machine
+    compared = checked(system, range(count), "plain")
     found = [tuple(each.verdicts.values()) for each in compared if each.verdicts]
     holding = sum(set(each) == {Verdict.HOLDS} for each in found)
     broken, unknown = (sum(verdict in each for each in found) for verdict in (Verdict.VIOLATED, Verdict.UNKNOWN))
