@@ -9,6 +9,7 @@ from gangproof.editing.edits import Edit, delete
 from gangproof.editing.source import Source
 from gangproof.whatif.groups import follow_group, pod_group_of
 from reference.cluster import Caveat, Effect
+from reference.manifests import volcano
 from reference.manifests.core.objects import Object
 from reference.manifests.core.pods import Pod
 from reference.manifests.kueue.management import QUEUE_NAME
@@ -16,7 +17,6 @@ from reference.manifests.workloads import ADAPTERS, Workload
 from reference.parsing.document import Field
 
 _ANYTHING: Final = Effect.BLOCKS | Effect.ADMITS | Effect.EVICTS
-_VOLCANO: Final = "scheduling.volcano.sh"
 _ROLLS_OUT: Final = ("Deployment", "LeaderWorkerSet", "RayService", "StatefulSet")
 _GROWS: Final = ("Deployment", "ReplicaSet", "StatefulSet")
 """The reader adds the missing replicas of these."""
@@ -42,7 +42,7 @@ def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tupl
             if group and (now := workloads.get(was.name)):
                 updates, other = follow_group(group, was, now)
                 edits, doubt = [*edits, *updates], doubt or other
-                if old.kind == "RayJob" and group.group == _VOLCANO and now.suspended and not was.suspended:
+                if old.kind == "RayJob" and group.group == volcano.GROUP and now.suspended and not was.suspended:
                     doubt = "keep the quota of its PodGroup before KubeRay 1.7"  # a snapshot does not show the release
             edits += _deletion(before, old, gone, is_whole=len(gone) == len(pods))
             if has_new_work and group and old.kind == "RayCluster" and gone and len(gone) == len(pods):
@@ -115,5 +115,5 @@ def _deletion(source: Source, owner: Object, pods: Sequence[Pod], *, is_whole: b
     if pods and is_whole and (owner.group == "kubeflow.org" or owner.kind == "RayJob"):
         objects += source.dependents(owner)
     elif pods and is_whole and owner.group == "apps":  # Volcano deletes the PodGroup of a set without replicas
-        objects += [each for each in source.dependents(owner) if each.group == _VOLCANO]
+        objects += [each for each in source.dependents(owner) if each.group == volcano.GROUP]
     return [delete(each.field) for each in {each.number: each for each in objects}.values()]
