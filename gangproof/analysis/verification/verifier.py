@@ -41,7 +41,15 @@ def verify(
     results, timed_out = list[Result](), list[Question]()
     for question in questions:
         budget = Budget(time_limit, max_states)
-        results.append(qualified(_answer(analysis, question, budget), analysis, budget.renewed()))
+        result = _answer(analysis, question, budget)
+        # The questions share their searches, so this one may have completed the search of an earlier one.
+        for earlier in tuple(timed_out) if result.summary == answers.EVERY_ORDER else ():
+            rest = Budget(budget.seconds_left, max_states)
+            again = qualified(_answer(analysis, earlier, rest), analysis, rest)
+            if not rest.timed_out and again.verdict is not Verdict.UNKNOWN:
+                results = [again if each.question is earlier else each for each in results]
+                timed_out.remove(earlier)
+        results.append(qualified(result, analysis, budget.renewed()))
         if budget.timed_out:
             timed_out.append(question)
     return Verification(system, policy, tuple(results), tuple(timed_out))

@@ -6,12 +6,13 @@ from dataclasses import replace
 from random import Random
 
 import pytest
+from false_answers import search_of
 from small_clusters import evicting_snapshot, snapshot
 from test_verdicts import cluster, gang, with_pods
 
 import gangproof
 from gangproof.analysis.diagnosis import Outlook, prospects
-from gangproof.analysis.verification import Verdict, verify
+from gangproof.analysis.verification import Question, Verdict, verifier, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.systems import default_policy
@@ -84,3 +85,20 @@ def test_a_search_that_stops_early_is_only_likely_to_hold():
     (complete, *_), (cut, *_) = verify(found).results, verify(found, max_states=40).results
     assert (complete.verdict, complete.likely) == (Verdict.HOLDS, None)
     assert (cut.verdict, cut.likely) in ((Verdict.UNKNOWN, Verdict.HOLDS), (Verdict.HOLDS, None))
+
+
+@pytest.mark.parametrize(("system", "seed"), [("yunikorn", 30), ("kubernetes", 15)])
+def test_a_question_that_timed_out_is_answered_once_another_completes_its_search(system, seed, monkeypatch):
+    found, budgets = search_of(system, "plain", seed).cluster, []
+    expected = [each.verdict for each in verify(found).results]
+
+    def first_has_no_time(seconds, states):
+        budgets.append(Budget(seconds if budgets else 0, states))
+        return budgets[-1]
+
+    monkeypatch.setattr(verifier, "Budget", first_has_no_time)
+    alone = verify(found, questions=[Question.DEADLOCK, Question.QUOTA])
+    assert (alone.results[0].verdict, alone.timed_out) == (Verdict.UNKNOWN, (Question.DEADLOCK,))
+    budgets.clear()
+    together = verify(found)
+    assert ([each.verdict for each in together.results], together.timed_out) == (expected, ())
