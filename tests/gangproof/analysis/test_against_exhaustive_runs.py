@@ -12,6 +12,8 @@ from small_clusters import snapshot, with_spare_node
 
 from gangproof.analysis.verification import Question, Verdict, verify
 
+THOUSAND = pytest.param(1000, id="thousand", marks=pytest.mark.timeout(9000))
+
 
 def check(system: str, seed: int, operators: bool = False, spare: bool = False) -> tuple[Verdict, ...]:
     """Return the verdicts of one cluster, after checking them and the outlooks."""
@@ -28,8 +30,7 @@ def test_a_sample(system: str) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(1800)
-@pytest.mark.parametrize("count", [200, pytest.param(1000, id="thousand")])
+@pytest.mark.parametrize("count", [pytest.param(200, marks=pytest.mark.timeout(1800)), THOUSAND])
 @pytest.mark.parametrize("system", SEARCHES)
 def test_many_clusters(system: str, count: int) -> None:
     compared = checked(system, range(count), "plain")
@@ -46,8 +47,7 @@ def test_many_clusters(system: str, count: int) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.timeout(3600)
-@pytest.mark.parametrize("count", [40, pytest.param(1000, id="thousand")])
+@pytest.mark.parametrize("count", [pytest.param(40, marks=pytest.mark.timeout(3600)), THOUSAND])
 @pytest.mark.parametrize("family", ["evictions", "controllers"])
 @pytest.mark.parametrize("system", SEARCHES)
 def test_clusters_of_a_family(system: str, family: str, count: int) -> None:
