@@ -12,6 +12,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests import volcano
 from reference.manifests.core.objects import Object
 from reference.manifests.core.pods import Pod
+from reference.manifests.core.templates import text_at
 from reference.manifests.kueue.management import QUEUE_NAME
 from reference.manifests.workloads import ADAPTERS, Workload
 from reference.parsing.document import Field
@@ -43,7 +44,7 @@ def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tupl
                 updates, other = follow_group(group, was, now)
                 edits, doubt = [*edits, *updates], doubt or other
                 if old.kind == "RayJob" and group.group == volcano.GROUP and now.suspended and not was.suspended:
-                    doubt = "keep the quota of its PodGroup before KubeRay 1.7"  # a snapshot does not show the release
+                    doubt = "keep the quota of its PodGroup under KubeRay 1.5 and 1.6"  # 1.4 gives it another owner
             edits += _deletion(before, old, gone, is_whole=len(gone) == len(pods))
             if has_new_work and group and old.kind == "RayCluster" and gone and len(gone) == len(pods):
                 doubt = "race the new workloads for the quota of its empty PodGroup"
@@ -87,8 +88,8 @@ def _resized(owner: Object, pods: Sequence[Pod], role: str, now: Workload | None
     """Return the same for the pods of one role. ``now`` is their workload after the patch."""
     was, kind = pods[0].workload, owner.kind
     old, new = (next((each for each in w.pod_sets if each.name == role), None) if w else None for w in (was, now))
-    if was is None or old is None:
-        return [], ""
+    if was is None or old is None or was.finished or text_at(owner.status, "jobDeploymentStatus") == "Waiting":
+        return [], ""  # neither a finished job nor a RayJob that awaits its user acts on a patch
     count = new.count if now and new and (was.suspended or not now.suspended) else 0
     if count < min(old.count, len(pods)):
         if not ((now and now.suspended) or _is_known(owner, pods, count)):

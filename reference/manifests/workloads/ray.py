@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from reference.cluster import Caveat
+from reference.cluster import Caveat, Effect, Reason, ReasonCode
 from reference.cluster.controller import Controller, Needs, PodLoss
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, texts, whole_number
@@ -88,11 +88,32 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
         caveats += (kept_pods("spec.shutdownAfterJobFinishes"),)
     may_leak = spec is not None and not keeps_pods and _may_leak_group(obj, index)
     awaits_user = mode == "InteractiveMode" and not finished and not text_at(obj.status, "jobStatus")
-    controller = replace(controller, keeps_failed_pods=keeps_pods, may_leak_group=may_leak)
-    workload = replace(
-        workload, keeps_pods=keeps_pods, is_open_ended=awaits_user, caveats=caveats, controller=controller
+    suspended = obj.spec.optional("suspend", Field.boolean, False)
+    refusal = _refused_suspension(obj, index) if suspended else None
+    is_abandoned = refusal is not None or text_at(obj.status, "jobDeploymentStatus") == "ValidationFailed"
+    yield replace(
+        workload,
+        suspended=suspended and refusal is None,
+        finished=finished,
+        hold=refusal,
+        keeps_pods=keeps_pods,
+        is_open_ended=awaits_user or is_abandoned,
+        caveats=caveats,
+        controller=replace(controller, keeps_failed_pods=keeps_pods or is_abandoned, may_leak_group=may_leak),
     )
-    yield replace(workload, suspended=obj.spec.optional("suspend", Field.boolean, False), finished=finished)
+
+
+def _refused_suspension(job: Object, index: Index) -> Reason | None:
+    """Return why KubeRay stops reconciling a RayJob that has ``suspend``, if it does."""
+    if texts(job.spec, "clusterSelector").raw:
+        why = "with clusterSelector"
+    elif not job.spec.optional("shutdownAfterJobFinishes", Field.boolean, False):
+        why = "without shutdownAfterJobFinishes"
+    else:
+        return None
+    text = f"KubeRay refuses to suspend RayJob {job.full_name} {why}, and neither creates nor deletes its pods"
+    index.notices.caveat(job.field, Caveat("spec.suspend", text, effects=Effect.NONE))
+    return Reason(text, ReasonCode.REJECTED)
 
 
 def _job_workload(obj: Object, spec: Field | None, mode: str, index: Index) -> Workload:

@@ -532,6 +532,59 @@ def test_a_suspended_ray_job_may_keep_its_quota(tmp_path):
     assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "unknown"
 
 
+def test_a_pod_group_goes_with_the_cluster_of_a_suspended_ray_job(tmp_path):
+    """In KubeRay 1.4, the RayCluster owns it."""
+    owner, *pods, group = running_ray_job(["n1", "n1"])
+    cluster = stored(
+        obj("ray.io/v1", "RayCluster", "w", metadata=owned_by(owner), spec=owner["spec"]["rayClusterSpec"])
+    )
+    group["metadata"] |= owned_by(cluster)
+    objects = [node(2), *STOCK, owner, cluster, *pods, group, volcano_job("next", 2)]
+    patch = obj("ray.io/v1", "RayJob", "w", spec={"suspend": True})
+    assert outlook(answer(tmp_path, objects, patch, gangs=["next"])) == "starts"
+
+
+NO_SHUTDOWN = {"shutdownAfterJobFinishes": False}
+DELETES_CLUSTER = NO_SHUTDOWN | {"deletionPolicy": "DeleteCluster"}
+
+
+@pytest.mark.parametrize(
+    ("spec", "state", "starts"),
+    [
+        ({}, "Running", True),
+        (NO_SHUTDOWN, "Running", False),
+        (DELETES_CLUSTER, "Running", False),
+        ({"submissionMode": "InteractiveMode"}, "Waiting", False),
+        ({"ttlSecondsAfterFinished": 600}, "Complete", False),
+    ],
+)
+def test_kuberay_does_not_act_on_every_suspension(tmp_path, spec, state, starts):
+    owner, *pods, _ = running_ray_job(["n1", "n1"], **spec)
+    owner["status"]["jobDeploymentStatus"] = state
+    patch = obj("ray.io/v1", "RayJob", "w", spec={"suspend": True})
+    result = answer(tmp_path, [node(2), *STOCK, owner, *pods, volcano_job("next", 2)], patch, gangs=["next"])
+    assert bool(result.gangs[0].starts) == starts
+    assert any("KubeRay refuses" in each.text for each in result.caveats) == (NO_SHUTDOWN.items() <= spec.items())
+
+
+@pytest.mark.parametrize(
+    ("spec", "state"), [(DELETES_CLUSTER | {"suspend": True}, "Running"), ({}, "ValidationFailed")]
+)
+def test_kuberay_leaves_the_cluster_of_an_invalid_job(tmp_path, spec, state):
+    owner, *rest = running_ray_job(["n1", "n1"], **spec)
+    owner["status"]["jobDeploymentStatus"] = state
+    path = saved(tmp_path, [node(2), *STOCK, owner, *rest, volcano_job("next", 2)])
+    assert outlooks(path)["default/next"] == "unknown"
+
+
+@pytest.mark.parametrize("spec", [NO_SHUTDOWN, {"clusterSelector": {"ray.io/cluster": "c"}}])
+def test_a_new_ray_job_with_an_invalid_suspension_is_rejected(tmp_path, spec):
+    owner = ray_job()
+    owner["spec"] |= {"suspend": True, "submissionMode": "K8sJobMode", **spec}
+    (status,) = load(saved(tmp_path, [node(4), owner])).cluster.statuses
+    assert status.hold.code.value == "rejected"
+
+
 def running_mpi_job(api, **spec):
     roles = {role: {"replicas": 1, "template": template()} for role in ("Launcher", "Worker")}
     owner = stored(obj(f"kubeflow.org/{api}", "MPIJob", "w", spec={"mpiReplicaSpecs": roles, **spec}))
