@@ -131,6 +131,12 @@ class Controller:
     """Whether it fails the workload only if it sees the lost pod before that is gone. Otherwise it replaces the pod."""
     may_leak_group: bool = False
     """Whether its Volcano PodGroup may keep its minResources after the workload has ended."""
+    deadline_awaits: tuple[str, ...] = ()
+    """The roles, or in a gang the task groups, whose pods must all exist before the deadline starts to pass."""
+    deadline_awaits_nodes: bool = False
+    """Whether those pods must also be bound."""
+    admitted_seconds: int = 0
+    """If not 0, the deadline that applies until then."""
 
     @property
     def has_stages(self) -> bool:

@@ -12,6 +12,7 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
+    Effect,
     GangState,
     GangStatus,
     Node,
@@ -201,7 +202,8 @@ class Model:
                 continue
             exist = gang.waiting if self.scheduler.may_create(state, gang) else ()
             roles = (group.role or group.name for group in gang.definition.task_groups if group.name in exist)
-            limits = (0 if runs else controller.deadline_seconds, controller.pending_seconds(roles))
+            deadline = controller.admitted_seconds if self._is_untimed(state, gang) else controller.deadline_seconds
+            limits = (0 if runs else deadline, controller.pending_seconds(roles))
             seconds = min(filter(None, limits), default=0)
             if seconds and (name not in found or seconds < found[name].remaining):
                 found[name] = Timer(name, seconds, seconds, is_harmless=runs, name=DEADLINE)
@@ -211,9 +213,22 @@ class Model:
         """Return the workloads whose time is limited even while they run, and is passing, each with its seconds."""
         found = {}
         for name in self._active_seconds.keys() & state.members.keys():
-            if not any(is_held(gang) or self._is_suspended(state, gang) for gang in state.members[name][0]):
+            gangs = state.members[name][0]
+            if not any(is_held(g) or self._is_suspended(state, g) or self._is_untimed(state, g) for g in gangs):
                 found[name] = self._active_seconds[name]
         return found
+
+    def _is_untimed(self, state: State, gang: Gang) -> bool:
+        """Return whether the deadline of a gang's workload awaits pods that it lacks."""
+        for each in state.members[gang.workload][0]:
+            if (own := each.status.controller) and own.deadline_awaits and not each.has_started:
+                is_enough = not own.deadline_awaits_nodes and self.scheduler.may_create(state, each)
+                if {*each.uncreated, *(() if is_enough else each.waiting)}.intersection(own.deadline_awaits):
+                    if each.losses:
+                        text = f"the deadline of {each.name} may have started before it lost a pod"
+                        self.caveats[Caveat("start of a deadline", text, each.name, effects=Effect.FREES_ROOM)] = None
+                    return True
+        return False
 
     def _is_suspended(self, state: State, gang: Gang) -> bool:
         return self.scheduler.has_admission and not self.scheduler.may_create(state, gang)

@@ -26,6 +26,10 @@ def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | 
         order = {job: position for position, job in enumerate(names.values())}
         jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
         controller = replace(controller, jobs=tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0]))))
+    if awaited := controller.deadline_awaits:  # the pod of another role is created only after the clock has started
+        has_begun = any(pod.role and pod.role not in awaited and not pod.is_template for pod in pods)
+        groups = tuple(part.name for part in parts if any(pod.role in awaited for pod in part.pods))
+        controller = replace(controller, deadline_awaits=() if has_begun else groups)
     is_same = not (late or controller.late or controller.by_task_group)
     return controller if is_same else replace(controller, late=late, by_task_group=_loss_rules(controller, parts))
 

@@ -447,6 +447,9 @@ def _add_deadline(pods: Sequence[Pod], seconds: int) -> None:
         own = job.controller
         waiting, active = (min(seconds, each or seconds) for each in (own.deadline_seconds, own.active_seconds))
         controller = replace(own, deadline_seconds=waiting, active_seconds=active, keeps_failed_pods=False)
+        if own.deadline_awaits:
+            awaited = own.deadline_awaits if own.active_seconds < seconds else ()
+            controller = replace(controller, deadline_awaits=awaited, admitted_seconds=seconds)
         limited = replace(job, controller=controller)
         for pod in (pod for pod in pods if pod.workload is job):
             pod.workload = limited

@@ -74,7 +74,7 @@ def training_job(obj: Object, index: Index) -> Iterator[Workload]:
         finished=finished,
         keeps_pods=keeps_pods,
         caveats=(kept_pods("spec.runPolicy.cleanPodPolicy"), *doubts) if keeps_pods else doubts,
-        controller=_controller(obj, pod_sets, doubts, lingering != 0),
+        controller=_with_start_of_deadline(_controller(obj, pod_sets, doubts, lingering != 0), obj, pod_sets, index),
         # The remaining pods of a failed job may wait for their peers without end.
         is_open_ended=lingering is None and obj.has_condition("Failed"),
     )
@@ -148,6 +148,30 @@ def _controller(
     if len(fatal) == len(pod_sets) > 0:
         return replace(controller, on_pod_loss=fatal[0][1], loss_rule=fatal[0][2])
     return replace(controller, by_task_group=fatal)
+
+
+def _with_start_of_deadline(
+    controller: Controller, obj: Object, pod_sets: tuple[PodSet, ...], index: Index
+) -> Controller:
+    """training-operator stores a start time once it has created all pods. mpi-operator times only the launcher."""
+    policy, roles = section(obj.spec, "runPolicy"), tuple(each.name for each in pod_sets)
+    if policy.get("activeDeadlineSeconds") is None:
+        return controller
+    if not _is_of_mpi_operator(obj):
+        has_begun = obj.status.get("startTime") is not None
+        if obj.has_condition("Suspended"):  # resuming sets a new time, which is stored while Volcano delays the pods
+            schedulers = {text_at(each.template, "spec", "schedulerName") for each in pod_sets}
+            has_begun = "volcano" in schedulers or bool(text_at(policy, "schedulingPolicy", "queue"))
+        return controller if has_begun else replace(controller, deadline_awaits=roles)
+    launcher = index.find("batch", "Job", f"{obj.name}-launcher", obj.namespace)
+    if launcher and not launcher.spec.optional("suspend", Field.boolean, False):
+        return controller
+    # A suspended job has no workers to wait for, so it gets that Job at once, suspended too.
+    has_job = (
+        launcher or policy.optional("suspend", Field.boolean, False) or "kueue.x-k8s.io/queue-name" in obj.labels()
+    )
+    is_late = not has_job and any(each.starts_late for each in pod_sets)
+    return replace(controller, deadline_awaits=("worker",), deadline_awaits_nodes=is_late)
 
 
 def _as_training(spec: Field) -> Resources:

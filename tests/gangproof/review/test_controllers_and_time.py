@@ -635,6 +635,56 @@ def test_a_deadline_that_lets_no_gang_start_is_not_awaited(tmp_path):
     assert "deadline (60 s)" in diagnoses(found)["j"].advice
 
 
+def timed(kind, workers, scheduler="default-scheduler", metadata=None, status=None, **more):
+    """A Kubeflow job with a deadline, and one pod beside its workers."""
+    api, key, first = ("v2beta1", "mpi", "Launcher") if kind == "MPIJob" else ("v1", "pytorch", "Master")
+    template = {"spec": spec(schedulerName=scheduler)}
+    roles = {role: {"replicas": n, "template": template} for role, n in ((first, 1), ("Worker", workers))}
+    own = {f"{key}ReplicaSpecs": roles, "runPolicy": {"activeDeadlineSeconds": 600, "cleanPodPolicy": "All"}, **more}
+    return obj(f"kubeflow.org/{api}", kind, "w", metadata, spec=own, status=status or {})
+
+
+LATE = {"launcherCreationPolicy": "WaitForWorkersReady"}
+BEGUN = {"startTime": STORED["creationTimestamp"]}
+RESUMED = {"conditions": [{"type": "Suspended", "status": "True"}], **BEGUN}
+QUEUED = {"labels": {"kueue.x-k8s.io/queue-name": "a"}}
+CAPPED = {"labels": QUEUED["labels"] | {"kueue.x-k8s.io/max-exec-time-seconds": "900"}}
+LAUNCHER = job("w-launcher", 1) | {
+    "metadata": {"name": "w-launcher", "ownerReferences": [{"kind": "MPIJob", "name": "w"}]}
+}
+
+
+@pytest.mark.parametrize(
+    ("objects", "seconds"),
+    [
+        ([timed("PyTorchJob", 5)], 600),
+        ([timed("PyTorchJob", 3), resource_quota(3)], None),
+        ([timed("PyTorchJob", 3, status=BEGUN), resource_quota(3)], 600),
+        ([timed("PyTorchJob", 3, status=RESUMED), resource_quota(3)], None),
+        ([timed("PyTorchJob", 5, "volcano"), volcano(), queue("default", capability={"cpu": "3"})], None),
+        (
+            [timed("PyTorchJob", 5, "volcano", status=RESUMED), volcano(), queue("default", capability={"cpu": "3"})],
+            600,
+        ),
+        ([timed("PyTorchJob", 5, "volcano"), volcano("allocate"), queue("default")], 600),
+        ([timed("PyTorchJob", 3, metadata=CAPPED), kueue_queues(), resource_quota(3)], 900),
+        ([timed("PyTorchJob", 5, metadata=CAPPED), kueue_queues()], 600),
+        ([timed("MPIJob", 5)], 600),
+        ([timed("MPIJob", 4, status=BEGUN), resource_quota(3)], None),
+        ([timed("MPIJob", 5, **LATE)], None),
+        ([timed("MPIJob", 4, **LATE)], 600),
+        ([timed("MPIJob", 5, **LATE), LAUNCHER], 600),
+        ([timed("MPIJob", 5, metadata=QUEUED, **LATE), kueue_queues()], 600),
+    ],
+)
+def test_the_deadline_of_a_kubeflow_job_starts_with_its_pods(tmp_path, objects, seconds):
+    cluster = load(written(tmp_path / "cluster.json", [node(4), *objects])).cluster
+    model = Model(cluster, scheduler_of(cluster.system))
+    *_, state = model.cycles(model.initial)
+    assert [each.seconds for each in model.timers(state)] == [seconds] * bool(seconds)
+    assert model.active_deadlines(state) == ({"default/w": 600} if seconds == 600 else {})
+
+
 @pytest.mark.parametrize("bound", [0, 1])
 def test_a_simulation_ends_running_work_at_its_deadline(tmp_path, bound):
     objects = [node(1), running(job("a", 1, activeDeadlineSeconds=2), bound), job("b", 1)]
