@@ -252,7 +252,8 @@ def cleanups(scope: Scope) -> Iterator[Setting]:
     }
     for job in keeping.values():
         stated = job.spec.mapping()
-        if job.kind == "RayJob" and not (stated.get("deletionStrategy") or stated.get("deletionPolicy")):
+        # With suspend, the setting would end a running RayJob at once.
+        if job.kind == "RayJob" and not any(map(stated.get, ("deletionStrategy", "deletionPolicy", "suspend"))):
             what, edits = "shutdownAfterJobFinishes", [assign(job.spec, "shutdownAfterJobFinishes", True)]
         elif job.group == "kubeflow.org":
             what = "cleanPodPolicy"  # a v1 MPIJob may have it twice, and is invalid if the two differ
