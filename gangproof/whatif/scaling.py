@@ -10,7 +10,7 @@ from gangproof.editing.source import Source
 from gangproof.whatif.groups import follow_group, pod_group_of
 from reference.cluster import Caveat, Effect
 from reference.manifests import volcano
-from reference.manifests.core.objects import Object
+from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue.management import QUEUE_NAME
@@ -40,6 +40,8 @@ def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tupl
         if new := patched(old):
             workloads = {each.name: each for each in ADAPTERS[new.group, new.kind](new, after.collection.index)}
             gone, doubt = _surplus(old, pods, workloads)
+            if len(gone) < len(pods) and _may_change_rollout(old, new, pods):
+                doubt = doubt or "change the course of its rollout"
             if group and (now := workloads.get(was.name)):
                 updates, other = follow_group(group, was, now)
                 edits, doubt = [*edits, *updates], doubt or other
@@ -65,6 +67,14 @@ def _workloads(source: Source) -> Iterable[tuple[Workload, list[Pod]]]:
             if pod.is_active and not pod.is_template and not pod.is_terminating:
                 pods.append(pod)
     return found.values()
+
+
+def _may_change_rollout(old: Object, new: Object, pods: Sequence[Pod]) -> bool:
+    """A rollout that is paused, partitioned or refused may have no new pod yet. Only the status shows it then."""
+    if old.group == "ray.io":  # its pods show no revision
+        return old.spec.peek("upgradeStrategy") != new.spec.peek("upgradeStrategy")
+    updated, total = (whole_number(old.status.get(key), 0) for key in ("updatedReplicas", "replicas"))
+    return old.kind in _ROLLS_OUT and (updated < total or any(pod.is_rolling_out for pod in pods))
 
 
 def _surplus(owner: Object, pods: Sequence[Pod], workloads: dict[str, Workload]) -> tuple[list[Pod], str]:
@@ -97,7 +107,8 @@ def _resized(owner: Object, pods: Sequence[Pod], role: str, now: Workload | None
         return sorted(pods, key=lambda pod: (len(pod.name), pod.name))[count:], ""
     if count > old.count and kind not in _GROWS:
         return [], "create more pods"
-    return [], "replace its pods" if new and new.template.value != old.template.value and kind in _ROLLS_OUT else ""
+    rolls_out = kind in _ROLLS_OUT or text_at(owner.spec, "upgradeStrategy", "type") == "Recreate"
+    return [], "replace its pods" if new and new.template.value != old.template.value and rolls_out else ""
 
 
 def _is_known(owner: Object, pods: Sequence[Pod], count: int) -> bool:

@@ -50,6 +50,8 @@ def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[
 def _of_pod(pod: Pod, index: Index) -> Iterator[Caveat]:
     yield from pod_caveats(pod.source)
     yield from pod.claimed.caveats
+    if pod.rollout:  # the lifetime of its old pods already puts the answer in doubt
+        yield Caveat("rollout", pod.rollout, effects=Effect.NONE)
     if not is_stored(pod.source):
         for text in pod_warnings(pod.source):
             index.notices.add(pod.source, text, text)

@@ -90,12 +90,21 @@ def _mark_rollouts(pods: Sequence[Pod], workloads: Sequence[Workload]) -> None:
     sizes = Counter[int]()
     for each in workloads:
         sizes[each.source.number] += sum(pod_set.count for pod_set in each.pod_sets)
-    for own in services.values():
+    for (namespace, kind, name), own in services.items():
         workload = next((pod.workload for pod, _ in own if pod.workload), None)
         has_surplus = workload is not None and len(own) > sizes[workload.source.number]
-        if has_surplus or len({revision for _, revision in own}) > 1:
-            for pod, _ in own:
-                pod.is_rolling_out = True
+        is_mixed = len({revision for _, revision in own}) > 1
+        text = f"{kind} {namespace}/{name} is in a rollout: {_fate_of_old_pods(kind, workload)}" if is_mixed else ""
+        for pod, _ in own if has_surplus or is_mixed else ():
+            pod.is_rolling_out, pod.rollout = True, text
+
+
+def _fate_of_old_pods(kind: str, workload: Workload | None) -> str:
+    strategy = at(workload.source.spec, "strategy") if workload else None
+    if kind != "Deployment" or (strategy and text_at(strategy, "type") == "Recreate"):
+        return "when its old pods go is not modelled"
+    is_strict = strategy and strategy.peek("rollingUpdate", "maxUnavailable") in (0, "0%")
+    return "its old pods stay until a new one is ready" + ("" if is_strict else ", unless maxUnavailable lets more go")
 
 
 def _name_client_drivers(pods: Sequence[Pod]) -> None:

@@ -95,6 +95,8 @@ class Pod:
     """Kind and name of its owner, that object's owner, and so on."""
     is_rolling_out: bool = False
     """Whether its service has pods of several revisions, or more pods than replicas."""
+    rollout: str = field(default="", kw_only=True)
+    """If its service has pods of several revisions, a sentence about that."""
     has_failing_peer: bool = False
     """Whether a pod of its gang has a ``failure``, or is lost and may be needed."""
     stated_spec: Field | None = field(default=None, kw_only=True)

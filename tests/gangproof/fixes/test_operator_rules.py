@@ -24,6 +24,7 @@ from fix_objects import (
 )
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from public_reports import rolling_update
 
 import gangproof
 from gangproof.fixes import find_fixes
@@ -583,6 +584,56 @@ def test_a_new_ray_job_with_an_invalid_suspension_is_rejected(tmp_path, spec):
     owner["spec"] |= {"suspend": True, "submissionMode": "K8sJobMode", **spec}
     (status,) = load(saved(tmp_path, [node(4), owner])).cluster.statuses
     assert status.hold.code.value == "rejected"
+
+
+def stateful_set(updated):
+    """Its two pods have one revision."""
+    spec = {"replicas": 2, "template": template(restartPolicy="Always"), "updateStrategy": {"type": "OnDelete"}}
+    owner = stored(obj("apps/v1", "StatefulSet", "w", spec=spec, status={"replicas": 2, "updatedReplicas": updated}))
+    return [owner, *(bound(f"w-{i}", "n1", {}, "w", owner) for i in range(2)), pod_group("w", 2, owner)]
+
+
+RECREATE = {"type": "Recreate"}
+
+
+@pytest.mark.parametrize(
+    ("objects", "spec", "is_doubted"),
+    [
+        (rolling_update(), {"strategy": {"rollingUpdate": {"maxSurge": "100%"}}}, True),
+        (rolling_update(), {"strategy": {"rollingUpdate": {"maxUnavailable": 1}}}, True),
+        (rolling_update(), {"strategy": RECREATE | {"rollingUpdate": None}}, True),
+        (rolling_update(), {"replicas": 0}, False),
+        (stateful_set(0), {"updateStrategy": {"type": "RollingUpdate"}}, True),
+        (stateful_set(2), {"updateStrategy": {"type": "RollingUpdate"}}, False),
+        (leader_worker_set(["n1"] * 2, [""] * 2, revisions="ab"), {"rolloutStrategy": {"type": "RollingUpdate"}}, True),
+        (leader_worker_set(["n1"] * 2, [""] * 2), {"rolloutStrategy": {"type": "RollingUpdate"}}, False),
+        (ray_cluster(1), {"upgradeStrategy": RECREATE}, True),
+        (ray_cluster(1, upgradeStrategy=RECREATE), {"headGroupSpec": {"template": {"spec": {"hostIPC": True}}}}, True),
+    ],
+)
+def test_a_patch_during_a_rollout_is_not_followed(tmp_path, objects, spec, is_doubted):
+    owner = objects[0]
+    patch = obj(owner["apiVersion"], owner["kind"], owner["metadata"]["name"], spec=spec)
+    result = answer(tmp_path, [node(2), *STOCK, *objects, volcano_job("next", 1)], patch, gangs=["next"])
+    assert any(each.subject == "patched workload" for each in result.caveats) == is_doubted
+    assert (outlook(result) == "unknown") == is_doubted
+
+
+@pytest.mark.parametrize(("unavailable", "more"), [(0, ""), (1, ", unless maxUnavailable lets more go")])
+def test_a_caveat_names_the_rollout_of_a_waiting_pod(tmp_path, unavailable, more):
+    objects = rolling_update()
+    objects[0]["spec"]["strategy"]["rollingUpdate"]["maxUnavailable"] = unavailable
+    (caveat,) = (
+        c for c in load(saved(tmp_path, [node(2), *STOCK, *objects])).cluster.caveats if c.subject == "rollout"
+    )
+    assert caveat.text == f"Deployment default/web is in a rollout: its old pods stay until a new one is ready{more}"
+    assert caveat.gang == "default/new"
+
+
+def test_no_remedy_lets_a_refused_suspension_take_effect(tmp_path):
+    objects = [node(2), *STOCK, *running_ray_job(["n1", "n1"], suspend=True, **NO_SHUTDOWN), volcano_job("next", 2)]
+    fixes = [fix for each in find_fixes(saved(tmp_path, objects), gangs=["next"]).problems for fix in each.fixes]
+    assert not any("shutdownAfterJobFinishes" in change for fix in fixes for change in fix.changes)
 
 
 def running_mpi_job(api, **spec):

@@ -73,8 +73,12 @@ JOB: Final = _MANAGED.plus(
         )
     ),
 )
+_STEPS: Final = fields("maxSurge maxUnavailable partition")
+_STRATEGY: Final = fields("type", rollingUpdate=_STEPS, rollingUpdateConfiguration=_STEPS)
+_UPGRADE: Final = fields("type", clusterUpgradeOptions=only("maxSurgePercent"))
 _REPLICATED: Final = fields(
     "replicas podManagementPolicy paused",
+    **each_of("strategy updateStrategy", _STRATEGY),
     template=TEMPLATE,
     selector=SELECTOR,
     volumeClaimTemplates=CLAIM,
@@ -112,6 +116,7 @@ _JOB_SET: Final = _MANAGED.plus(
 _JOB_SET_TEMPLATE: Final = only(metadata=METADATA, spec=_JOB_SET)
 _LEADER_WORKER_SET: Final = fields(
     "replicas startupPolicy",
+    rolloutStrategy=_STRATEGY,
     leaderWorkerTemplate=fields(
         "size restartPolicy", leaderTemplate=TEMPLATE, workerTemplate=TEMPLATE, volumeClaimTemplates=CLAIM
     ),
@@ -128,6 +133,7 @@ _RAY_GROUP: Final = fields(
 _RAY_CLUSTER: Final = _MANAGED.plus(
     "enableInTreeAutoscaling",
     rayVersion=TAG,
+    upgradeStrategy=_UPGRADE,
     autoscalerOptions=only("idleTimeoutSeconds upscalingMode version", resources=RESOURCES),
     **each_of("headGroupSpec workerGroupSpecs", _RAY_GROUP),
 )
@@ -255,7 +261,7 @@ SPECS: Final[dict[tuple[str, str], Struct]] = {
     ("ray.io", "RayCluster"): _RAY_CLUSTER,
     ("ray.io", "RayJob"): _RAY_JOB,
     ("ray.io", "RayCronJob"): _scheduled("jobTemplate", _RAY_JOB),
-    ("ray.io", "RayService"): _MANAGED.plus(rayClusterConfig=_RAY_CLUSTER),
+    ("ray.io", "RayService"): _MANAGED.plus(rayClusterConfig=_RAY_CLUSTER, upgradeStrategy=_UPGRADE),
     ("sparkoperator.k8s.io", "SparkApplication"): _SPARK,
     ("sparkoperator.k8s.io", "ScheduledSparkApplication"): _scheduled("template", _SPARK),
     **{("kubeflow.org", kind): _KUBEFLOW.plus(**{key: _REPLICAS}) for kind, key in REPLICA_SPECS.items()},
@@ -266,7 +272,7 @@ SPECS: Final[dict[tuple[str, str], Struct]] = {
 STATUS: Final = only(
     "phase active ready running pending terminating succeeded failed replicas readyReplicas startTime completionTime "
     "completedIndexes failedIndexes retryCount restarts restartsCountTowardsMax executionAttempts terminalState "
-    "jobStatus jobDeploymentStatus",
+    "updatedReplicas jobStatus jobDeploymentStatus",
     conditions=conditions(),
     rayClusterName=NAME,
     state=only("phase lastTransitionTime"),
