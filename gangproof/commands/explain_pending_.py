@@ -25,7 +25,7 @@ UNKNOWN = 3
 )
 @click.option("--time-limit", type=Seconds(), default=10.0, show_default=True, help="Time limit in seconds.")
 @gang_seed_option
-@click.option("--verbose", is_flag=True, help="Without GANG: list every cause and every gang.")
+@click.option("--verbose", is_flag=True, help="List every cause and every gang, or every way to make GANG fit.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(paths: tuple[str, ...], gang: str | None, as_json: bool, verbose: bool, **options: Any) -> int:
     """Explain why GANG is pending, whether waiting will help, and which changes make it fit.

@@ -8,6 +8,7 @@ from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
+from gangproof.api.inputs import RAY
 from gangproof.api.pending import PendingReport
 from gangproof.render.causes import about, by_outlook, cause_key, outlook_in_words
 from gangproof.render.messages import evidence
@@ -21,6 +22,8 @@ from solver_placement.explain import Explanation, Kind, Status
 _MAX_LINES: Final = 48
 """The release follows."""
 _SHOWN: Final = 3
+_SEARCH: Final = "To search for a verified fix, run gangproof review --fixes DIR --gang {} on the same input."
+_SMALLER: Final = " A smaller change may be enough for it to start later."
 _OWN_CAUSES: Final = (ReasonCode.OTHER, ReasonCode.UNSUPPORTED, ReasonCode.REJECTED, ReasonCode.MISSING_OBJECT)
 """Gangs with one of these codes need not have anything in common."""
 
@@ -44,13 +47,13 @@ def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
     """Render the answer about one gang, or a summary of all that fits one screen. ``verbose`` has every cause."""
     with showing_owners(report.display_names):
         for size in [_Size(None, None, None)] if verbose or report.explanation else _SIZES:
-            if (text := _text(report, size)).count("\n") < _MAX_LINES:
+            if (text := _text(report, size, verbose)).count("\n") < _MAX_LINES:
                 break
         return text + release_text(report.release)
 
 
-def _text(report: PendingReport, size: _Size) -> str:
-    parts = list(_one(report, report.explanation) if report.explanation else _summary(report, size))
+def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
+    parts = list(_one(report, report.explanation, verbose) if report.explanation else _summary(report, size))
     if report.to_launch:
         parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
     return "\n\n".join([*parts, caveats_text(report.caveats, size.caveats)] if report.caveats else parts)
@@ -72,7 +75,7 @@ def _summary(report: PendingReport, size: _Size) -> Iterator[str]:
         yield f"Add a gang's name to see what would make it fit{more}."
 
 
-def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
+def _one(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
     if found.status is Status.UNKNOWN and report.pending:
         yield paragraph(f"UNKNOWN: {report.pending[0].reason}.")
         yield from (paragraph(line, indent="  ") for line in evidence(report.pending[0]))
@@ -83,7 +86,7 @@ def _one(report: PendingReport, found: Explanation) -> Iterator[str]:
         if report.message:
             yield paragraph(f"The cluster reports: {report.message}", indent="  ")
         return
-    yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found)
+    yield from _fits(report, found) if found.status is Status.FITS else _blocked(report, found, verbose)
 
 
 def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
@@ -97,32 +100,46 @@ def _fits(report: PendingReport, found: Explanation) -> Iterator[str]:
             yield cut(["node", "pods"], rows)
 
 
-def _blocked(report: PendingReport, found: Explanation) -> Iterator[str]:
+def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterator[str]:
     if not report.pending:
         yield paragraph(f"BLOCKED: {found.gang} does not fit beside the running pods.")
     for each in report.pending:
-        yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} stays pending under {report.policy}.")
+        yield paragraph(f"BLOCKED: {each.gang}{_progress(each)} {_state(each)} {report.policy}.")
         held = [f"Held by: {_holders(each)}"] if each.holders else []
         lines = [f"Cause: {each.reason}", *held, f"Will waiting help? {each.advice}"]
         lines += [f"The cluster reports: {each.message}"] if each.message else []
         yield "\n".join(paragraph(line, indent="  ") for line in lines)
+    if first := found.placed_first:
+        yield paragraph(f"Pods of {series(first, _SHOWN)} are not bound yet. They go first, and count as running here.")
     if found.placement is not None:
         yield "It fits the free nodes and queue maxima: only the scheduler's rules block it."
     if not any(each.kind is Kind.SCHEDULER for each in found.blocking):
-        yield from _constraints(found)
+        yield from _constraints(found, verbose)
     if not found.in_time:
         yield "The time limit was reached, so the constraints may be incomplete or not minimal."
     elif not found.complete:
         yield "There may be more blocking sets and more corrections."
+    if report.pending and report.policy != RAY:
+        yield paragraph(_SEARCH.format(found.gang) + _SMALLER * bool(found.corrections))
 
 
-def _constraints(found: Explanation) -> Iterator[str]:
+def _state(gang: Diagnosis) -> str:
+    if gang.reason.code is ReasonCode.REJECTED:
+        return "is refused by"
+    return "does not get all its pods at once under" if gang.is_one_by_one else "stays pending under"
+
+
+def _constraints(found: Explanation, verbose: bool) -> Iterator[str]:
+    others, corrections = (found.other_blocking, found.corrections) if verbose else ((), found.corrections[:_SHOWN])
     yield _list("These constraints together block it:", (each.text for each in found.blocking))
-    for other in found.other_blocking:
+    for other in others:
         yield _list("So do these:", (each.text for each in other))
-    for i, correction in enumerate(found.corrections):
+    for i, correction in enumerate(corrections):
         changes = "this change" if len(correction.steps) == 1 else "all of these changes"
-        yield _list(f"{'Or' if i else 'It fits'} with {changes}:", correction.steps)
+        yield _list(f"{'Or' if i else 'It fits now'} with {changes}:", correction.steps)
+    if (others, corrections) != (found.other_blocking, found.corrections):
+        sets, ways = counted(len(found.other_blocking) + 1, "blocking set"), counted(len(found.corrections), "way")
+        yield f"--verbose lists {sets} and {ways} to make it fit."
 
 
 def _holders(gang: Diagnosis, count: int | None = None) -> str:

@@ -126,7 +126,7 @@ def _queues(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iterat
         used = cluster.queue_usage(queue.name)
         for name, limit in queue.maximum.items():
             if name in asked:
-                held = f", running pods hold {show(name, n)}" if (n := used.amount(name)) else ""
+                held = f", with {show(name, n)} in use" if (n := used.amount(name)) else ""
                 text = f"queue {queue.name}: max {resource_name(name, cluster.system)} {show(name, limit)}{held}"
                 relax = f"raise max {resource_name(name, cluster.system)} of queue {queue.name}"
                 yield Constraint(
@@ -323,13 +323,17 @@ def _capacity(cluster: Cluster, app: Application, asked: dict[str, int]) -> Iter
     for name, in_all in asked.items():
         if name == PODS and not any(PODS in node.capacity for node in cluster.nodes):
             continue
-        room = [max(free[node.name].amount(name), 0) for node in cluster.nodes if name != PODS or PODS in node.capacity]
+        rules = {group.constraints for group in app.task_groups if group.pod_resource.amount(name)}
+        room = {node.name: max(free[node.name].amount(name), 0) for node in cluster.nodes}
+        usable = [room[node.name] for node in cluster.nodes if any(map(node.admits, rules))]
         least = max(group.pod_resource.amount(name) for group in app.task_groups)
         text = (
             f"{resource_name(name, cluster.system)} on nodes: the gang needs {show(name, in_all)} "
             f"(largest pod {show(name, least)}); "
-            f"{show(name, sum(room))} free, at most {show(name, max(room))} on one node"
+            f"{show(name, sum(usable))} free, at most {show(name, max(usable, default=0))} on one node"
         )
+        if barred := sum(room.values()) - sum(usable):
+            text += f"; {show(name, barred)} more on nodes that it may not use"
         if name in device_resources(cluster.nodes) and has_shares(cluster):
             text += "; a share must fit on one device"
         relax = f"add nodes with {resource_name(name, cluster.system)}, or use larger ones"

@@ -217,10 +217,16 @@ def roomy(app: Application, resource: str) -> Edit:
     return edit
 
 
+class SettledPod(RunningPod):
+    """A pod that is not bound in the input, and that the scheduler is predicted to place."""
+
+    __slots__ = ()
+
+
 def settled_pods(app: Application, group: TaskGroup, node: str, count: int) -> list[RunningPod]:
     """Return ``count`` running pods of ``group`` on ``node``."""
     return [
-        RunningPod(
+        SettledPod(
             f"{app.name}/{group.name}@{node}/{i}",
             node,
             app.queue,

@@ -24,7 +24,7 @@ from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.effort import Effort
 from solver_placement.explain.constraints import Constraint, Kind, constraints
-from solver_placement.explain.edits import all_of, settled_pods
+from solver_placement.explain.edits import SettledPod, all_of, settled_pods
 from solver_placement.explain.fit import Answer, Counts, Fit, decide
 from solver_placement.explain.flavors import (
     before_flavors,
@@ -86,6 +86,8 @@ class Explanation:
     in_time: bool
     questions: int
     seconds: float
+    placed_first: tuple[str, ...] = ()
+    """The gangs with pods that count as running only because ``settled`` has placed them."""
 
 
 def explain_pending(
@@ -267,6 +269,7 @@ class _Search:
             found.in_time,
             self.memory.asked,
             time.monotonic() - self.began,
+            tuple(sorted({pod.application for pod in self.cluster.running if isinstance(pod, SettledPod)})),
         )
 
 
