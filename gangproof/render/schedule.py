@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterator
+
 from gangproof.api.schedule import Scheduled
 from gangproof.render.owners import showing_owners
-from gangproof.render.placement import placement_text, release_text, snapshot_text
+from gangproof.render.placement import cut, placement_text, release_text, snapshot_text
 from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
 from reference.dynamics.model import DEADLINE
@@ -26,6 +29,8 @@ def _text(result: Scheduled, edition: object) -> str:
     else:
         summary = f"{admitted}; the cluster has {counted(len(cluster.nodes), 'node')}"
     text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
+    if not result.refusals and (rows := list(_left_over(result))):
+        text += "\n\n" + cut(["left pending", "because"], rows)
     failing = {each.gang for each in result.caveats if each.subject == DEADLINE}
     for gang, earlier in result.after_timeouts.items():
         kinds = " or ".join(sorted({DEADLINE if each in failing else "placeholder timeout" for each in earlier}))
@@ -35,3 +40,15 @@ def _text(result: Scheduled, edition: object) -> str:
         if len({row.queue for row in shares}) < len(shares) or cluster.namespace_weights:
             text += "\n\n" + usage_text(shares, cluster.system)
     return text + snapshot_text(cluster, placement, result.caveats)
+
+
+def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
+    """Yield the task groups of admitted gangs that do not get all their pods."""
+    placed, admitted = Counter[tuple[str, str]](), set(result.placement.admitted)
+    for each in result.placement.assignments:
+        placed[each.application, each.task_group] += each.count
+    for app in (each for each in result.cluster.applications if each.name in admitted):
+        for group in app.task_groups:
+            if (left := group.max_pods - placed[app.name, group.name]) > 0:
+                why = f"no place for {left} of {counted(group.max_pods, 'pod')}; the gang can run without them"
+                yield f"{app.name}/{group.name}", why

@@ -19,7 +19,7 @@ from gangproof.whatif.losses import losses, uncertain_losses, with_fragile_pods_
 from gangproof.whatif.results import GangAnswer, Moves, Victim, may_start_now
 from gangproof.whatif.timing import Timing
 from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
-from reference.dynamics import Model
+from reference.dynamics import Event, Model
 from reference.errors import sample
 
 
@@ -31,7 +31,9 @@ def answers_now(
     now = prospects(cluster, default_policy(cluster), gangs=names, time_limit=seconds, analysis=analysis)
     pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
     pending |= {name: race for name in now.placement.admitted if is_rolled_out and (race := _raced(forecast, name))}
-    return [_answer(cluster, name, pending.get(name), now.placement) for name in names], now.caveats
+    binds = [step for step in analysis.present().steps if step.event is Event.BIND]
+    placed = Counter(step.gangs[0] for step in binds for _ in step.nodes)
+    return [_answer(cluster, name, pending.get(name), now.placement, placed[name]) for name in names], now.caveats
 
 
 def with_moves(answer: GangAnswer, analysis: Analysis, seconds: float) -> GangAnswer:
@@ -63,13 +65,12 @@ def _overtaking(after: Forecast, found: Diagnosis) -> Diagnosis:
     return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
 
 
-def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement) -> GangAnswer:
+def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement, placed: int) -> GangAnswer:
     pods = {pod.name: pod.application or pod.name for pod in (*cluster.running, *cluster.foreign)}
     lost = Counter(pods[each.victim] for each in placement.evictions if each.preemptor == name and each.victim in pods)
     running = Counter(pods.values())
     nodes = dict.fromkeys(each.node for each in placement.assignments if each.application == name)
     victims = tuple(Victim(each, lost[each], running[each]) for each in sorted(lost))
-    placed = sum(each.count for each in placement.assignments if each.application == name)
     size = sum(group.max_pods for app in cluster.applications if app.name == name for group in app.task_groups)
     charges = (each for quota in cluster.resource_quotas for each in quota.charges if each.gang == name)
     size = max(size, sum({each.task_group: each.uncreated + each.pending for each in charges}.values()))

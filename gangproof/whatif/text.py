@@ -108,7 +108,7 @@ def _alike(answers: Sequence[GangAnswer]) -> list[list[GangAnswer]]:
     groups: dict[object, list[GangAnswer]] = {}
     for each in answers:
         why = each.diagnosis and (each.diagnosis.reason, each.diagnosis.advice)
-        key = each.owner or each.gang, why, bool(each.nodes), each.waits_for, each.start_time, each.moves
+        key = each.owner or each.gang, why, bool(each.nodes), each.pods, each.waits_for, each.start_time, each.moves
         groups.setdefault(key, []).append(each)
     return list(groups.values())
 
@@ -138,7 +138,10 @@ def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[D
         yield f"{name} start{s} now in the likeliest order of events."
         yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"
     else:
-        yield f"{name} {'does' if s else 'do'} not start now. {_cause(reason, explained)}"
+        placed, size = alike[0].pods
+        in_part = f"get{s} nodes for {placed} of {'its' if s else 'their'} {size} pods now, but not for the rest"
+        what = in_part if 0 < placed < size else f"{'does' if s else 'do'} not start now"
+        yield f"{name} {what}. {_cause(reason, explained)}"
         yield f"Will waiting help? {gang.advice}"
     if gang.outlook is Outlook.UNKNOWN:
         yield from evidence(gang)
