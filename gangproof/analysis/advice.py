@@ -81,18 +81,23 @@ def end_of_wait(timers: Sequence[Timer], style: GangStyle) -> str:
     """Say what its own timeout does to a gang that cannot start."""
     for own in timers:
         if own.name == DEADLINE:
-            return f"It fails at its deadline ({duration(own)})."
+            return f"The wait ends when it fails at its deadline ({duration(own)})."
         if own.name == _PLACEHOLDER_TIMEOUT and not own.is_harmless:
             if style is GangStyle.SOFT:
                 return f"After its {own.name} ({duration(own)}), the pods that fit run below its minimum (Soft)."
-            return f"It fails at its {own.name} ({duration(own)})."
+            return f"The wait ends when it fails at its {own.name} ({duration(own)})."
     return ""
 
 
 def never(subject: str, cause: Reason, lasting: Reason) -> str:
     """Say that pods stay pending on their own. ``lasting`` is their cause then, and ``cause`` the present one."""
+    if cause.code is ReasonCode.REJECTED:
+        return "The scheduler refuses it, whatever other gangs do. The workload or its queue must be changed."
     text = f"{subject} pending on the current nodes even after all other gangs have finished"
-    return f"{text}." if cause.endswith(lasting) else f"{text}: {lasting}."
+    is_said = cause.endswith(lasting) or (
+        cause.code is lasting.code and "needed" in cause.details and exceeds_limit(cause)
+    )
+    return f"{text}." if is_said else f"{text}: {lasting}."
 
 
 def next_step(hold: Reason) -> str:

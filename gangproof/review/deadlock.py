@@ -32,10 +32,16 @@ class Deadlock:
 
     members: tuple[Member, ...]
     limit: str
+    in_snapshot: bool = True
+
+    @property
+    def verb(self) -> str:
+        """Tells a deadlock that has happened from one that is only possible."""
+        return "holds" if self.in_snapshot else "can hold"
 
     def sentences(self) -> list[str]:
         """Say what the gangs share, and how much each has."""
-        parts = [f"{each.gang} holds {each.holds}" for each in self.members[:_NAMED]]
+        parts = [f"{each.gang} {self.verb} {each.holds}" for each in self.members[:_NAMED]]
         more = f"; and so on for {len(self.members) - _NAMED} more" if self.members[_NAMED:] else ""
         return [f"{self.limit}.", f"{'; '.join(parts)}{more}."]
 
@@ -55,7 +61,7 @@ def deadlock_of(violation: Violation) -> Deadlock | None:
         members.append(Member(gang, holding.pods, holding.minimum, holds, needs, _place(reason)))
     first, *others = violation.reasons.values()
     is_shared = all(cause_key(each) == cause_key(first) for each in others)
-    return Deadlock(tuple(members), _limit(first, violation) if is_shared else "")
+    return Deadlock(tuple(members), _limit(first, violation) if is_shared else "", violation.in_snapshot)
 
 
 def _place(reason: Reason) -> str:

@@ -73,7 +73,8 @@ def problems(review: Review) -> list[Problem]:
 
 def _deadlock(violation: Violation) -> Problem:
     picture = deadlock_of(violation)
-    why = picture.sentences() if picture and picture.limit else _cause(violation.reasons)
+    example = "For example" if violation.in_snapshot else "In one order of events"
+    why = picture.sentences() if picture and picture.limit else _cause(violation.reasons, opening=example)
     gangs = tuple(violation.reasons)
     return Problem(violation.summary, why, gangs, [Question.DEADLOCK], picture, violation.reasons, violation.steps)
 
@@ -146,13 +147,14 @@ def _of_cause(
 ) -> Problem:
     own = [diagnoses.get(gang) if question is Question.NEVER_STARTS else None for gang in reasons]
     is_final = all(each and each.outlook in (Outlook.STUCK, Outlook.NEVER) and not each.after_timeouts for each in own)
-    title = _summary(reasons, violations) or f"{listed(reasons)} {'cannot start' if is_final else _OUTCOMES[question]}"
-    reason = next(iter(reasons.values()))
-    why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
+    title = f"{listed(reasons)} {'cannot start' if is_final else _OUTCOMES[question]}"
+    if own[0] and own[0].outlook is Outlook.NEVER:  # its advice follows on from its present cause
+        why = _cause({**reasons, own[0].gang: own[0].reason}, earlier)
+    else:
+        title, reason = _summary(reasons, violations) or title, next(iter(reasons.values()))
+        why = [] if len(reasons) == 1 and title.endswith(reason) else _cause(reasons, earlier)  # Ray's title has it
     if own[0] and own[0].outlook in BLOCKED:
         why.append(f"Will waiting help? {own[0].advice}")
-        if own[0].outlook is Outlook.NEVER:  # the advice says this
-            title = title.removesuffix(", even after all other work has finished")
     return Problem(title, why, tuple(reasons), [question], reasons=reasons)
 
 
@@ -167,7 +169,7 @@ def _of_queues(question: Question, violations: Sequence[Violation]) -> Iterator[
         )
 
 
-def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = ()) -> list[str]:
+def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = (), opening: str = "For example") -> list[str]:
     """Give the reason of the first gang, or refer to a deadlock that has described the same quota."""
     if not reasons:
         return []
@@ -175,7 +177,7 @@ def _cause(reasons: Mapping[str, Reason], earlier: Sequence[Problem] = ()) -> li
     for number, each in enumerate(earlier, 1):
         if each.deadlock and each.deadlock.limit and is_same_quota(reason, next(iter(each.reasons.values()))):
             return [f"{'They lack' if others else 'It lacks'} the same quota as the gangs of problem {number}."]
-    return [f"For example, {about(gang, reason)}." if others else cause_sentence(reason)]
+    return [f"{opening}, {about(gang, reason)}." if others else cause_sentence(reason)]
 
 
 def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:

@@ -122,9 +122,8 @@ def headline(review: Review, problems: int) -> str:
     """Name the cluster, and say how many problems it has."""
     cluster = review.placed.cluster
     size = f"{counted(len(cluster.nodes), 'node')}, " if review.subject.system is not System.RAY else ""
-    gangs = counted(len(cluster.applications), "waiting gang")
-    if on_hold := len(cluster.on_hold()):
-        gangs += f", {on_hold:,} on hold"
+    on_hold = len(cluster.on_hold())
+    gangs = counted(len(cluster.applications) + on_hold, "waiting gang") + f" ({on_hold:,} on hold)" * bool(on_hold)
     return f"{system_name(review)}, {size}{gangs}: {problem_count(review, problems)}"
 
 
@@ -137,6 +136,7 @@ def placement_summary(review: Review) -> str:
         return "The scheduler has nothing to place."
     who = "The scheduler" if review.is_own else placed.policy
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
+    text += " not on hold" * bool(placed.cluster.on_hold())
     if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
         text += " after placeholder timeouts"
     if placed.launched:
