@@ -21,8 +21,8 @@ _MAX_FIXES: Final = 3
 _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|ClusterQueue) [\w.-]+")
 
 
-def describe(fix: Fix) -> str:
-    """Return the harm that a fix does, the change, its effects, and whether it lasts."""
+def describe(fix: Fix, *, verbose: bool = True) -> str:
+    """Return the harm that a fix does, the change, its effects, and whether it lasts. Cautions need ``verbose``."""
     basis = f"Probably ({counted(fix.orders_tried, 'order')} tried, no proof)" if fix.orders_tried else "Verified"
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
@@ -31,7 +31,10 @@ def describe(fix: Fix) -> str:
         own = series(fix.lasts_for, 3)
         lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
     text = f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(_effects(fix)) or 'it resolves the problem'}."
-    return one_line(" ".join([*_harms(fix), text, *lasts, *fix.cautions]))
+    cautions = [f"Caution: {each}" for each in fix.cautions]
+    if cautions and not verbose:
+        cautions = ["First read its caution, with --verbose."]
+    return one_line(" ".join([*_harms(fix), text, *lasts, *cautions]))
 
 
 def _harms(fix: Fix) -> Iterator[str]:
@@ -107,15 +110,15 @@ def without_fix(problem: Problem) -> str:
     if not problem.rejected:
         return "No setting applies to this cause: another person or controller must act."
     change, reason = problem.rejected[0]
-    return one_line(f"No remedy for this cause passes verification. If you {change}, {reason}.")
+    return one_line(f"No remedy for this cause passes verification. If you {change}, {reason.removesuffix('.')}.")
 
 
-def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None) -> str:
+def fixes_text(fixes: Fixes, among: Sequence[Problem] | None = None, *, verbose: bool = True) -> str:
     """Return the best fix of the first problems, or of those ``among`` them. Those with the same fix share it."""
     texts: dict[object, tuple[str, list[str]]] = {}
     for each in (each for each in (fixes.problems if among is None else among) if not each.only_waits):
         offered = each.offered or fixes.also_resolving(each)
-        text = describe(offered[0]) if offered else without_fix(each)
+        text = describe(offered[0], verbose=verbose) if offered else without_fix(each)
         texts.setdefault(offered[0].changes if offered else text, (text, []))[1].append(each.name)
     lines = [
         f"{'No fix' if key == text else 'Fix'} for {series(names, 3)}: {text}" for key, (text, names) in texts.items()
@@ -177,7 +180,7 @@ def _introduction(problem: Problem, fixes: Fixes) -> Iterator[str]:
     elif problem.rejected:
         yield "These remedies do not resolve it alone:"
     for change, why in problem.rejected:
-        yield paragraph(one_line(f"  Tried: {change}. Then {why}."), indent="    ")
+        yield paragraph(one_line(f"  Tried: {change}. Then {why.removesuffix('.')}."), indent="    ")
 
 
 def _write_fix(stem: str, fix: Fix, base: Path, directory: Path) -> list[str]:

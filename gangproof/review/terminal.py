@@ -30,7 +30,7 @@ def review_text(review: Review, *, verbose: bool = False) -> str:
     """Return as many problems as fit one screen. ``verbose`` has them all, and adds the evidence."""
     found = problems_of(review)
     if verbose:
-        return f"{_short(review, found, len(found), 0)}\n\n{details_text(review)}"
+        return f"{_short(review, found, len(found), 0, verbose=True)}\n\n{details_text(review)}"
     sizes = [(count, _MAX_NOTES) for count in range(_MAX_PROBLEMS, 2, -1)] + [(3, 1), (2, 1), (1, 1)]
     for count, notes in sizes:
         if (text := _short(review, found, count, notes)).count("\n") < _MAX_LINES:
@@ -38,11 +38,11 @@ def review_text(review: Review, *, verbose: bool = False) -> str:
     return text
 
 
-def _short(review: Review, found: Sequence[Problem], count: int, notes: int) -> str:
+def _short(review: Review, found: Sequence[Problem], count: int, notes: int, *, verbose: bool = False) -> str:
     parts = (
         [paragraph(headline(review, len(found)))],
         _problems(found, count),
-        _fixes(review, found, count),
+        _fixes(review, found, count, verbose),
         _verdicts(review, found),
         _outlooks(review),
         _notes(review, notes),
@@ -63,11 +63,11 @@ def _problems(found: Sequence[Problem], count: int) -> Iterator[str]:
         yield f"... and {counted(rest, 'more problem')}; --verbose lists all"
 
 
-def _fixes(review: Review, found: Sequence[Problem], count: int) -> Iterator[str]:
+def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) -> Iterator[str]:
     known = remedies(found, review.fixes)
     for each in (each for each in known if each.numbers[0] <= count):
-        yield _wrapped(f"{each.label}: {describe(each.fixes[0]) if each.fixes else each.why_none}")
-    yield from _other_fixes(review, found)
+        yield _wrapped(f"{each.label}: {describe(each.fixes[0], verbose=verbose) if each.fixes else each.why_none}")
+    yield from _other_fixes(review, found, verbose)
     if not found and any(row.diagnosis and row.diagnosis.likely for row in review.waiting):
         yield _wrapped("To see why each gang waits, run gangproof explain-pending.")
     if not found or known or not isinstance(review.subject.question, Cluster):
@@ -78,13 +78,13 @@ def _fixes(review: Review, found: Sequence[Problem], count: int) -> Iterator[str
         yield "To get a fix, review manifests or a snapshot: this input cannot be patched."
 
 
-def _other_fixes(review: Review, found: Sequence[Problem]) -> Iterator[str]:
+def _other_fixes(review: Review, found: Sequence[Problem], verbose: bool) -> Iterator[str]:
     """Yield the fixes for gangs that have no problem: those that the user has named, or that are held on purpose."""
     if review.fixes is None:
         return
     covered = {gang for each in found for gang in each.gangs}
     others = [e for e in review.fixes.problems if not (e.question or e.name in covered)]
-    if text := fixes_text(review.fixes, others):
+    if text := fixes_text(review.fixes, others, verbose=verbose):
         yield text
 
 
