@@ -96,6 +96,7 @@ def command(
     from gangproof.render.placement import release_text
     from gangproof.review.summary import changes_text
     from gangproof.review.terminal import review_text
+    from reference.cluster import Cluster
 
     fail_on_regression, fixes = options["require_pair"], options["fixes"]
     if reports and not fail_on_regression:  # such a review passes whatever it finds, and so would its report
@@ -112,6 +113,8 @@ def command(
             parts = [changes_text(changed, verbose=verbose)] if changed else []
             if not changed or verbose or fixes:
                 parts.append(review_text(review, verbose=verbose))
+            elif changed.regressions and isinstance(review.subject.question, Cluster):
+                parts.append("To search for fixes, add --fixes DIR.")
             click.echo("\n\n".join(parts) + release_text(review.subject.release))
         hint = " No fix is proposed." if fixes else ""
         if fixes and review.fixes and any(each.offered for each in review.fixes.problems):

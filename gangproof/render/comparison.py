@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import re
+from typing import Final
+
 from gangproof.api.compare import ComparisonReport
 from gangproof.render.amounts import show_limit
 from gangproof.render.gap import gap_text
 from gangproof.render.metrics import compaction_text, metrics_text
 from gangproof.render.text import paragraph, percent, table
-from gangproof.render.witness import free, reasons, whole_request
+from gangproof.render.witness import free, left_out, whole_request
+
+_BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
 
 def comparison_text(result: ComparisonReport) -> str:
@@ -47,8 +52,11 @@ def comparison_text(result: ComparisonReport) -> str:
         if any(each.gap for each in comparison.policies):
             parts.append(paragraph(f"No witness: {comparison.witness_note}."))
         return "\n\n".join(parts)
-    parts.append(paragraph(witness.sentence))
-    parts += [paragraph(f"{reason}.") for reason in reasons(witness)]
+    opening = "The input was cut down to a smaller case that still has a gap. " * (witness.cluster != cluster)
+    parts.append(paragraph(opening + witness.sentence))
+    for gang, reason in left_out(witness).items():
+        clauses = (paragraph(f"- {each}", indent="  ") for each in _BETWEEN_CLAUSES.split(reason))
+        parts.append("\n".join([paragraph(f"Why {witness.policy} leaves out {gang} in that case:"), *clauses]))
     system = result.snapshot.system
     gang_rows = [(a.name, whole_request(a, system)) for a in witness.cluster.applications]
     node_rows = [(n.name, free(witness.cluster, n, system)) for n in witness.cluster.nodes]

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Sequence
 from typing import Final
 
+from gangproof.analysis.diagnosis import Outlook
 from gangproof.analysis.verification import Question
 from gangproof.render.causes import about, cause_key
 from gangproof.render.change import Change
@@ -15,6 +16,14 @@ from reference.cluster import Reason
 from reference.errors import one_line, series
 
 _SHOWN: Final = 8
+_STATES: Final = {
+    "blocked": "blocked (waiting for other work does not help)",
+    Outlook.WAIT.value: "waits for other work",
+    Outlook.STUCK.value: "blocked by work that cannot finish",
+    Outlook.NEVER.value: "cannot start even alone",
+    Outlook.EXTERNAL.value: "waits for a user or controller",
+}
+"""The states of a gang whose names in JSON do not explain themselves."""
 
 
 def effects_text(changed: Changes, *, verbose: bool = False) -> str:
@@ -42,7 +51,8 @@ def _effect(alike: Sequence[Change]) -> str:
         name = f"'{Question(first.name).title}'{' with more gangs' * (first.kind == 'future')}"
     else:
         name = f"{first.kind}{'s' * (len(alike) > 1)} {series([each.name for each in alike], 3)}"
-    text = f"{'!' if first.regression else '-'} {name}: {first.before} -> {first.after}"
+    before, after = (_STATES.get(each, each) for each in (first.before, first.after))
+    text = f"{'!' if first.regression else '-'} {name}: {before} -> {after}"
     if not first.why:
         return text
     return f"{text}. For example, {about(first.name, first.why)}" if alike[1:] else f"{text}: {first.why}"

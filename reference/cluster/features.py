@@ -197,6 +197,12 @@ def reduce_with_caveats(cluster: Cluster, known: frozenset[Feature], who: str) -
 
 
 def _note(feature: Feature, who: str) -> str:
+    if feature is Feature.SHARES:
+        return f"{who} ignores the {feature.value} when it places gangs, which affects no other result"
+    if feature is Feature.RESERVED:
+        return (
+            f"{who} may let other queues use what a queue has reserved (Volcano caps each of them, but not their sum)"
+        )
     return f"{who} does not support {feature.value}: {_CONSEQUENCES[feature]}"
 
 
@@ -219,7 +225,6 @@ _CONSEQUENCES = {
     Feature.ELASTIC: "only the minimum of each group is placed",
     Feature.MIN_MEMBERS: "the minima of the first groups are raised to reach it",
     Feature.COMPOSITE: "the first sufficient groups become required, and their topology applies to the whole gang",
-    Feature.RESERVED: "other queues may use them (Volcano caps each other queue, but not their sum)",
     Feature.USER_LIMITS: "they may be exceeded (yunikorn-current enforces them)",
     Feature.NODE_TYPES: "only existing nodes are used",
     Feature.DEVICES: "a pod that asks for a share gets a whole device",
@@ -228,7 +233,6 @@ _CONSEQUENCES = {
     Feature.FLAVORS: "the flavors are added up, and only bound pods use quota",
     Feature.PREFERRED_TOPOLOGY: "it is ignored",
     Feature.PRIORITY: "they are ignored",
-    Feature.SHARES: "only its own placement ignores them",
     Feature.NAMESPACE_WEIGHTS: (
         "they are ignored (Volcano removed them in 2023; --policy volcano --option edition=design applies them)"
     ),

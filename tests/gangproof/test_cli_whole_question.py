@@ -24,6 +24,7 @@ def test_an_example_of_its_system_is_answered_whole(
     assert answer["refusals"] == answer["pending"] == []
     for rule in SUPPORTED_FEATURES[policy] & RULES:
         assert f"{policy} does not support {rule.value}" not in told.err
+        assert rule.value not in {each["subject"] for each in answer["caveats"]}
     assert "pods may be placed in different domains" not in told.err
 
 
