@@ -4,12 +4,18 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from typing import Final
 
 from gangproof.api.schedule import Autoscaled
 from gangproof.render.placement import caveats_text, cut
 from gangproof.render.text import paragraph
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source
 from reference.schedulers.ray.request import Counted, ResourceRequest
+
+_CHOICE: Final = (
+    "Ray chooses among the types that fit by labels, by sparing GPUs, and by the kinds of resource that are requested. "
+    "Then the least used resource decides: a type loses if it leaves one wholly unused."
+)
 
 
 def ray_text(result: Autoscaled) -> str:
@@ -26,15 +32,20 @@ def ray_text(result: Autoscaled) -> str:
     parts = [paragraph(head)]
     if alike:
         parts += ["", cut(["node", "type", "demand"], alike)]
+    if any(node.status is NodeStatus.TO_LAUNCH and any(node.scheduled) for node in reply.nodes):
+        parts += ["", paragraph(_CHOICE)]
     if reply.to_terminate:
         gone = [(n.instance or "not launched", n.node_type, n.cause.value) for n in reply.to_terminate if n.cause]
         parts += ["", cut(["terminated", "type", "because"], gone)]
     infeasible = [("request", _listed([counted], reply)) for counted in reply.infeasible_requests]
-    infeasible += [("gang", gang.details) for gang in reply.infeasible_gangs]
+    infeasible += [
+        (f"gang {gang.name}", f"{_listed(((each, 1) for each in gang.requests), reply)}, {gang.strategy.value}")
+        for gang in reply.infeasible_gangs
+    ]
     if not reply.constraint_is_met:
         infeasible.append(("constraint", "the resources of request_resources()"))
     if infeasible:
-        parts += ["", cut(["infeasible", "demand"], infeasible)]
+        parts += ["", cut(["infeasible", "demand"], infeasible), "", "To see why, run gangproof explain-pending."]
     if result.caveats:
         parts += ["", caveats_text(result.caveats)]
     return "\n".join(parts)
