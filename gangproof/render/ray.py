@@ -39,7 +39,7 @@ def ray_text(result: Autoscaled) -> str:
         parts += ["", cut(["terminated", "type", "because"], gone)]
     infeasible = [("request", _listed([counted], reply)) for counted in reply.infeasible_requests]
     infeasible += [
-        (f"gang {gang.name}", f"{_listed(((each, 1) for each in gang.requests), reply)}, {gang.strategy.value}")
+        (f"gang {gang.details}", _listed(((each, 1) for each in gang.requests), reply))
         for gang in reply.infeasible_gangs
     ]
     if not reply.constraint_is_met:

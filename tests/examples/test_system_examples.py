@@ -40,9 +40,10 @@ def test_supported_and_ignored_rules(name: str) -> None:
     "name", [*USED, "predicate-cache", "ray-node-types", "raycluster", "user-limits", "volcano-namespaces"]
 )
 def test_the_commands_of_the_readme_run(
-    name: str, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+    name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.chdir(ROOT)
+    (tmp_path / "examples").symlink_to(ROOT / "examples")
+    monkeypatch.chdir(tmp_path)  # a review writes its page and its fixes
     readme = (ROOT / "examples" / name / "README.md").read_text()
     commands = [line for block in re.findall(r"```\n(.*?)```", readme, re.DOTALL) for line in block.splitlines()]
     assert commands
