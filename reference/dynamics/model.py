@@ -12,7 +12,6 @@ from reference.cluster import (
     Application,
     Caveat,
     Cluster,
-    Effect,
     GangState,
     GangStatus,
     Node,
@@ -20,10 +19,12 @@ from reference.cluster import (
     Reason,
     ReasonCode,
 )
-from reference.cluster.controller import Controller, Needs
+from reference.cluster.controller import Needs
 from reference.cluster.status import Lifetime, required_pods
 from reference.dynamics.admission import Admission
 from reference.dynamics.controllers import Controllers
+from reference.dynamics.deadlines import DEADLINE as DEADLINE
+from reference.dynamics.deadlines import Deadlines
 from reference.dynamics.decisions import Decisions
 from reference.dynamics.endings import MAX_ENDING_STEPS as MAX_ENDING_STEPS
 from reference.dynamics.endings import Endings, finishing_statuses
@@ -46,8 +47,6 @@ _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
 _NODE_VISITS_PER_CYCLE: Final = 20_000
 """So does the search for tied nodes."""
-DEADLINE: Final = "deadline"
-"""The name of a controller's timer."""
 _NOTHING_PLACED: Final = Placement((), ())
 
 
@@ -195,43 +194,14 @@ class Model:
     def timers(self, state: State) -> list[Timer]:
         """Return each gang's next timeout: one of its scheduler, or the deadline of a workload that lacks pods."""
         found = {each.gang: each for each in self.scheduler.timers(state)}
-        for name in self._deadlines.keys() & state.gangs.keys():
-            gang, controller = state.gangs[name], self._deadlines[name]
-            is_waiting, runs = (gang.waiting or gang.uncreated) and not is_held(gang), gang.workload in state.running
-            if not is_waiting or self._is_suspended(state, gang) or (gang.pods and controller.keeps_failed_pods):
-                continue
-            exist = gang.waiting if self.scheduler.may_create(state, gang) else ()
-            roles = (group.role or group.name for group in gang.definition.task_groups if group.name in exist)
-            deadline = controller.admitted_seconds if self._is_untimed(state, gang) else controller.deadline_seconds
-            limits = (0 if runs else deadline, controller.pending_seconds(roles))
-            seconds = min(filter(None, limits), default=0)
-            if seconds and (name not in found or seconds < found[name].remaining):
-                found[name] = Timer(name, seconds, seconds, is_harmless=runs, name=DEADLINE)
+        for each in self._deadlines.timers(state):
+            if each.gang not in found or each.remaining < found[each.gang].remaining:
+                found[each.gang] = each
         return list(found.values())
 
     def active_deadlines(self, state: State) -> dict[str, int]:
         """Return the workloads whose time is limited even while they run, and is passing, each with its seconds."""
-        found = {}
-        for name in self._active_seconds.keys() & state.members.keys():
-            gangs = state.members[name][0]
-            if not any(is_held(g) or self._is_suspended(state, g) or self._is_untimed(state, g) for g in gangs):
-                found[name] = self._active_seconds[name]
-        return found
-
-    def _is_untimed(self, state: State, gang: Gang) -> bool:
-        """Return whether the deadline of a gang's workload awaits pods that it lacks."""
-        for each in state.members[gang.workload][0]:
-            if (own := each.status.controller) and own.deadline_awaits and not each.has_started:
-                is_enough = not own.deadline_awaits_nodes and self.scheduler.may_create(state, each)
-                if {*each.uncreated, *(() if is_enough else each.waiting)}.intersection(own.deadline_awaits):
-                    if each.losses:
-                        text = f"the deadline of {each.name} may have started before it lost a pod"
-                        self.caveats[Caveat("start of a deadline", text, each.name, effects=Effect.FREES_ROOM)] = None
-                    return True
-        return False
-
-    def _is_suspended(self, state: State, gang: Gang) -> bool:
-        return self.scheduler.has_admission and not self.scheduler.may_create(state, gang)
+        return self._deadlines.active(state)
 
     def expire(self, state: State, timer: Timer) -> State:
         """Return the state after one of ``timers`` has fired."""
@@ -242,18 +212,8 @@ class Model:
         return self.scheduler.expire(state, timer)
 
     @cached_property
-    def _deadlines(self) -> dict[str, Controller]:
-        controllers = ((each.name, each.controller) for each in self.cluster.statuses)
-        return {name: each for name, each in controllers if each and (each.deadline_seconds or each.pending_timeouts)}
-
-    @cached_property
-    def _active_seconds(self) -> dict[str, int]:
-        return {
-            name: each.active_seconds
-            for name, (gangs, pods) in self.snapshot.members.items()
-            for each in (*(gang.status.controller for gang in gangs), *(pod.controller for pod in pods))
-            if each and each.active_seconds and not each.keeps_failed_pods
-        }
+    def _deadlines(self) -> Deadlines:
+        return Deadlines(self.cluster, self.snapshot, self.scheduler, self.caveats)
 
     def join(self, state: State, node: Node) -> State:
         """Add a node."""
