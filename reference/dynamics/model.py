@@ -6,7 +6,7 @@ import itertools
 from collections.abc import Callable, Collection, Hashable, Iterable, Iterator
 from dataclasses import replace
 from functools import cached_property, partial
-from typing import Final
+from typing import Final, TypeVar
 
 from reference.cluster import (
     Application,
@@ -47,7 +47,11 @@ _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
 _NODE_VISITS_PER_CYCLE: Final = 20_000
 """So does the search for tied nodes."""
+_FEW_NODES: Final = 8
+"""With no more nodes, watching a run for choices costs less than repeating it to find none."""
 _NOTHING_PLACED: Final = Placement((), ())
+
+T = TypeVar("T")
 
 
 class Model:
@@ -269,9 +273,11 @@ class Model:
 
     def other_cycles(self, state: State, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after the first of ``cycles``, for each choice of nodes and victims. More cycles follow."""
-        state = self._before_cycle(state)
-        nodes, may_draw = self._distinct_nodes(state, pods_end), self.scheduler.chooses_victims and self.may_evict
-        first, may_draw = self.cycle(state), may_draw and any(gang.left for gang in state.gangs.values())
+        first = self.cycle(state := self._before_cycle(state))
+        if first.is_only_outcome and first.changes_nothing:
+            return
+        nodes = self._distinct_nodes(state, pods_end)
+        may_draw = self.scheduler.chooses_victims and self.may_evict and any(g.left for g in state.gangs.values())
         may_draw = may_draw or first.has_preempted or self._may_evict_otherwise(state, _victims(first))
         may_draw = may_draw or any(self.scheduler.has_tied_pods(gang.left) for gang in state.gangs.values())
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
@@ -281,7 +287,8 @@ class Model:
 
         def step() -> State:
             self.before_cycle()
-            cycles[:] = [self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
+            is_known = first.is_only_outcome
+            cycles[:] = [first if is_known else self.scheduler.cycle(self.cluster_of(state), None, state.memory)]
             self._note(cycles[0])
             after = self._after_cycle(state, cycles[0])
             can_persist = not self.scheduler.choices or self.scheduler.choices.can_persist
@@ -305,13 +312,32 @@ class Model:
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
         return replace(self._decisions.apply(state, cycle), is_idle=False, causes={}) if cycle else None
 
-    def other_outcomes(self, state: State, action: Action, first: State, *, pods_end: bool = True) -> Iterator[State]:
-        """Yield the state after a step out of turn, for each choice of nodes and reactions. ``first`` has none."""
+    def outcomes(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
+        """Yield the state after any step but a whole cycle, for each choice of nodes and reactions."""
+        first, is_only_outcome = self._watched(state, lambda: self.next_state(state, action))
+        yield first
+        if is_only_outcome:
+            return
         is_placing = action.event in (Event.CYCLE, Event.BIND) and action.subjects and not action.node
         nodes = self._distinct_nodes(state, pods_end) if is_placing else None
         has_ties = nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes))
         if has_ties or self._may_evict_otherwise(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
             yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
+
+    def _watched(self, state: State, step: Callable[[], T]) -> tuple[T, bool]:
+        """Return the default result of a step, and whether it is known to have had no choice."""
+        if len(state.base.nodes) > _FEW_NODES:
+            return step(), False
+        nodes = Nodes({node.name: node.name for node in state.base.nodes}, is_additive=False, pods_end=False)
+        choices = NodeChoices(nodes) if self.scheduler.draws_nodes else Choices()
+        return self._with_choices(choices, step), not choices.made
+
+    def _with_choices(self, choices: Choices, step: Callable[[], T]) -> T:
+        outer, self.scheduler.choices = self.scheduler.choices, choices
+        try:
+            return step()
+        finally:
+            self.scheduler.choices = outer
 
     def _may_evict_otherwise(self, state: State, victims: Collection[str]) -> bool:
         return bool(victims) and (self.scheduler.has_tied_victims or self.controllers.may_miss(state, victims))
@@ -325,11 +351,7 @@ class Model:
 
     def _under_every_choice(self, state: State, step: Callable[[], State], nodes: Nodes | None) -> Iterator[State]:
         def run(choices: Choices) -> State:
-            self.scheduler.choices = choices
-            try:
-                after = step()
-            finally:
-                self.scheduler.choices = None
+            after = self._with_choices(choices, step)
             is_last = not after.absent and not any(gang.lacks_pods for gang in after.gangs.values())
             if isinstance(choices, NodeChoices) and is_last and after.evictions == state.evictions:
                 choices.drop_last_series()
@@ -402,7 +424,9 @@ class Model:
                 self.before_cycle()
             if len(self._cycles) >= _MAX_CACHED:
                 self._cycles.clear()
-            cycle = self._cycles[key] = self.scheduler.cycle(self.cluster_of(state), known, state.memory)
+            run = partial(self.scheduler.cycle, self.cluster_of(state), known, state.memory)
+            cycle, is_only_outcome = (run(), False) if known else self._watched(state, run)
+            cycle = self._cycles[key] = replace(cycle, is_only_outcome=is_only_outcome)
             self._note(cycle)
         return cycle
 

@@ -40,6 +40,15 @@ class Cycle:
     """Whether it has evicted pods of waiting gangs. ``placement`` omits those that it has also bound."""
     first_part: Cycle | None = field(default=None, kw_only=True)
     """Its decisions until it evicts a pod that it has just bound. A run stops there, so that controllers can react."""
+    is_only_outcome: bool = field(default=False, kw_only=True, compare=False)
+    """Whether the scheduler is known to have had no choice. The model sets it."""
+
+    @property
+    def changes_nothing(self) -> bool:
+        """Whether it admits, binds and evicts nothing."""
+        own = self.placement
+        has_pods = own.assignments or own.partial or own.evictions or self.has_preempted
+        return not (has_pods or self.enqueued or self.dequeued)
 
 
 @dataclass(frozen=True, slots=True)

@@ -87,8 +87,8 @@ def _is_additive(group: TaskGroup) -> bool:
 
 def is_futile(state: State, cycle: Cycle, nodes: Nodes) -> bool:
     """Return whether a cycle has changed nothing, and cannot on other nodes: each gang lacks room for equal pods."""
-    placement, pods = cycle.placement, (*state.pods.values(), *state.base.foreign)
-    if placement.assignments or placement.partial or placement.evictions or cycle.enqueued or not nodes.is_additive:
+    if not (cycle.changes_nothing and nodes.is_additive):
         return False
+    pods = (*state.pods.values(), *state.base.foreign)
     is_uniform = not any(gang.left and gang.left.task_groups[1:] for gang in state.gangs.values())
     return is_uniform and not any(pod.is_terminating for pod in pods)

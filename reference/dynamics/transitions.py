@@ -105,14 +105,14 @@ class Transitions:
         model = self.model
         if action.pods:
             state = model.controllers.create(state)
-        yield self._noted(first := model.next_state(state, action))
-        if action == Action(Event.CYCLE):
-            others = model.other_cycles(state, pods_end=self._pods_end)
-            yield from (self._noted(replace(each, is_settling=True)) for each in others)
-            if paused := model.before_evictions(state):
-                yield replace(paused, is_settling=self._is_unseen(state))
-        else:
-            yield from map(self._noted, model.other_outcomes(state, action, first, pods_end=self._pods_end))
+        if action != Action(Event.CYCLE):
+            yield from map(self._noted, model.outcomes(state, action, pods_end=self._pods_end))
+            return
+        yield self._noted(model.next_state(state, action))
+        others = model.other_cycles(state, pods_end=self._pods_end)
+        yield from (self._noted(replace(each, is_settling=True)) for each in others)
+        if paused := model.before_evictions(state):
+            yield replace(paused, is_settling=self._is_unseen(state))
 
     def rest(self, state: State) -> Rest | None:
         """Return None unless a run can stay in this state until a workload is submitted or a timeout passes."""
