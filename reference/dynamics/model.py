@@ -394,7 +394,9 @@ class Model:
             steps=(*before.steps, Step(Event.RETRY, names, f"{listed(names, 'is', 'are')} tried before the others")),
         )
         after = self._decisions.apply(before, replace(cycle, memory=None, reserving=cycle.reserving & {*names}))
-        return replace(after.changed(), broken=after.broken, memory=before.memory)
+        # This run has not seen the other gangs, so it must not replace what the scheduler remembers about them.
+        memory = cycle.memory if before.memory is None else before.memory
+        return replace(after.changed(), broken=after.broken, memory=memory)
 
     def _lacks_a_cause(self, state: State) -> bool:
         """A gang that has just grown, or just lost its new pods, has not been refused yet."""
