@@ -125,13 +125,17 @@ class Forecast:
     def result(self, question: Question) -> Result:
         """Return the verdict of one question."""
         if question not in self._results:
-            analysis = self.analysis if self.cluster.system else None
-            if (kueue := self.cluster.settings.kueue) and any(each.levels for each in kueue.flavors):
-                _ = self.present  # its caveats need the first cycle, which would otherwise run twice
-            found = verify(self.cluster, questions=(question,), time_limit=self._seconds, analysis=analysis)
-            self.timed_out.update(found.timed_out)
-            self._results[question] = found[question]
+            self.search(question, self._seconds)
         return self._results[question]
+
+    def search(self, question: Question, seconds: float) -> None:
+        """Begin the search for one verdict, or resume it where its time ran out."""
+        analysis = self.analysis if self.cluster.system else None
+        if (kueue := self.cluster.settings.kueue) and any(each.levels for each in kueue.flavors):
+            _ = self.present  # its caveats need the first cycle, which would otherwise run twice
+        found = verify(self.cluster, questions=(question,), time_limit=seconds, analysis=analysis)
+        self.timed_out = self.timed_out - {question} | {*found.timed_out}
+        self._results[question] = found[question]
 
     def _prospects(self, gangs: Collection[str] | None) -> Prospects:
         analysis = self.analysis

@@ -251,7 +251,10 @@ class _Search:
             own_goal, (values, obstacle) = candidate.goal, self._attempt(candidate)
             if obstacle is None or (obstacle.orders and self._offers_likely):
                 values, trial = smallest(trials, values, partial(self._meets, own_goal, needs_proof=obstacle is None))
-                yield [trial, *self._safeguarded(own_goal, values, trial)]
+                if not self._quick:
+                    trials.resume_checks(trial)
+                if self._meets(own_goal, trial):
+                    yield [trial, *self._safeguarded(own_goal, values, trial)]
                 if fix := trials.fix(trial, _question(goal)):
                     candidates.limit_after(fix, is_proved=obstacle is None)
                     own_goal = _also_repairing(own_goal, fix)

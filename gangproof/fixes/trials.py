@@ -210,6 +210,20 @@ class Trials:
         restarts = any("restart" in step.words for step in plan.steps())
         return Rollout(versions, self.before.backing_off - paused, restarts=restarts)
 
+    def resume_checks(self, trial: Trial) -> None:
+        """Give half of the remaining time to each check that held before the trial, and has run out of time after it.
+
+        Such a check counts against the fix, so the limit of one trial would otherwise decide the ranking.
+        """
+        for question in Question:
+            has_held = self.before.result(question).verdict is Verdict.HOLDS and not trial.fixes
+            if (
+                has_held
+                and trial.after.result(question).verdict is Verdict.UNKNOWN
+                and question in trial.after.timed_out
+            ):
+                trial.after.search(question, max(self.deadline - time.monotonic(), 0) / 2)
+
     def obstacle(self, goal: Goal, trial: Trial | None = None) -> Obstacle | None:
         """Return why the cluster after ``trial``, or the unchanged one, is not proved to meet the goal."""
         unproved: list[Obstacle] = []

@@ -12,6 +12,7 @@ from fix_objects import (
     obj,
     saved,
     stored,
+    volcano_conf,
     volcano_job,
     volcano_queue,
     yunikorn_conf,
@@ -22,6 +23,7 @@ from public_reports import (
     HIGH,
     REPORTS,
     behind_a_workload_without_pods,
+    deserving,
     health_checks,
     hosts,
     tas_queues,
@@ -34,6 +36,7 @@ from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.editing.source import Source
 from gangproof.fixes import find_fixes
+from gangproof.fixes.forecast import Forecast
 from gangproof.fixes.report import fixes_text
 from gangproof.systems.kueue.backing import unbacked_quotas
 
@@ -69,6 +72,29 @@ def test_the_first_fix_is_the_remedy_of_the_thread(report, tmp_path):
     objects, gang, words = REPORTS[report]
     first = next(iter(first_fixes(tmp_path, objects, gang).values()), "")
     assert all(word in first for word in words) == (report not in OTHER_REMEDY), first
+
+
+def test_a_fix_is_not_dropped_because_a_check_has_timed_out_in_its_trial(tmp_path, monkeypatch):
+    objects = [
+        *hosts(2, 2),
+        deserving("a", 2),
+        deserving("b", 2),
+        volcano_conf("allocate, preempt, reclaim", "priority", "conformance", "capacity", "gang", "predicates"),
+        *volcano_gang("j", ["n1", "n1", "n2"], "a", minimum=3),
+        *volcano_gang("k", ["n2"], "b", minimum=1),
+        volcano_job("x", 1, "b"),
+    ]
+    expected, search, stopped = first_fixes(tmp_path, objects, "x"), Forecast.search, []
+
+    def without_time_at_first(self, question, seconds):
+        is_cut = question is Question.NEVER_STARTS and self._rollout and question not in self.timed_out
+        search(self, question, 0 if is_cut else seconds)
+        stopped.extend(self.timed_out)
+
+    monkeypatch.setattr(Forecast, "search", without_time_at_first)
+    assert "enableReclaimable" in expected["default/x"]
+    assert first_fixes(tmp_path, objects, "x") == expected
+    assert stopped
 
 
 @pytest.mark.parametrize(
