@@ -113,6 +113,12 @@ class Support:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
         return self.against_start(name, at_once=True) or self._contradiction(name)
 
+    def against_waiting_now(self, name: str, reason: Reason) -> str:
+        """Return why we cannot say that the gang does not start at once, although it does not in the model."""
+        if is_permanent(reason) or is_deliberate(reason):
+            return ""
+        return next((each.text for each in self._caveats_of(name) if Effect.ADMITS in each.effects), "")
+
     def contradictions(self, starting: Callable[[], Collection[str]]) -> tuple[Caveat, ...]:
         """Name the gangs that start at once in the model, although the cluster has left them pending.
 

@@ -30,6 +30,7 @@ def answers_now(
     cluster, analysis = forecast.cluster, forecast.analysis
     now = prospects(cluster, default_policy(cluster), gangs=names, time_limit=seconds, analysis=analysis)
     pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
+    pending = {name: _with_doubt(analysis, each) for name, each in pending.items()}
     pending |= {name: race for name in now.placement.admitted if is_rolled_out and (race := _raced(forecast, name))}
     binds = [step for step in analysis.present().steps if step.event is Event.BIND]
     placed = Counter(step.gangs[0] for step in binds for _ in step.nodes)
@@ -63,6 +64,15 @@ def _overtaking(after: Forecast, found: Diagnosis) -> Diagnosis:
         return found
     text = f"it can get the room before other gangs, and otherwise {found.reason}"
     return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
+
+
+def _with_doubt(analysis: Analysis, found: Diagnosis) -> Diagnosis:
+    """A gang that waits in the model may start at once because of something that is not modelled."""
+    doubt = analysis.support.against_waiting_now(found.gang, found.reason)
+    if not doubt or found.reason.code is ReasonCode.UNSUPPORTED:
+        return found
+    reason = Reason(f"{doubt}. In the model: {found.reason}", ReasonCode.UNSUPPORTED)
+    return replace(found, reason=reason, outlook=Outlook.WAIT if found.outlook is Outlook.WAIT else Outlook.UNKNOWN)
 
 
 def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement: Placement, placed: int) -> GangAnswer:

@@ -133,7 +133,7 @@ def _pending(alike: Sequence[GangAnswer], gang: Diagnosis, explained: Sequence[D
     (name, s), reason = _subject(alike), gang.reason
     if reason.code is ReasonCode.UNSUPPORTED:
         yield f"It is unknown whether {name} start{s} now: {reason}."
-        yield gang.advice.removeprefix("Unknown. ")
+        yield f"Will waiting help? {gang.advice}"
     elif gang.starts_in_likeliest_order:
         yield f"{name} start{s} now in the likeliest order of events."
         yield f"{'Is it' if s else 'Are they'} sure to start? {gang.advice}"

@@ -30,6 +30,7 @@ import gangproof
 from gangproof.fixes import find_fixes
 from gangproof.review import review
 from gangproof.systems.kubernetes.terminating import replaces_pods_at_once
+from reference.cluster import ReasonCode
 from reference.manifests import load
 
 QUEUE, SET = "scheduling.volcano.sh/queue-name", "leaderworkerset.sigs.k8s.io/"
@@ -617,6 +618,16 @@ def test_a_patch_during_a_rollout_is_not_followed(tmp_path, objects, spec, is_do
     result = answer(tmp_path, [node(2), *STOCK, *objects, volcano_job("next", 1)], patch, gangs=["next"])
     assert any(each.subject == "patched workload" for each in result.caveats) == is_doubted
     assert (outlook(result) == "unknown") == is_doubted
+
+
+@pytest.mark.parametrize("minimum", [1, 2])
+def test_a_gang_that_an_unfollowed_patch_may_start_is_not_said_to_wait(tmp_path, minimum):
+    objects = rolling_update()
+    next(each for each in objects if each["metadata"]["name"] == "new")["spec"]["minMember"] = minimum
+    patch = obj("apps/v1", "Deployment", "web", spec={"strategy": {"rollingUpdate": {"maxSurge": "100%"}}})
+    result = answer(tmp_path, [node(2), *STOCK, *objects], patch, gangs=["new"])
+    assert result.gangs[0].diagnosis.reason.code is ReasonCode.UNSUPPORTED
+    assert (outlook(result), result.is_acceptable()) == ("unknown", None)
 
 
 @pytest.mark.parametrize(("unavailable", "more"), [(0, ""), (1, ", unless maxUnavailable lets more go")])
