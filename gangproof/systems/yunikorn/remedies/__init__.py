@@ -27,7 +27,8 @@ from reference.manifests.quantity import is_gpu
 from reference.parsing.document import Field
 
 _CHECK_FOR_LEAKS: Final = (
-    "If the queue's allocatingAcceptedApps (REST API) lists a gang that has ended, restart YuniKorn first."
+    "YuniKorn can go on counting a gang that has ended, which would then use up the limit. If the REST API lists one "
+    "in the queue's allocatingAcceptedApps, restart YuniKorn first."
 )
 _BEFORE_1_9: Final = tuple(f"1.{minor}." for minor in range(9))
 _MAX_SERIALISED: Final = 12
