@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from collections import deque
 from collections.abc import Callable, Hashable, Iterable, Iterator
 from typing import Final
 
@@ -36,14 +37,13 @@ class Ties:
             if self.choices is None or NOT_CREATED not in order:
                 yield from tied
                 continue
-            shapes: dict[Hashable, list[Task]] = {}
-            for task in tied:
+            shapes: dict[Hashable, deque[tuple[int, Task]]] = {}
+            for position, task in enumerate(tied):
                 rules = task.spec.neighbours.has_required_rules and task.spec.neighbours
-                role = has_spare_pods and task.spec.role
-                shapes.setdefault((task.spec.resreq, task.spec.constraints, rules, role), []).append(task)
-            left = {own[0].name: own for own in shapes.values()}
-            while names := tuple(left):
-                yield from left.pop(self.choices.choose_once(names, ("UIDs", names)))
+                shape = task.spec.resreq, task.spec.constraints, rules, has_spare_pods and task.spec.role
+                shapes.setdefault(shape, deque()).append((position, task))
+            while left := sorted(filter(None, shapes.values()), key=lambda own: own[0][0]):
+                yield self.choices.choose_once(left, ("UIDs", *(own[0][1].name for own in left))).popleft()[1]
 
     def queue(self, queue: str) -> Key:
         return (queue,)

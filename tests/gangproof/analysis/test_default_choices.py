@@ -1,0 +1,42 @@
+"""Watching a run for choices changes neither its result nor the other successors."""
+
+import itertools
+from dataclasses import replace
+
+import pytest
+from test_consistency import SYSTEMS, drawn
+from test_verdicts import cluster, cpu, gang
+
+from gangproof.analysis.diagnosis import diagnose
+from gangproof.analysis.search import Search
+from gangproof.systems import default_policy, scheduler_of
+from reference.dynamics import Model, Transitions
+from reference.dynamics import model as model_module
+
+
+def successors(found, steps):
+    """Return the first successor and all successors of each action, for the states that a search meets first."""
+    runs = Transitions(Model(found, scheduler_of(default_policy(found))))
+    nodes = itertools.islice(Search(runs).explore(lambda state, action: True), steps)
+    states = [node.state for node in nodes]
+    keys = ([*map(runs.key, runs.successors(state, action))] for state in states for action in runs.actions(state))
+    return [(own[0], set(own)) for own in keys]
+
+
+@pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.parametrize("seeds", [range(8), pytest.param(range(8, 300), marks=pytest.mark.slow)])
+def test_the_successors_are_the_same_without_watching(system, seeds, tmp_path, monkeypatch):
+    for seed in seeds:
+        found = drawn(system, seed, seed % 2 == 1, tmp_path)
+        watched = successors(found, 20)
+        with monkeypatch.context() as patch:
+            patch.setattr(model_module, "_FEW_NODES", -1)
+            assert watched == successors(found, 20), seed
+
+
+@pytest.mark.parametrize(("nodes", "pods"), [([3, 2], [2, 1, 2]), ([4, 3], [2, 3, 2])])
+def test_a_new_volcano_pod_can_come_between_two_equal_ones(nodes, pods):
+    app = gang(1)
+    groups = (replace(app.task_groups[0], name=f"r{i}", min_resource=cpu(size)) for i, size in enumerate(pods))
+    (found,) = diagnose(cluster("volcano", nodes, replace(app, task_groups=tuple(groups))), "volcano")
+    assert found.depends_on_order
