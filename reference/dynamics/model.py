@@ -314,7 +314,8 @@ class Model:
 
     def outcomes(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after any step but a whole cycle, for each choice of nodes and reactions."""
-        first, is_only_outcome = self._watched(state, lambda: self.next_state(state, action))
+        step = partial(self.next_state, state, action)
+        first, is_only_outcome = (step(), False) if action.node else self._watched(state, step)
         yield first
         if is_only_outcome:
             return
@@ -322,7 +323,7 @@ class Model:
         nodes = self._distinct_nodes(state, pods_end) if is_placing else None
         has_ties = nodes and not (first.steps == state.steps and is_futile(state, Cycle(_NOTHING_PLACED), nodes))
         if has_ties or self._may_evict_otherwise(state, {e.victim for e in first.evictions[len(state.evictions) :]}):
-            yield from self._under_every_choice(state, lambda: self.next_state(state, action), nodes)
+            yield from self._under_every_choice(state, step, nodes)
 
     def _watched(self, state: State, step: Callable[[], T]) -> tuple[T, bool]:
         """Return the default result of a step, and whether it is known to have had no choice."""
