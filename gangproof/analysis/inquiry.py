@@ -104,6 +104,7 @@ class Inquiry(ABC):
         else:
             if attempt in _SEARCHES and region.has_all_runs:
                 self.completed(region)
+                self.facts.completed_searches += 1
         return True
 
     def _states(self, region: Region, attempt: Attempt, budget: Budget) -> Generator[Found, None, None]:

@@ -40,10 +40,10 @@ def verify(
     analysis = analysis or Analysis(replace(cluster, system=system), policy)
     results, timed_out = list[Result](), list[Question]()
     for question in questions:
-        budget = Budget(time_limit, max_states)
+        budget, completed = Budget(time_limit, max_states), analysis.completed_searches
         result = _answer(analysis, question, budget)
         # The questions share their searches, so this one may have completed the search of an earlier one.
-        for earlier in tuple(timed_out) if result.summary == answers.EVERY_ORDER else ():
+        for earlier in tuple(timed_out) if analysis.completed_searches > completed else ():
             rest = Budget(budget.seconds_left, max_states)
             again = qualified(_answer(analysis, earlier, rest), analysis, rest)
             if not rest.timed_out and again.verdict is not Verdict.UNKNOWN:
