@@ -253,11 +253,13 @@ class _Search:
                 values, trial = smallest(trials, values, partial(self._meets, own_goal, needs_proof=obstacle is None))
                 if not self._quick:
                     trials.resume_checks(trial)
-                if self._meets(own_goal, trial):
+                if not self._meets(own_goal, trial):  # a resumed check has found a violation
+                    rejected.setdefault(_in_words(values), (trials.obstacle(own_goal, trial) or first).text)
+                else:
                     yield [trial, *self._safeguarded(own_goal, values, trial)]
-                if fix := trials.fix(trial, _question(goal)):
-                    candidates.limit_after(fix, is_proved=obstacle is None)
-                    own_goal = _also_repairing(own_goal, fix)
+                    if fix := trials.fix(trial, _question(goal)):
+                        candidates.limit_after(fix, is_proved=obstacle is None)
+                        own_goal = _also_repairing(own_goal, fix)
                 if trial.harm:
                     rejected.setdefault(_in_words(values), trial.harm)
                 obstacle = trials.obstacle(own_goal, trial) if trials.is_small else None

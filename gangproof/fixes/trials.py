@@ -115,12 +115,8 @@ def _not_starting(goal: Goal, after: Forecast, name: str) -> Iterator[Obstacle]:
             yield Obstacle(f"{goal.gang} stays pending: {found.reason}", cause)
         else:
             orders = after.likely_orders(name) if goal.prospect is Prospect.WAITS or after.starts_first(name) else 0
-            yield Obstacle(
-                f"{goal.gang} is not sure to start. Will waiting help? {found.advice}",
-                cause,
-                name in after.timed_out,
-                orders,
-            )
+            text = f"{goal.gang} is not sure to start. Will waiting help? {found.advice}"
+            yield Obstacle(text, cause, name in after.timed_out, orders)
 
 
 def _queued(cluster: Cluster) -> set[str]:
