@@ -50,5 +50,5 @@ def _left_over(result: Scheduled) -> Iterator[tuple[str, str]]:
     for app in (each for each in result.cluster.applications if each.name in admitted):
         for group in app.task_groups:
             if (left := group.max_pods - placed[app.name, group.name]) > 0:
-                why = f"no place for {left} of {counted(group.max_pods, 'pod')}; the gang can run without them"
+                why = f"{left} of {counted(group.max_pods, 'pod')} not placed; the scheduler's minimum is met"
                 yield f"{app.name}/{group.name}", why

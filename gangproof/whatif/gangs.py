@@ -19,7 +19,7 @@ from gangproof.whatif.losses import losses, uncertain_losses, with_fragile_pods_
 from gangproof.whatif.results import GangAnswer, Moves, Victim, may_start_now
 from gangproof.whatif.timing import Timing
 from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
-from reference.dynamics import Event, Model
+from reference.dynamics import Model
 from reference.errors import sample
 
 
@@ -32,8 +32,9 @@ def answers_now(
     pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
     pending = {name: _with_doubt(analysis, each) for name, each in pending.items()}
     pending |= {name: race for name in now.placement.admitted if is_rolled_out and (race := _raced(forecast, name))}
-    binds = [step for step in analysis.present().steps if step.event is Event.BIND]
-    placed = Counter(step.gangs[0] for step in binds for _ in step.nodes)
+    bound = {pod.name for pod in cluster.running}
+    new = (p for g in analysis.present().gangs.values() for p in g.pods if not (p.is_placeholder or p.name in bound))
+    placed = Counter(pod.application for pod in new)
     return [_answer(cluster, name, pending.get(name), now.placement, placed[name]) for name in names], now.caveats
 
 
@@ -81,6 +82,7 @@ def _answer(cluster: Cluster, name: str, diagnosis: Diagnosis | None, placement:
     running = Counter(pods.values())
     nodes = dict.fromkeys(each.node for each in placement.assignments if each.application == name)
     victims = tuple(Victim(each, lost[each], running[each]) for each in sorted(lost))
+    placed = sum(each.count for each in placement.assignments if each.application == name) or placed
     size = sum(group.max_pods for app in cluster.applications if app.name == name for group in app.task_groups)
     charges = (each for quota in cluster.resource_quotas for each in quota.charges if each.gang == name)
     size = max(size, sum({each.task_group: each.uncreated + each.pending for each in charges}.values()))

@@ -19,6 +19,7 @@ from reference.parsing.document import Field
 
 _ANYTHING: Final = Effect.BLOCKS | Effect.ADMITS | Effect.EVICTS
 _ROLLS_OUT: Final = ("Deployment", "LeaderWorkerSet", "RayService", "StatefulSet")
+_ROLLOUT_FIELDS: Final = ("strategy", "updateStrategy", "rolloutStrategy", "paused")
 _GROWS: Final = ("Deployment", "ReplicaSet", "StatefulSet")
 """The reader adds the missing replicas of these."""
 
@@ -74,7 +75,9 @@ def _may_change_rollout(old: Object, new: Object, pods: Sequence[Pod]) -> bool:
     if old.group == "ray.io":  # its pods show no revision
         return old.spec.peek("upgradeStrategy") != new.spec.peek("upgradeStrategy")
     updated, total = (whole_number(old.status.get(key), 0) for key in ("updatedReplicas", "replicas"))
-    return old.kind in _ROLLS_OUT and (updated < total or any(pod.is_rolling_out for pod in pods))
+    # The API omits a count of 0. Earlier snapshots omit every count, but they have no strategy either.
+    is_counted = updated > 0 or any(each.spec.mapping().get(key) for each in (old, new) for key in _ROLLOUT_FIELDS)
+    return old.kind in _ROLLS_OUT and ((is_counted and updated < total) or any(pod.is_rolling_out for pod in pods))
 
 
 def _surplus(owner: Object, pods: Sequence[Pod], workloads: dict[str, Workload]) -> tuple[list[Pod], str]:

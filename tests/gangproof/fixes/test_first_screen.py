@@ -57,6 +57,11 @@ def test_what_if_counts_the_pods_of_a_job_that_starts_in_part(tmp_path):
     assert "2 of its 3" in what_if_text(result)
 
 
+def test_what_if_does_not_count_placeholders_as_pods(tmp_path):
+    path = saved(tmp_path, [node(2), yunikorn_conf({"name": "a"}), yunikorn_job("y", 4)])
+    assert gangproof.what_if(path, gangs=["y"]).gangs[0].pods == (0, 4)
+
+
 def test_a_rejected_gang_is_not_called_pending(tmp_path):
     conf = yunikorn_conf({"name": "a", "resources": {"max": {"vcore": "2"}}})
     report = gangproof.explain_pending(saved(tmp_path, [node(8), conf, yunikorn_job("huge", 3)]), "huge")

@@ -620,6 +620,15 @@ def test_a_patch_during_a_rollout_is_not_followed(tmp_path, objects, spec, is_do
     assert (outlook(result) == "unknown") == is_doubted
 
 
+def test_a_snapshot_without_counts_of_updated_pods_shows_no_rollout(tmp_path):
+    objects = stateful_set(2)
+    del objects[0]["status"]["updatedReplicas"]
+    objects[0]["spec"].pop("updateStrategy", None)
+    patch = obj("apps/v1", "StatefulSet", "w", spec={"replicas": 1})
+    result = answer(tmp_path, [node(2), *STOCK, *objects, volcano_job("next", 1)], patch, gangs=["next"])
+    assert not any("rollout" in each.text for each in result.caveats)
+
+
 @pytest.mark.parametrize("minimum", [1, 2])
 def test_a_gang_that_an_unfollowed_patch_may_start_is_not_said_to_wait(tmp_path, minimum):
     objects = rolling_update()
