@@ -428,8 +428,8 @@ class Model:
             if len(self._cycles) >= _MAX_CACHED:
                 self._cycles.clear()
             run = partial(self.scheduler.cycle, self.cluster_of(state), known, state.memory)
-            cycle, is_only_outcome = (run(), False) if known else self._watched(state, run)
-            cycle = self._cycles[key] = replace(cycle, is_only_outcome=is_only_outcome)
+            new, is_only_outcome = (run(), False) if known else self._watched(state, run)
+            cycle = self._cycles[key] = replace(new, is_only_outcome=is_only_outcome)
             self._note(cycle)
         return cycle
 
