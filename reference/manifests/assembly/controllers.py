@@ -9,6 +9,7 @@ from dataclasses import replace
 from reference.cluster.controller import REPLICATED_JOB, Controller, PodLoss, either
 from reference.manifests.assembly.gangs import Part
 from reference.manifests.core.pods import Pod
+from reference.manifests.workloads import Workload
 
 
 def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | None:
@@ -22,16 +23,25 @@ def gang_controller(parts: Sequence[Part], pods: Sequence[Pod]) -> Controller | 
     if controller.backs_off_after and any(pod.workload is not workload for pod in pods):
         controller = replace(controller, backs_off_after=0)  # each Job counts its own failures
     if controller.depends_on:
-        names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
-        order = {job: position for position, job in enumerate(names.values())}
-        jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
-        controller = replace(controller, jobs=tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0]))))
-    if awaited := controller.deadline_awaits:  # the pod of another role is created only after the clock has started
-        has_begun = any(pod.role and pod.role not in awaited and not pod.is_template for pod in pods)
-        groups = tuple(part.name for part in parts if any(pod.role in awaited for pod in part.pods))
-        controller = replace(controller, deadline_awaits=() if has_begun else groups)
+        controller = replace(controller, jobs=_replicated_jobs(workload, parts))
+    if controller.deadline_awaits:
+        controller = replace(controller, deadline_awaits=_awaited_groups(controller.deadline_awaits, parts, pods))
     is_same = not (late or controller.late or controller.by_task_group)
     return controller if is_same else replace(controller, late=late, by_task_group=_loss_rules(controller, parts))
+
+
+def _replicated_jobs(workload: Workload, parts: Sequence[Part]) -> tuple[tuple[str, str], ...]:
+    names = {each.name: each.selector[REPLICATED_JOB] for each in workload.pod_sets}
+    order = {job: position for position, job in enumerate(names.values())}
+    jobs = {(part.name, names[pod.role]) for part in parts for pod in part.pods if pod.role in names}
+    return tuple(sorted(jobs, key=lambda each: (order[each[1]], each[0])))
+
+
+def _awaited_groups(roles: Sequence[str], parts: Sequence[Part], pods: Sequence[Pod]) -> tuple[str, ...]:
+    """A pod of another role is created only after the deadline has started."""
+    if any(pod.role and pod.role not in roles and not pod.is_template for pod in pods):
+        return ()
+    return tuple(part.name for part in parts if any(pod.role in roles for pod in part.pods))
 
 
 def _loss_rules(controller: Controller, parts: Sequence[Part]) -> tuple[tuple[str, PodLoss, str], ...]:
