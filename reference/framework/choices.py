@@ -32,6 +32,12 @@ class Choices:
         """Return the choices for a repetition of this run."""
         return Choices(self.script)
 
+    def detached(self) -> Choices:
+        """Return choices that repeat this run's answers to questions, and add no deviation to it."""
+        other = Choices()
+        other._answers = dict(self._answers)
+        return other
+
     def choose(self, options: Sequence[T], question: Hashable = None) -> T:
         """Return one of the options. A ``question`` that a run asks again gets the same answer."""
         if len(options) > 1 and (question is None or question not in self._answers):

@@ -67,6 +67,7 @@ def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult
     ties = run.snapshot.scheduler.ties
     ties.choices, ties.nodes = kept.choices, kept.ties
     run.settle()
+    ties.choices, ties.nodes = kept.choices and kept.choices.detached(), None  # reasons come from trials, not runs
     run.snapshot.keep(kept)
     placement = run.placement(kept)
     caveats = tuple(_caveats(cluster, placement)) if run.snapshot.settings else ()
