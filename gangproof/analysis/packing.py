@@ -44,7 +44,9 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
     from solver_placement.solve import SUPPORTED_FEATURES
 
     runs.budget.check()
-    cluster = replace(runs.model.cluster_of(before), applications=(app,), statuses=(), settings=Settings())
+    cluster = runs.model.cluster_of(before)
+    queues = cluster.queues.without_limits()  # the solver would enforce limits that the scheduler ignores
+    cluster = replace(cluster, queues=queues, applications=(app,), statuses=(), settings=Settings())
     cluster, _ = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "the solver")
     try:
         return solve(cluster, time_limit=_SOLVER_SECONDS, workers=1, fewest_nodes=False).bound > 0

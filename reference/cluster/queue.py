@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from reference.cluster.resources import NOTHING, Resources
@@ -111,6 +111,17 @@ class QueueTree:
     def leaves(self) -> tuple[Queue, ...]:
         """Return the leaf queues, in file order."""
         return tuple(q for q in self if q.is_leaf)
+
+    def without_limits(self) -> QueueTree:
+        """Return the same queues without any limit on resources, applications, users or groups."""
+
+        def visit(queue: Queue) -> Queue:
+            children = tuple(map(visit, queue.children))
+            return replace(
+                queue, maximum=NOTHING, reserved=NOTHING, max_applications=None, limits=(), children=children
+            )
+
+        return QueueTree(visit(self.root))
 
     def effective_maximum(self, name: str) -> Resources:
         """Return the lowest maximum of each resource on the path to ``name``, as YuniKorn's GetMaxQueueSet does."""

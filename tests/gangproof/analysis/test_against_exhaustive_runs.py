@@ -138,6 +138,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kubernetes", "plain", 6250, id="every retry loses the same tie"),
         pytest.param("kubernetes", "evictions", 6253, id="a preemptor finishes during the back-off of a group"),
         pytest.param("volcano", "plain", 6255, id="an eviction loop of new pods is no state at rest"),
+        pytest.param("volcano", "plain", 926, id="other nodes fit a gang above a maximum that is not enforced"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
