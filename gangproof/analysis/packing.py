@@ -12,7 +12,7 @@ from dataclasses import replace
 from typing import Final
 
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
-from reference.cluster import Application, ReasonCode, Settings
+from reference.cluster import Application, Queue, ReasonCode, Settings
 from reference.cluster.controller import Needs
 from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import remainder
@@ -45,7 +45,8 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
 
     runs.budget.check()
     cluster = runs.model.cluster_of(before)
-    queues = cluster.queues.without_limits()  # the solver would enforce limits that the scheduler ignores
+    # The solver would enforce limits that the scheduler ignores.
+    queues = cluster.queues.map(lambda queue: Queue(queue.name, children=queue.children, is_parent=queue.is_parent))
     cluster = replace(cluster, queues=queues, applications=(app,), statuses=(), settings=Settings())
     cluster, _ = reduce_with_caveats(cluster, SUPPORTED_FEATURES, "the solver")
     try:

@@ -19,7 +19,7 @@ from gangproof.errors import UsageError
 from gangproof.systems import default_policy, release_of
 from gangproof.systems.ray.demand import RayAnalysis
 from gangproof.systems.releases import Release
-from reference.cluster import Caveat, Cluster, Placement, Reason, ReasonCode
+from reference.cluster import Caveat, Cluster, Placement, Queue, Reason, ReasonCode, Resources
 from reference.cluster.features import reduce_with_caveats
 from reference.errors import InputError, sample
 from reference.framework import PolicyLike, get_policy
@@ -133,7 +133,8 @@ def why_pending(
         reported = _messages(cluster, starting)
         return PendingReport(chosen, every.pending, starting, caveats=every.caveats, last_reported=reported)
     deadline = time.monotonic() + time_limit
-    one = prospects(cluster, chosen, options=options, gangs={name}, time_limit=time_limit / 2)
+    analysis = Analysis(cluster, chosen, options)
+    one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
     pending = one.pending
     caveats = tuple(each for each in one.caveats if each.gang in ("", name))
     if pending and pending[0].reason.code is ReasonCode.UNSUPPORTED:
@@ -147,7 +148,8 @@ def why_pending(
         return _starting(cluster, name, chosen, one.placement, caveats)
     explanation = _refused(pending[0], chosen)
     if any(app.name == name for app in cluster.applications):
-        alone = _fit(settled(cluster, one.first_cycle, name), name, max(deadline - time.monotonic(), time_limit / 2))
+        after = settled(_with_enforced_maxima(analysis), one.first_cycle, name)
+        alone = _fit(after, name, max(deadline - time.monotonic(), time_limit / 2))
         found = alone.explanation
         assert found is not None
         if found.status is Status.BLOCKED:
@@ -155,6 +157,17 @@ def why_pending(
         else:
             explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
     return PendingReport(chosen, pending, (), explanation, caveats)
+
+
+def _with_enforced_maxima(analysis: Analysis) -> Cluster:
+    """A maximum that the scheduler ignores blocks no gang."""
+
+    def as_enforced(queue: Queue) -> Queue:
+        rules = analysis.rules if queue.maximum else None
+        kept = {name: limit for name, limit in queue.maximum.items() if not rules or rules.enforces(queue.name, name)}
+        return replace(queue, maximum=Resources(kept))
+
+    return replace(analysis.cluster, queues=analysis.cluster.queues.map(as_enforced))
 
 
 def _first_pending(

@@ -7,7 +7,7 @@ whole subtree, and a resource that it does not list is unlimited.
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -112,14 +112,11 @@ class QueueTree:
         """Return the leaf queues, in file order."""
         return tuple(q for q in self if q.is_leaf)
 
-    def without_limits(self) -> QueueTree:
-        """Return the same queues without any limit on resources, applications, users or groups."""
+    def map(self, change: Callable[[Queue], Queue]) -> QueueTree:
+        """Return the tree with ``change`` applied to each queue."""
 
         def visit(queue: Queue) -> Queue:
-            children = tuple(map(visit, queue.children))
-            return replace(
-                queue, maximum=NOTHING, reserved=NOTHING, max_applications=None, limits=(), children=children
-            )
+            return change(replace(queue, children=tuple(visit(child) for child in queue.children)))
 
         return QueueTree(visit(self.root))
 

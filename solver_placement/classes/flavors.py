@@ -8,7 +8,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 
-from reference.cluster import NOTHING, VCORE, Application, Cluster, Queue, QueueTree, Reason, ReasonCode
+from reference.cluster import NOTHING, VCORE, Application, Cluster, Reason, ReasonCode
 from reference.cluster.amounts import show
 from reference.cluster.flavor_quota import UNLIMITED, FlavorResource, QuotaNode, charge_admitted, quota_tree
 from reference.cluster.flavors import Flavors, flavor_groups, with_flavors
@@ -23,11 +23,7 @@ Choice = Mapping[str, Reservation]
 
 def without_summed_quota(cluster: Cluster) -> Cluster:
     """Remove the limits of the queue tree, which only approximate the quota of the flavors."""
-
-    def visit(queue: Queue) -> Queue:
-        return replace(queue, maximum=NOTHING, reserved=NOTHING, children=tuple(map(visit, queue.children)))
-
-    return replace(cluster, queues=QueueTree(visit(cluster.queues.root)))
+    return replace(cluster, queues=cluster.queues.map(lambda queue: replace(queue, maximum=NOTHING, reserved=NOTHING)))
 
 
 def resource_name(resource: str) -> str:

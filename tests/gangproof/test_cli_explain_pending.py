@@ -12,8 +12,11 @@ from command_line import EXAMPLE, answer
 import gangproof
 from gangproof.cli import run
 from gangproof.render.pending import pending_text
+from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, RunningPod, Settings, TaskGroup
+from reference.cluster.settings.volcano import VolcanoSettings
 from reference.manifests.load import load
 from reference.manifests.native.write import to_native
+from solver_placement.explain import Kind
 
 AFTER_THE_DESIGN = ("--after", "yunikorn", "--time-limit", "200")
 """No proof covers this policy, so `wait` takes a complete search."""
@@ -140,3 +143,22 @@ def test_a_gang_that_is_predicted_to_start_keeps_the_real_schedulers_message(by_
     report = gangproof.explain_pending(replace(cluster, statuses=tuple(statuses.values())), name if by_name else None)
     assert "refused by a plugin" in pending_text(report)
     assert gangproof.to_json(report)["last_reported"] == {name: "refused by a plugin"}
+
+
+@pytest.mark.parametrize("is_parent", [False, True])
+def test_only_a_maximum_that_the_scheduler_enforces_blocks(is_parent: bool) -> None:
+    """Volcano's stock plugins limit only leaf queues."""
+    one, two = Resources(vcore=1000), Resources(vcore=2000)
+    team = Queue("root.team", one, children=(Queue("root.team.a"),) * is_parent)
+    cluster = Cluster(
+        (Node("n", Resources(vcore=2000, pods=9)),),
+        QueueTree(Queue("root", children=(team, Queue("root.other")))),
+        (Application("g", "root.team.a" if is_parent else team.name, (TaskGroup("main", 1, two),), 0),),
+        (RunningPod("old", "n", "root.other", one, "old"),),
+        settings=Settings(volcano=VolcanoSettings(is_configured=True)),
+        system="volcano",
+    )
+    found = gangproof.explain_pending(cluster, "g").explanation
+    kinds = {each.kind for constraints in (found.blocking, *found.other_blocking) for each in constraints}
+    assert Kind.RUNNING_PODS in kinds
+    assert (Kind.QUEUE_MAXIMUM in kinds) != is_parent

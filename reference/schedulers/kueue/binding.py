@@ -15,7 +15,6 @@ from reference.cluster import (
     Node,
     Placement,
     Queue,
-    QueueTree,
     Reason,
     ReasonCode,
     RunningPod,
@@ -47,7 +46,7 @@ def bind(cluster: Cluster, run: Admission, victims: Collection[str], kept: Kept 
         nodes=kept.get("hosts", nodes, lambda: _with_hosts(nodes))
         if cluster.topologies and cluster.settings.kueue
         else nodes,
-        queues=kept.get("unlimited", cluster.queues, lambda: QueueTree(_unlimited(cluster.queues.root))),
+        queues=kept.get("unlimited", cluster.queues, lambda: cluster.queues.map(_unlimited)),
         running=tuple(_as_pod(pod, run, kept) for pod in cluster.running if pod.name not in victims),
     )
     left = {app.name: app for app in cluster.applications if app.name not in run.released}
@@ -93,7 +92,7 @@ def _as_pod(pod: RunningPod, run: Admission, kept: Kept) -> RunningPod:
 
 
 def _unlimited(queue: Queue) -> Queue:
-    return replace(queue, maximum=NOTHING, reserved=NOTHING, children=tuple(map(_unlimited, queue.children)))
+    return replace(queue, maximum=NOTHING, reserved=NOTHING)
 
 
 class _Pods:
