@@ -16,7 +16,7 @@ from reference.cluster.flavor_quota import needs_flavors
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.neighbours import ALONE, InterPodConstraints, PodAffinityTerm
 from reference.cluster.node import Operator
-from reference.cluster.queue import Queue, QueueTree
+from reference.cluster.queue import Queue
 from reference.cluster.reasons import Caveat, Effect
 from reference.cluster.resources import NOTHING
 from reference.cluster.status import roots
@@ -144,7 +144,7 @@ def _without(cluster: Cluster, lost: frozenset[Feature]) -> Cluster:
         cluster = replace(
             cluster,
             applications=tuple(_reduced_gang(app, lost) for app in cluster.applications),
-            queues=QueueTree(_reduced_queue(cluster.queues.root, lost)),
+            queues=cluster.queues.map(lambda queue: _reduced_queue(queue, lost)),
         )
         if Feature.POD_AFFINITY in lost:
             pods = (replace(pod, neighbours=_without_rules(pod.neighbours, lost)) for pod in cluster.running)
@@ -244,7 +244,6 @@ def _reduced_queue(queue: Queue, lost: frozenset[Feature]) -> Queue:
         queue,
         reserved=NOTHING if Feature.RESERVED in lost else queue.reserved,
         limits=() if Feature.USER_LIMITS in lost else queue.limits,
-        children=tuple(_reduced_queue(child, lost) for child in queue.children),
     )
 
 

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from fractions import Fraction
 from typing import Any
 
-from reference.cluster import Cluster, Placement, Queue, QueueTree, Reason, ReasonCode, Resources
+from reference.cluster import Cluster, Placement, Queue, Reason, ReasonCode, Resources
 from reference.cluster.flavor_quota import needs_flavors
 from reference.validate import validate
 from reference.validate.evictions import after_evictions
@@ -45,9 +45,9 @@ def with_guarantees(cluster: Cluster) -> Cluster:
 
     def lowered(queue: Queue) -> Queue:
         own = {name: limit for name, limit in limits.get(queue.name, {}).items() if name in promised}
-        return replace(queue, maximum=Resources({**queue.maximum, **own}), children=tuple(map(lowered, queue.children)))
+        return replace(queue, maximum=Resources({**queue.maximum, **own}))
 
-    return replace(cluster, queues=QueueTree(lowered(cluster.queues.root)))
+    return replace(cluster, queues=cluster.queues.map(lowered))
 
 
 @dataclass(frozen=True, slots=True)

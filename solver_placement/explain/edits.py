@@ -18,7 +18,6 @@ from reference.cluster import (
     Node,
     PodAffinityTerm,
     Queue,
-    QueueTree,
     Resources,
     RunningPod,
     Taint,
@@ -56,11 +55,9 @@ def only_affinity(group: TaskGroup) -> Constraints:
 
 def _queue(name: str, change: Callable[[Queue], Queue]) -> Edit:
     def visit(queue: Queue) -> Queue:
-        if queue.name == name:
-            return change(queue)
-        return replace(queue, children=tuple(visit(child) for child in queue.children))
+        return change(queue) if queue.name == name else queue
 
-    return lambda cluster: replace(cluster, queues=QueueTree(visit(cluster.queues.root)))
+    return lambda cluster: replace(cluster, queues=cluster.queues.map(visit))
 
 
 def _without(amounts: Resources, name: str) -> Resources:

@@ -109,10 +109,10 @@ def _lowered(cluster: Cluster, node: str, leaf: str, freed: Resources) -> Cluste
     def queue(each: Queue) -> Queue:
         if not f"{leaf}.".startswith(f"{each.name}."):
             return each
-        return replace(each, maximum=less(each.maximum), children=tuple(map(queue, each.children)))
+        return replace(each, maximum=less(each.maximum))
 
     nodes = tuple(replace(each, capacity=less(each.capacity)) if each.name == node else each for each in cluster.nodes)
-    return replace(cluster, nodes=nodes, queues=QueueTree(queue(cluster.queues.root)))
+    return replace(cluster, nodes=nodes, queues=cluster.queues.map(queue))
 
 
 def _without(value: object, name: str) -> object:

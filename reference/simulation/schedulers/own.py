@@ -40,7 +40,6 @@ def left_by_pods(cluster: Cluster) -> QueueTree:
             maximum=left(queue.maximum, used),
             guaranteed=left(queue.guaranteed, used),
             deserved=left(queue.deserved, used),
-            children=tuple(of(child) for child in queue.children),
         )
 
-    return QueueTree(of(cluster.queues.root))
+    return cluster.queues.map(of)
