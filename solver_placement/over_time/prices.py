@@ -92,7 +92,8 @@ class _Relaxation:
 
     def evaluate(self, grid: Floats, prices: Floats) -> tuple[float, Floats]:
         """Return the bound, and by how much each limit is exceeded on average in each interval."""
-        starts, padded = np.empty(len(self.arrivals)), np.hstack([prices, np.zeros((self.count, 1))])
+        starts, padded = np.empty(len(self.arrivals)), np.zeros((self.count, len(grid)))
+        padded[:, :-1] = prices  # the kernel needs C order, whatever the order of the prices
         uses = self._first, self._limits, self._shares, self._lengths
         cost = _cheapest_starts(np.append(grid, np.inf), padded, self.arrivals, *uses, starts)
         rent = float((prices * np.diff(grid)).sum())

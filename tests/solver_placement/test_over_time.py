@@ -182,16 +182,23 @@ def test_the_compiled_bound_and_search_enclose_the_optimum(seed):
     assert bound + sum(each.arrival for each in problem.jobs) <= least <= sum(found.starts) <= sum(first.starts)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(8))
-def test_the_search_improves_a_large_schedule_within_the_rules(seed):
+def slow(*values):
+    return pytest.param(*values, marks=pytest.mark.slow)
+
+
+@pytest.mark.parametrize(("jobs", "examples"), [(50, 3), (150, 2), slow(120, 20), slow(500, 8)])
+def test_large_traces_with_several_limits_get_a_valid_schedule_above_the_bound(jobs, examples):
+    from solver_placement.over_time.prices import price_bound
     from solver_placement.over_time.search import search
 
-    cluster, workload = instance(random.Random(seed), 120)
-    problem, first = runnable(cluster, workload)
-    found = search(problem, first, time.monotonic() + 600, 8)
-    assert sum(found.starts) < sum(first.starts)
-    assert not list(violations(cluster, problem.jobs, Schedule(dict(solve._starts(problem, found)))))
+    for seed in range(examples):
+        cluster, workload = instance(random.Random(seed), jobs)
+        problem, first = runnable(cluster, workload)
+        found = search(problem, first, time.monotonic() + 600, 8)
+        assert not list(violations(cluster, problem.jobs, Schedule(dict(solve._starts(problem, found)))))
+        bound = price_bound(problem, first.starts, time.monotonic() + 600)
+        assert 0 < bound <= sum(found.starts) - sum(each.arrival for each in problem.jobs)
+        assert sum(found.starts) < sum(first.starts)
 
 
 def gpus(*counts):
