@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import shlex
 from collections import Counter
 
+from gangproof.render.spreadsheet import csv_lines
 from gangproof.render.text import counted, paragraph, table
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.points import Point
@@ -35,9 +34,8 @@ def sweep_csv(found: Sweep) -> str:
     """Return a row for each point, with its parameters, counts and the verdict of each property."""
     figures = ("verdict", "reason", "distinct_states", "transitions", "depth", "seconds", "complete")
     properties = list(dict.fromkeys(name for point in found.points for name in point.properties))
-    text = io.StringIO()
-    writer = csv.writer(text, lineterminator="\n")
-    writer.writerow([*found.grid.values, *figures, *properties])
-    for p in found.points:
-        writer.writerow([*p.parameters.values(), *(getattr(p, f) for f in figures), *map(p.properties.get, properties)])
-    return text.getvalue()
+    rows = (
+        [*p.parameters.values(), *(getattr(p, f) for f in figures), *map(p.properties.get, properties)]
+        for p in found.points
+    )
+    return "".join(csv_lines([[*found.grid.values, *figures, *properties], *rows]))
