@@ -150,11 +150,14 @@ class Verdict(Displayed):
     vacuity: Vacuity | None = None
     strict: bool = False
     never_entered: tuple[Location, ...] | None = field(default=(), kw_only=True)
+    need_not_fire: tuple[str, ...] = field(default=(), kw_only=True)
+    """The actions that are declared with ``must_fire=False``."""
 
     @property
     def never_fired(self) -> tuple[str, ...]:
-        """Actions that no reachable state enables; only meaningful when the exploration is complete."""
-        return tuple(name for name, fired in self.coverage.actions.items() if fired == 0)
+        """Actions that must fire, but that no state enables; only meaningful when the exploration is complete."""
+        counts = self.coverage.actions.items()
+        return tuple(name for name, fired in counts if fired == 0 and name not in self.need_not_fire)
 
     @property
     def loose_ends(self) -> tuple[str, ...]:

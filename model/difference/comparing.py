@@ -104,7 +104,26 @@ def difference(
         only_old,
         tuple(warnings),
         (old, new),
+        tuple(_never_run(old, new, edits, new_verdict, is_same_scope)),
     )
+
+
+def _never_run(old: Machine, new: Machine, edits: list[Edited], verdict: Verdict, is_same_scope: bool) -> Iterator[str]:
+    """Yield the new and changed actions that never fire, and their new ``when`` blocks that no step enters."""
+    if not verdict.coverage.complete:
+        return
+    changes = {each.name: each.change for each in edits if each.kind == "action"}
+    edited = [each for each in new.actions if each.name in changes]
+    has_any_fired = any(verdict.coverage.actions[each.name] for each in edited)
+    inherited = {block.at for action in old.actions for block in action.blocks}
+    for action in edited:
+        # Other sizes change the text of an action too.
+        is_proposed = is_same_scope or changes[action.name] == "added"
+        is_excused = not action.must_fire and (has_any_fired or not is_same_scope)
+        if is_proposed and not is_excused and not verdict.coverage.actions[action.name]:
+            yield action.name
+    added = {block.at for action in edited for block in action.blocks} - inherited
+    yield from (f"the when block at {at}" for at in verdict.never_entered or () if at in added)
 
 
 def _no_longer_firing(old: Verdict, new: Verdict) -> list[str]:

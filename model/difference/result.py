@@ -125,6 +125,8 @@ class Difference(Displayed):
     only_old: Inclusion | None
     warnings: tuple[str, ...]
     machines: tuple[Machine, Machine] = field(compare=False)
+    never_run: tuple[str, ...] = ()
+    """The new or changed actions and ``when`` blocks that no step runs."""
 
     def __bool__(self) -> bool:
         """True only if the outcome is HOLDS, so that ``assert diff(new)`` is a test."""
@@ -182,9 +184,16 @@ class Difference(Displayed):
 
     @property
     def outcome(self) -> Outcome:
-        """VIOLATED for a new violation or a failed refinement, and VACUOUS if a property no longer checks anything."""
+        """VIOLATED for a new violation or a failed refinement.
+
+        VACUOUS if a property no longer checks anything, or a part of the change never runs.
+        """
         found = {each.outcome for each in self.properties} | {self.refines}
         found |= {each.outcome for each in self.comparisons} & {Outcome.UNKNOWN}
+        if self.never_run:
+            found.add(Outcome.VACUOUS)
+        if self.new.never_entered is None:
+            found.add(Outcome.UNKNOWN)
         return next((each for each in _WORST_FIRST if each in found), Outcome.HOLDS)
 
     @property
@@ -198,6 +207,8 @@ class Difference(Displayed):
             elif each.outcome is outcome and outcome is not Outcome.HOLDS:
                 is_added = each.change is Change.ADDED
                 groups.setdefault(f"added and {outcome.value}" if is_added else each.change.value, []).append(each.name)
+        if self.never_run and outcome is Outcome.VACUOUS:
+            groups["never runs"] = list(self.never_run)
         words = [f"{what}: {_few(names)}" for what, names in groups.items()]
         if self.refines is outcome:
             verb = {Outcome.HOLDS: "refines", Outcome.VIOLATED: "does not refine"}.get(outcome, "may not refine")

@@ -217,7 +217,8 @@ class Exploration:
             bytes_per_state=search.memory / max(1, search.count),
             symmetry=None if canonical is None else canonical.symmetry.describe(machine),
         )
-        return Verdict(machine.name, dict(machine.parameters), properties, coverage, warnings)
+        excused = tuple(each.name for each in machine.actions if not each.must_fire)
+        return Verdict(machine.name, dict(machine.parameters), properties, coverage, warnings, need_not_fire=excused)
 
     def _property(self, p: Property) -> PropertyVerdict:
         if p.kind is PropertyKind.SOMETIMES:

@@ -41,6 +41,8 @@ class Action:
     updates: tuple[Update, ...]
     at: Location
     blocks: tuple[Block, ...] = ()
+    must_fire: bool = True
+    """Whether the verdict is VACUOUS if no reachable state enables it."""
 
     @property
     def symbols(self) -> tuple[Symbol, ...]:

@@ -236,19 +236,31 @@ class Machine(DataDeclarations, Displayed):
 
     # ---- actions and properties
 
-    def action(self, body: F) -> F:
-        """Declare an action: parameters are annotated with sorts; the body calls ``require`` and writes variables."""
+    @overload
+    def action(self, body: F, *, must_fire: bool = True) -> F: ...
+    @overload
+    def action(self, *, must_fire: bool = True) -> Callable[[F], F]: ...
+    def action(self, body: Any = ..., *, must_fire: bool = True) -> Any:
+        """Declare an action: parameters are annotated with sorts; the body calls ``require`` and writes variables.
+
+        An action that never fires makes the verdict VACUOUS. If some sizes cannot reach it, declare it all the same,
+        as in ``@m.action(must_fire=nodes > 1)``, because a variation may reach it.
+        """
+        if not isinstance(must_fire, bool):
+            raise SpecError(f"must_fire takes True or False, not {must_fire!r}", where())
+        if body is ...:
+            return lambda function: self.action(function, must_fire=must_fire)
         with self._declaring("actions", body):
-            self._declare_action(checks.is_function(body, "an action").__name__, body)
+            self._declare_action(checks.is_function(body, "an action").__name__, body, must_fire)
         return body
 
-    def _declare_action(self, name: str, body: Callable[..., Any]) -> None:
+    def _declare_action(self, name: str, body: Callable[..., Any], must_fire: bool = True) -> None:
         function = checks.is_function(body, "an action")
         at = definition(function.__code__)
         self._check_new_action(name, at)
         parameters = checks.parameters(self, function, sys._getframe(1), at)
         self._check_code(function, checks.handles(self, sys._getframe(1)))
-        self._add_action(name, parameters, body, at, ActionState(function, at))
+        self._add_action(name, parameters, body, at, ActionState(function, at), must_fire)
 
     def _check_new_action(self, name: str, at: Location) -> None:
         closed(f"action {name}")
@@ -268,6 +280,7 @@ class Machine(DataDeclarations, Displayed):
         body: Callable[..., Any],
         at: Location,
         python_state: ActionState | None = None,
+        must_fire: bool = True,
     ) -> Action:
         recorded, result = record(name, Kind.ACTION, body, parameters, self)
         if python_state is not None:
@@ -278,7 +291,7 @@ class Machine(DataDeclarations, Displayed):
             raise SpecError(f"action {name} writes nothing", at)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
         guards, updates = tuple(recorded.guards), partial.with_checks(self, name, recorded.updates)
-        action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks))
+        action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks), must_fire)
         self._put_action(action)
         body.__gangproof_action__ = action  # type: ignore[attr-defined]
         return action

@@ -100,7 +100,7 @@ class Variation(Machine):
             for edit in edits:
                 old = self._action_named(edit.action, f", so this changes nothing: {edit.what}")
                 if (new := edit.change(old)) is not old:
-                    self._put_action(new)
+                    self._put_action(dataclasses.replace(new, must_fire=True))  # or the edit would go untested
         return self
 
     def _rewrite(self, name: str, edits: tuple[Edit, ...]) -> str:

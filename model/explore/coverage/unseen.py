@@ -53,7 +53,7 @@ def unseen(search: Search, recovery: Recovery, budget: Budget) -> Unseen:
         return Unseen((), values.taken() if search.count else (), (), None, search.budget)
     grounder = Grounder(machine, search.program.graph)
     most_cases = max(_MIN_CASES, _CASES_PER_STEP * search.transitions)
-    never_fired = [a for a, fired in zip(machine.actions, search.fired, strict=True) if not fired]
+    never_fired = [a for a, fired in zip(machine.actions, search.fired, strict=True) if a.must_fire and not fired]
     blocked: list[Blocked] = []
     idle: tuple[Idle, ...] = ()
     stuck: Stuck | None = None
