@@ -37,6 +37,8 @@ class Released:
     reason: str
     is_tolerated: bool = field(default=False, kw_only=True)
     """Whether a job that has a controller goes on working without the pod."""
+    keeps_progress: bool = field(default=False, kw_only=True)
+    """Whether the gang resumes later, even if the settings do not say that preempted gangs do."""
 
 
 class Ending(enum.Enum):

@@ -194,7 +194,9 @@ class _Simulation(Gangs):
         """Remove a node and lose its pods."""
         self._say("remove_node", node=name, cause=cause)
         self.scheduler.remove_node(name, self.now)
+        self._leaving = name
         self._take_all(self.scheduler.cycle(self.now))
+        self._leaving = ""
         if self.held[name]:
             raise SchedulerError(f"{self.scheduler.name} keeps pods on {name!r}, which is gone")
         del self.nodes[name]

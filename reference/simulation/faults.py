@@ -26,7 +26,7 @@ class Faults:
             return None
         draw = stream(self._settings.seed, "pods", job.name, job.epoch)
         found: list[tuple[int, int]] = []
-        for group, duration in zip(job.application.task_groups, job.job.durations, strict=True):
+        for group, duration in zip(job.rest.application.task_groups, job.rest.durations, strict=True):
             members = (pod for pod in job.pods.values() if pod.task_group == group.name and not pod.placeholder)
             for pod in members:
                 after = exponential_ms(draw, mean)

@@ -46,6 +46,8 @@ _name: Callable[[TaskGroup], str] = operator.attrgetter("name")
 
 _MAX_LOSSES_PER_POD = 100
 """Timeouts can evict a workload without end. Past this, each loss costs it an attempt, so that the run ends."""
+_MAX_FUTILE_PREEMPTIONS = 100
+"""Gangs can preempt each other without end. After this many preemptions without progress, each costs an attempt."""
 
 
 class Gangs:
@@ -83,6 +85,8 @@ class Gangs:
         self.meter = Meter(self.start, nodes, classes, settings)
         self._ended: set[str] = set()
         """The gangs whose attempt has ended since the scheduler last reported changes."""
+        self._leaving = ""
+        """The node that is being removed. Its pods are lost, and not preempted."""
         self.faults = Faults(settings)
         self.fleet = Fleet(autoscaler, settings.autoscaler) if autoscaler and settings.autoscaler else None
 
@@ -102,8 +106,7 @@ class Gangs:
                 elif change.application in self._ended:
                     continue
                 elif isinstance(change, Released):
-                    job = self.jobs[change.application]
-                    self._release(job, change.pod, change.reason, is_tolerated=change.is_tolerated)
+                    self._release(self.jobs[change.application], change)
                 elif isinstance(change, Closed):
                     self._close(self.jobs[change.application], change.ending, change.reason)
 
@@ -153,7 +156,8 @@ class Gangs:
     def _invalid(self, bound: Bound) -> SchedulerError:
         return SchedulerError(f"{self.scheduler.name} made an invalid binding at {self.now} ms: {bound}")
 
-    def _release(self, job: TrackedJob, number: int, reason: str, *, is_tolerated: bool) -> None:
+    def _release(self, job: TrackedJob, change: Released) -> None:
+        number, reason = change.pod, change.reason
         pod = job.pods.get(number)
         if pod is None:
             raise SchedulerError(f"{self.scheduler.name} releases pod {number} of {job.name!r}, which has no such pod")
@@ -162,19 +166,36 @@ class Gangs:
         if pod.placeholder or job.state.is_over:
             return
         job.losses += 1
+        may_resume = self.settings.resume and job.futile_preemptions < _MAX_FUTILE_PREEMPTIONS
+        is_preempted = pod.node != self._leaving
+        resumes = change.keeps_progress or (may_resume and is_preempted)
         size = sum(group.max_pods for group in job.application.task_groups)
-        if not job.job.has_controller or job.losses > _MAX_LOSSES_PER_POD * size:
-            self._gang_fails(job, reason)
-            return
-        job.bound[pod.task_group] -= 1
-        if job.state is JobState.RUNNING and not job.is_whole and not is_tolerated:
-            self._stall(job, reason)
+        if job.job.has_controller and job.losses <= _MAX_LOSSES_PER_POD * size:
+            job.bound[pod.task_group] -= 1
+            if job.state is JobState.RUNNING and not job.is_whole and not change.is_tolerated:
+                self._stall(job, reason, resumes=resumes)
+        elif resumes:
+            self._suspend(job, reason)
+        else:
+            self._gang_fails(job, reason, is_preempted=is_preempted)
 
-    def _stall(self, job: TrackedJob, reason: str) -> None:
+    def _suspend(self, job: TrackedJob, reason: str) -> None:
+        """Stop the other pods of a preempted gang, and submit the work that remains."""
+        self._withdraw(job)
+        job.keep_progress(self.now, self.settings.restart_ms)
+        self._say("suspend", application=job.name, reason=reason)
+        self._submit(job)
+
+    def _stall(self, job: TrackedJob, reason: str, *, resumes: bool) -> None:
         """Stop the work of a gang that keeps its other pods. It starts again once it has its minimum."""
         for pod in (pod for pod in job.pods.values() if not pod.placeholder):
             self.meter.run(pod.resources, -1, self.now)
-        job.state, job.stalls, self.progress = JobState.PENDING, job.stalls + 1, self.now
+        if resumes:
+            job.keep_progress(self.now, self.settings.restart_ms)
+        else:
+            job.lose_progress()
+        job.enter(JobState.PENDING, self.now)
+        job.stalls, self.progress = job.stalls + 1, self.now
         self._say("stall", application=job.name, reason=reason)
 
     def _close(self, job: TrackedJob, ending: Ending, reason: str) -> None:
@@ -190,26 +211,28 @@ class Gangs:
     # --- gangs ---
 
     def _submit(self, job: TrackedJob) -> None:
-        application = job.job.application
+        application = job.rest.application
         job.attempt += 1
-        job.state = JobState.PENDING
+        job.enter(JobState.PENDING, self.now)
         job.bound.clear()
         job.open_groups = set(map(_name, application.task_groups))
-        self.log.add_each(self.now, "submit", _submission, job.job, (job.attempt,))
+        self.log.add_each(self.now, "submit", _submission, job.rest, (job.attempt,))
         self.progress = self.now
         if self.fleet:
             self.fleet.submitted()
         if self._planning_scheduler:
-            self._planning_scheduler.expect(job.name, job.job.arrival, job.job.durations)
+            self._planning_scheduler.expect(job.name, job.job.arrival, job.rest.durations)
         self.scheduler.submit(application, self.now)
 
     def _start(self, job: TrackedJob) -> None:
         """Start the work of a gang whose minimum is bound."""
-        job.state = JobState.RUNNING
+        job.enter(JobState.RUNNING, self.now)
         job.started = self.now if job.started is None else job.started
-        application, epoch = job.job.application, job.epoch
+        application, epoch = job.rest.application, job.epoch
         self.log.add_each(self.now, "start", _attempt, job.job, (job.attempt,))
-        for duration, name in sorted(zip(job.job.durations, map(_name, application.task_groups), strict=True)):
+        for duration, name in sorted(zip(job.rest.durations, map(_name, application.task_groups), strict=True)):
+            if name not in job.open_groups:  # it had ended before the gang stalled
+                continue
             end = job.ends[name] = self.now + duration
             self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
             if members := job.members(name):
@@ -256,20 +279,27 @@ class Gangs:
             self._say("fail_pod", application=job.name, pod=number)
             self._gang_fails(job, "a pod failed")
 
-    def _gang_fails(self, job: TrackedJob, reason: str) -> None:
-        """Stop the attempt's other pods, and resubmit the gang if it has attempts left."""
+    def _withdraw(self, job: TrackedJob) -> None:
         for pod in list(job.pods.values()):
             self._drop(job, [pod])
-            self._say("stop_pod", application=job.name, pod=pod.number)
+            self.log.add_each(self.now, "stop_pod", _of_pod, job.job, (pod,))
         self.scheduler.withdraw(job.name, self.now)
         self._ended.add(job.name)
-        final = job.attempt >= self.settings.attempts
+
+    def _gang_fails(self, job: TrackedJob, reason: str, *, is_preempted: bool = False) -> None:
+        """Stop the attempt's other pods, and resubmit the gang if it has attempts left."""
+        self._withdraw(job)
+        job.lose_progress()
+        job.failures += 1
+        final = job.failures >= self.settings.attempts
         self._say("fail", application=job.name, attempt=job.attempt, reason=reason, final=final)
-        self.progress = self.now
-        if final:
-            self._over(job, JobState.FAILED, reason)
-        else:
+        if not final:
             self._submit(job)
+            return
+        setting = f"failures.attempts is {self.settings.attempts}"
+        if is_preempted and not self.settings.resume:
+            setting += ", and preemption.resume is off"
+        self._over(job, JobState.FAILED, f"{reason} ({setting})")
 
     def _over(self, job: TrackedJob, state: JobState, reason: str) -> None:
         job.state, job.reason, job.ended = state, reason, self.now

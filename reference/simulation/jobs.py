@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import enum
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from reference.cluster import Application, Resources
+from reference.cluster.status import without_groups
 from reference.simulation.workload import Job
 
 
@@ -60,6 +61,68 @@ class TrackedJob:
     """How many of its pods the scheduler has released."""
     stalls: int = 0
     """How often it has stopped working until its controller replaced a lost pod."""
+    failures: int = 0
+    """How many attempts count against ``Settings.attempts``."""
+    preemptions: int = 0
+    """How often it was preempted and kept its progress."""
+    futile_preemptions: int = 0
+    """How many of those have come since it last made progress."""
+    rest: Job = field(init=False)
+    """The work of the present attempt. After a preemption it is what remains, plus ``restart_ms``."""
+    restart_ms: int = 0
+    pauses: tuple[int, ...] = ()
+    """When it stopped running to wait, and when it ran again, in turn."""
+
+    def __post_init__(self) -> None:
+        self.rest = self.job
+
+    def enter(self, state: JobState, now: int) -> None:
+        """Make it PENDING or RUNNING."""
+        if self.started is not None and state is not self.state:
+            self.pauses += (now,)
+        self.state = state
+
+    def running_spans(self, now: int) -> list[tuple[int, int]]:
+        """Return the start and the end of each period in which it ran."""
+        if self.started is None:
+            return []
+        times = self.started, *self.pauses, now if self.ended is None else self.ended
+        return list(zip(times[::2], times[1::2], strict=False))
+
+    def queued(self, now: int) -> int:
+        """Return how long it has waited in all attempts."""
+        if self.started is not None and not self.pauses:
+            return self.started - self.job.arrival
+        running = sum(end - start for start, end in self.running_spans(now))
+        return (now if self.ended is None else self.ended) - self.job.arrival - running
+
+    @property
+    def completion(self) -> int | None:
+        """The time from its arrival to its finish, or None if it has not finished."""
+        return self.ended - self.job.arrival if self.state is JobState.FINISHED and self.ended is not None else None
+
+    def keep_progress(self, now: int, restart_ms: int) -> None:
+        """Record a preemption, and reduce ``rest`` to the work that remains. Time spent restarting is no progress."""
+        self.preemptions += 1
+        self.futile_preemptions += 1
+        if self.state is not JobState.RUNNING:
+            return
+        rest, app = self.rest, self.rest.application
+        work = {group.name: each - self.restart_ms for group, each in zip(app.task_groups, rest.durations, strict=True)}
+        left = {name: min(each, self.ends[name] - now) for name, each in work.items() if name in self.open_groups}
+        if left != work:
+            self.futile_preemptions = 0
+        if ended := work.keys() - left.keys():
+            app = without_groups(app, ended)
+            app = replace(app, min_members=None if app.members else 1)
+        durations = tuple(each + restart_ms for each in left.values())
+        requested = rest.requested_ms and rest.requested_ms - max(rest.durations) + max(durations)
+        self.rest = replace(rest, application=app, durations=durations, requested_ms=requested)
+        self.restart_ms = restart_ms
+
+    def lose_progress(self) -> None:
+        """Make the next attempt start from the beginning."""
+        self.rest, self.restart_ms = self.job, 0
 
     @property
     def epoch(self) -> int:
@@ -84,7 +147,7 @@ class TrackedJob:
     @property
     def is_whole(self) -> bool:
         """Whether the minimum of every group, and that of the gang, has been bound in this attempt."""
-        application = self.job.application
+        application = self.rest.application
         for group in application.task_groups:
             if self.bound.get(group.name, 0) < group.min_member:
                 return False
@@ -97,10 +160,10 @@ class TrackedJob:
     def missing(self) -> dict[str, int]:
         """Return by task group the members without a node. Placeholders count as members."""
         held = Counter(pod.task_group for pod in self.pods.values() if pod.placeholder)
-        groups = self.application.task_groups
+        groups = self.rest.application.task_groups
         have = self.bound + held
         wanted = {group.name: max(group.min_member, have[group.name]) for group in groups}
         for group in groups:  # the first groups make up the gang's total minimum
-            short = max((self.application.min_members or 0) - sum(wanted.values()), 0)
+            short = max((self.rest.application.min_members or 0) - sum(wanted.values()), 0)
             wanted[group.name] = min(wanted[group.name] + short, group.max_pods)
         return {name: max(count - have[name], 0) for name, count in wanted.items()}

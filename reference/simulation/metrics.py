@@ -110,6 +110,12 @@ class Metrics:
     fragmentation: Fragmented | None
     queues: tuple[QueueMetrics, ...]
     jain: Fraction | None
+    queued: Times | None = None
+    """All the time in which an admitted job was waiting, including that after each restart."""
+    bounded_slowdown: Fraction | None = None
+    """The mean of max(1, completion / max(duration, 10 s)) over the finished jobs, each rounded down to millionths."""
+    preemptions: int = 0
+    """How often a job was preempted and kept its progress."""
 
 
 if not TYPE_CHECKING:

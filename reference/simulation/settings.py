@@ -56,6 +56,10 @@ class Settings:
     type_label: str = INSTANCE_TYPE
     patience_ms: int = 24 * MS_PER_HOUR
     autoscaler: AutoscalerSettings | None = None
+    resume: bool = False
+    """Whether a preempted gang keeps its progress. A preemption then does not count against ``attempts``."""
+    restart_ms: int = 0
+    """How long a gang that resumes holds its resources before its work goes on."""
 
     def node_type(self, node: Node) -> str:
         """Return the type that ``node`` is priced as: its label, or else ``node``."""

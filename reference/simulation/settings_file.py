@@ -16,6 +16,7 @@ from reference.simulation.traces.generate import GeneratorSettings
 
 FORMAT = "simulation/v1"
 _LONGEST = INT64_MAX // 10**6
+_KEYS = "failures", "preemption", "prices", "type_label", "patience_ms", "autoscaler", "generator", "release_ms"
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,7 +33,7 @@ def read_settings(path: Path | str | None, seed: int) -> SettingsFile:
     if path is None:
         return SettingsFile(Settings(seed), GeneratorSettings())
     root = json_field(read_text(Path(path)), str(path))
-    only_keys(root, MARK, "failures", "prices", "type_label", "patience_ms", "autoscaler", "generator", "release_ms")
+    only_keys(root, MARK, *_KEYS)
     version = root.need(MARK, f"{FORMAT!r}")
     if version.value != FORMAT:
         raise version.error(f"{FORMAT!r}, the format of settings")
@@ -40,6 +41,7 @@ def read_settings(path: Path | str | None, seed: int) -> SettingsFile:
     failures = root.get("failures")
     if failures is not None:
         only_keys(failures, "pod_mtbf_ms", "node_mtbf_ms", "node_repair_ms", "attempts")
+    resume, restart_ms = root.optional("preemption", _preemption, (default.resume, default.restart_ms))
     return SettingsFile(
         Settings(
             seed=seed,
@@ -55,10 +57,17 @@ def read_settings(path: Path | str | None, seed: int) -> SettingsFile:
             type_label=root.optional("type_label", Field.name, default.type_label),
             patience_ms=root.optional("patience_ms", _time, default.patience_ms),
             autoscaler=root.optional("autoscaler", _autoscaler, None),
+            resume=resume,
+            restart_ms=restart_ms,
         ),
         root.optional("generator", _generator, GeneratorSettings()),
         root.optional("release_ms", _time, 0),
     )
+
+
+def _preemption(field: Field) -> tuple[bool, int]:
+    only_keys(field, "resume", "restart_ms")
+    return field.need("resume", "true or false").boolean(), field.optional("restart_ms", _time, 0)
 
 
 def _autoscaler(field: Field) -> AutoscalerSettings:

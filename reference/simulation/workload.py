@@ -22,6 +22,8 @@ class Job:
     durations: tuple[int, ...]
     has_controller: bool = field(default=False, kw_only=True)
     """Whether the scheduler's model decides what follows an eviction. Otherwise the whole gang restarts."""
+    requested_ms: int | None = field(default=None, kw_only=True)
+    """How long its user expected it to run, if the trace says so."""
 
     @property
     def name(self) -> str:

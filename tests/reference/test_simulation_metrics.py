@@ -122,7 +122,7 @@ def test_a_failure_and_a_lost_node_by_hand(policy: str) -> None:
     assert run.metrics.node_hours == {"node": F(14, 3600)}
     assert run.metrics.utilisation == {"vcore": F(14, 14)}
     twice = simulate(one, work, make(policy, one), Settings(attempts=2))
-    assert (twice.metrics.failed, twice.jobs[0].reason) == (1, "its node was removed")
+    assert (twice.metrics.failed, twice.jobs[0].reason) == (1, "its node was removed (failures.attempts is 2)")
 
 
 def test_the_autoscaler_by_hand() -> None:
@@ -345,7 +345,11 @@ def test_a_pod_fails_when_its_stream_says() -> None:
     run = simulate(one, Workload((job,)), make("first-fit", one), Settings(seed=3, pod_mtbf_ms=60_000, attempts=2))
     first, second = (exponential_ms(stream(3, "pods", "a", attempt), 60_000) for attempt in (1, 2))
     assert [entry.time for entry in run.log if entry.event == "fail_pod"] == [first, first + second]
-    assert (run.metrics.failed, run.metrics.restarts, run.jobs[0].reason) == (1, 1, "a pod failed")
+    assert (run.metrics.failed, run.metrics.restarts, run.jobs[0].reason) == (
+        1,
+        1,
+        "a pod failed (failures.attempts is 2)",
+    )
 
 
 def test_jobs_are_submitted_in_order_of_arrival() -> None:

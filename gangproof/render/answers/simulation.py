@@ -30,6 +30,7 @@ _METRICS = View(
     ...,
     wait_ms=At("wait", _TIMES),
     completion_ms=At("completion", _TIMES),
+    queued_ms=At("queued", _TIMES),
     makespan_ms="makespan",
     window_ms="window",
     queues=each("queues", _QUEUE),

@@ -20,6 +20,8 @@ _MAX_JOBS: Final = 40
 _MAX_POINTS: Final = 1000
 _UNITS: Final = {"days": 86_400_000, "hours": 3_600_000, "minutes": 60_000, "seconds": 1000}
 _STATES: Final = {"waiting": GREY, "running": COLOURS[0]}
+STATE_AFTER: Final = {"submit": "waiting", "stall": "waiting", "start": "running"}
+"""After any other event of a whole job, it has ended or is submitted again at once."""
 
 Series = dict[int, float]
 """A value from each time on, in milliseconds."""
@@ -60,10 +62,10 @@ def history(log: Sequence[Entry]) -> History:
             if before := states.pop(job, None):
                 found.spans.append((job, *before, entry.time))
                 counts[before[0]] -= 1
-            if state := {"submit": "waiting", "start": "running"}.get(event):
+            if state := STATE_AFTER.get(event):
                 states[job] = state, entry.time
                 counts[state] += 1
-            elif event != "finish":
+            elif event not in ("finish", "suspend"):
                 found.lost.append((job, entry.time))
             for name in _STATES:
                 found.counts.setdefault(name, {})[entry.time] = counts[name]
