@@ -67,6 +67,9 @@ def members(archive: Path, is_wanted: _Wanted) -> list[Member]:
     entries: set[_Parts] = set()
 
     def is_input(name: str) -> bool:
+        if len(name) > _MAX_PATH or len(_parts(name)) > _MAX_DEPTH:
+            text = f"the archive has a path of more than {_MAX_DEPTH} folders or {_MAX_PATH:,} characters"
+            raise ManifestError(text, "", str(archive))
         entries.add(_parts(name))
         if _is_visible(name) and name.lower().endswith(_SUFFIXES):
             inner["/".join(_parts(name))] = None

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import enum
+import os
 import re
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Final
 
+from reference.parsing.archives import Member
 from reference.parsing.document import ManifestError, yaml_fields
 from reference.parsing.files import read_text
 
@@ -41,19 +43,19 @@ class Folders:
     """Knows the charts and kustomizations around the files that were found in directories."""
 
     def __init__(self, files: Iterable[Path]) -> None:
-        by_path = {file.resolve(): file for file in files}  # the files of an archive are not on the disk
-        folders = {folder for file in by_path for folder in file.parents}
+        by_path = {_real(file): file for file in files}
+        folders = {folder for real, file in by_path.items() if not isinstance(file, Member) for folder in real.parents}
 
         def existing(*names: str) -> list[Path]:
-            paths = (Path(folder, name) for folder in folders for name in names)
-            return [by_path.get(each, each) for each in paths if each in by_path or each.is_file()]
+            on_disk = filter(Path.is_file, (Path(folder, name) for folder in folders for name in names))
+            return [*on_disk, *(file for file in by_path.values() if isinstance(file, Member) and file.name in names)]
 
-        self._charts = {each.resolve().parent for each in existing("Chart.yaml")}
+        self._charts = {_real(each).parent for each in existing("Chart.yaml")}
         self._patches = {patch for each in existing(*_KUSTOMIZATIONS) for patch in _patches(each)}
 
     def classify(self, path: Path, data: bytes) -> Unrendered | None:
         """Return why the file is skipped, or None if it may be a manifest."""
-        path = path.resolve()
+        path = _real(path)
         if path in self._patches:
             return Unrendered.PATCH
         if path.name in _KUSTOMIZATIONS:
@@ -80,4 +82,10 @@ def _patches(kustomization: Path) -> Iterator[Path]:
     for entry in entries:
         name = entry.get("path") if isinstance(entry, dict) else entry
         if isinstance(name, str) and name.isprintable() and len(name) < 256:  # otherwise an inline patch
-            yield Path(kustomization.parent, name).resolve()
+            path = Path(kustomization.parent, name)
+            yield _real(Member(path) if isinstance(kustomization, Member) else path)
+
+
+def _real(path: Path) -> Path:
+    """Return one name for each file. The files of an archive are not on the disk."""
+    return Path(os.path.normpath(path)) if isinstance(path, Member) else path.resolve()

@@ -53,6 +53,14 @@ def test_an_archive_is_read_like_its_folder(form, write, tmp_path: Path) -> None
     assert load(write("snapshot.gzip", packed(form, FILES))).cluster == expected
 
 
+@pytest.mark.parametrize("form", FORMATS[:2])
+def test_a_very_deep_path_is_refused(form, write) -> None:
+    nodes = FILES["bundle/nodes.json"]
+    assert load(write("long", packed(form, {("a" * 300 + "/") * 10 + "nodes.json": nodes}))).cluster.nodes
+    with pytest.raises(ManifestError, match="folders"):
+        load(write("deep", packed(form, {"a/" * 12_000 + "nodes.json": nodes})))
+
+
 @pytest.mark.parametrize("form", FORMATS)
 def test_an_error_names_the_member_and_its_line(form, write) -> None:
     with pytest.raises(ManifestError) as caught:
