@@ -37,7 +37,7 @@ from reference.manifests.assembly.census import Census
 from reference.manifests.assembly.census import short_of_pods as short_of_pods
 from reference.manifests.assembly.controllers import gang_controller, role_controller
 from reference.manifests.assembly.expected import expected_gangs
-from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats
+from reference.manifests.assembly.gang_caveats import note_added_pods, note_caveats, note_last_pods
 from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_groups, weight_of
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.amounts import largest
@@ -151,6 +151,8 @@ class ClusterBuilder:
         elif state is not GangState.FINISHED:
             note_caveats(self.index, source, gang.name, parts, pods)
             message = message or next((text for pod in census.unbound if (text := pod.message)), "")
+        if state is not GangState.FINISHED and not counts_succeeded:
+            note_last_pods(self.notices, field, gang.name, pods, least)
         self._mark_losses(gang, state, census)
         lifetime = self._gang_lifetime(gang.name, pods, census.bound)
         if gang.queue and census.bound:

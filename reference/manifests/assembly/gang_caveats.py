@@ -27,6 +27,14 @@ def note_added_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Po
             notices.caveat(field, replace(each, gang=gang))
 
 
+def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod], minimum: int) -> None:
+    """Where succeeded pods do not count, a Job's last pods may be too few, because pods do not end together."""
+    workloads = {id(pod.workload): pod.workload for pod in pods if pod.workload and not pod.workload.finished}
+    if minimum > 1 and any(each.count and each.runs_in_waves for own in workloads.values() for each in own.pod_sets):
+        text = f"the last of its completions can be fewer than minCount {minimum} and may never start"
+        notices.caveat(field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS))
+
+
 def note_caveats(index: Index, source: Object | Pod, gang: str, parts: Sequence[Part], pods: Sequence[Pod]) -> None:
     """Add the caveats of a gang that is not running."""
     found: list[tuple[Field, Caveat]] = []

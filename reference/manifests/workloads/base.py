@@ -47,6 +47,8 @@ class PodSet:
     """Whether late pods that are missing beside started ones may have come and gone."""
     job_size: int = 1
     """In a JobSet, how many of them belong to one Job."""
+    runs_in_waves: bool = False
+    """Whether their Job has more completions than parallelism."""
 
     @property
     def required(self) -> int:

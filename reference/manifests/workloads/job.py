@@ -41,14 +41,14 @@ def job(obj: Object, index: Index) -> Iterator[Workload]:
     request, caveats = _pod_group(obj, spec)
     ended = succeeded + (0 if finished else _failed_indexes(obj.status))
     pods = PodSet("main", parallel_pods(spec, ended), pod_template(spec, job_labels(obj.name)))
+    pods = replace(pods, runs_in_waves=later_pods(spec) > 0)
     suspended = spec.optional("suspend", Field.boolean, False)
     selector = {"job-name": obj.name}
     failed = whole_number(obj.status.get("failed"), 0)
     controller = job_controller(spec, failed, is_draining=bool(succeeded) and spec.get("completions") is None)
     if text_at(spec, "completionMode") == "Indexed" and text_at(spec, "template", "spec", "subdomain"):
         controller = replace(controller, may_need=Needs.ALL_PODS)  # its pods can address each other
-    later = max(whole_number(spec.get("completions"), 0) - ended - whole_number(spec.get("parallelism"), 1), 0)
-    if later:
+    if later := later_pods(spec, ended):
         controller = replace(controller, has_later_pods=True)
     elif request or at(spec, "template", "spec", "schedulingGroup"):
         controller = replace(controller, backs_off_after=_losses_that_outlast_grace(spec))
@@ -150,16 +150,7 @@ def _pod_group(obj: Object, spec: Field) -> tuple[GangRequest | None, tuple[Cave
         return None, (Caveat("spec.scheduling", text, effects=Effect.NONE),)
     parallelism = whole_number(spec.get("parallelism"), 1)
     minimum = whole_number(gang.get("minCount"), parallelism, 1) if gang else 1
-    request = GangRequest("kubernetes", minimum, topology=near, disruption_mode=mode)
-    completions = whole_number(spec.get("completions"), 0)
-    if not (completions > parallelism > 0 and minimum > 1):
-        return request, ()
-    # Pods do not end together, so any number of completions can be the last.
-    last = completions % parallelism
-    count = f"{last} " if 0 < last < minimum else ""
-    verb = "are" if count else "can be"
-    text = f"the last {count}of its {completions} completions {verb} fewer than minCount {minimum} and may never start"
-    return request, (Caveat("spec.completions", text, effects=Effect.BLOCKS | Effect.ADDS_PODS),)
+    return GangRequest("kubernetes", minimum, topology=near, disruption_mode=mode), ()
 
 
 def _parent(obj: Object) -> str:
@@ -176,6 +167,11 @@ def parallel_pods(spec: Field, succeeded: int = 0) -> int:
     if completions is None:
         return max(count - succeeded, 0)
     return min(count, max(whole_number(completions, 1) - succeeded, 0))
+
+
+def later_pods(spec: Field, succeeded: int = 0) -> int:
+    """Return how many more pods the Job controller creates as the present ones succeed."""
+    return max(whole_number(spec.get("completions"), 0) - succeeded - whole_number(spec.get("parallelism"), 1), 0)
 
 
 def job_labels(name: str) -> dict[str, str]:

@@ -18,7 +18,14 @@ from reference.manifests.core.templates import (
     text_at,
 )
 from reference.manifests.workloads.base import MAX_GROUPS, PodSet, Workload, unique
-from reference.manifests.workloads.job import FAIL_JOB, MAX_FAILED_INDEXES, job_controller, job_labels, parallel_pods
+from reference.manifests.workloads.job import (
+    FAIL_JOB,
+    MAX_FAILED_INDEXES,
+    job_controller,
+    job_labels,
+    later_pods,
+    parallel_pods,
+)
 from reference.parsing.document import Field
 
 NAME: Final = "jobset.sigs.k8s.io/jobset-name"
@@ -147,7 +154,9 @@ def replicated_jobs(obj: Object, definition: Field) -> tuple[PodSet, ...]:
         is_late = bool(each.list_of("dependsOn")) or (in_order and position > 0)
         completed = succeeded.get(name, 0) >= replicas
         pods = PodSet(name, replicas * size, template, selector=role, starts_late=is_late, completed=completed)
-        pods = replace(pods, may_have_ended=succeeded.get(name, 0) > 0, job_size=size)
+        pods = replace(
+            pods, may_have_ended=succeeded.get(name, 0) > 0, job_size=size, runs_in_waves=later_pods(job) > 0
+        )
         path = ("metadata", "annotations", _EXCLUSIVE)
         if not (key := text_at(each, "template", *path) or text_at(definition, *path)):
             found.append((each, pods))

@@ -1,0 +1,19 @@
+"""kube-scheduler does not count succeeded pods towards the minimum of a PodGroup."""
+
+import pytest
+from claim_objects import machine
+from review_objects import obj, pod_group, spec, written
+
+from reference.manifests import load
+
+
+@pytest.mark.parametrize("kind", ["Job", "JobSet"])
+@pytest.mark.parametrize(("completions", "expected"), [(4, []), (6, ["default/g"]), (8, ["default/g"])])
+def test_the_last_pods_of_a_job_may_be_too_few_for_the_group_that_it_names(kind, completions, expected, tmp_path):
+    template = {"spec": spec(restartPolicy="Never", schedulingGroup={"podGroupName": "g"})}
+    own = obj("batch/v1", "Job", "g", spec={"parallelism": 4, "completions": completions, "template": template})
+    if kind == "JobSet":
+        jobs = [{"name": "w", "template": {"spec": own["spec"]}}]
+        own = obj("jobset.x-k8s.io/v1alpha2", kind, "g", spec={"replicatedJobs": jobs})
+    caveats = load(written(tmp_path / "c.json", [machine("n1"), pod_group("g", 4, 0), own])).cluster.caveats
+    assert [each.gang for each in caveats if each.subject == "spec.completions"] == expected
