@@ -14,6 +14,7 @@ import string
 from collections.abc import Iterable, Iterator, Mapping
 from typing import Any, Final
 
+from gangproof.api.snapshot.devices import with_selector_results
 from gangproof.api.snapshot.redact import redact
 from gangproof.api.snapshot.rules import Names, Population
 from reference.manifests.core.objects import RUN_SUFFIX
@@ -75,7 +76,7 @@ _SCHEDULERS: Final = [name.removesuffix("-scheduler") for name in SCHEDULER_NAME
 
 def anonymize(objects: Objects) -> Objects:
     """Return redacted objects with other names."""
-    objects = _without_node_patterns(objects)
+    objects = with_selector_results(_without_node_patterns(objects))
     census = _Census()
     for obj in itertools.chain.from_iterable(objects.values()):
         redact(obj, census)

@@ -7,6 +7,7 @@ from contextlib import contextmanager
 from typing import Any
 
 from gangproof.api.snapshot.config_maps import reduce_config_map
+from gangproof.api.snapshot.devices import drop_unread_attributes, is_dra
 from gangproof.api.snapshot.kept import rule_of
 from gangproof.api.snapshot.messages import WORD
 from gangproof.api.snapshot.rules import Names, Population
@@ -30,20 +31,23 @@ Redact = Callable[[dict[str, Any]], dict[str, Any] | None]
 def redacting() -> Iterator[Redact]:
     """Yield a ``redact`` for the objects of one snapshot, whose messages may name each other.
 
-    The results have their original messages until the block ends, when all names are known.
+    The results have their original messages and device attributes until the block ends, when all objects are known.
     """
-    seen, unfinished = _Seen(), []
+    seen, unfinished, dra = _Seen(), [], []
 
     def add(obj: dict[str, Any]) -> dict[str, Any] | None:
         seen.has_message = False
         kept = redact(obj, seen)
         if kept and seen.has_message:
             unfinished.append(kept)
+        if kept and is_dra(kept):
+            dra.append(kept)
         return kept
 
     try:
         yield add
     finally:
+        drop_unread_attributes(dra)
         names = Names({word for text in seen.texts for word in WORD.findall(text)})
         for kept in unfinished:
             kept.update(rule_of(kept).apply(kept, names))

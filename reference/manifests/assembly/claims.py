@@ -35,9 +35,9 @@ class Claims:
     def __init__(self, builder: ClusterBuilder) -> None:
         self._builder, self._candidates = builder, dict[tuple[Constraints, Resources], Mapping[str, int]]()
         index, pods = builder.index, [*builder.pods, *builder.stand_ins.values()]
-        self._devices = Devices(index)
-        device_claims = DeviceClaims(pods, index, self._devices, builder.shapes)
-        devices = dict(device_claims.apply(builder.nodes, builder.system))
+        self._devices = Devices(index, is_snapshot=builder.collection.taken_at is not None)
+        self._device_claims = DeviceClaims(pods, index, self._devices, builder.shapes)
+        devices = dict(self._device_claims.apply(builder.nodes, builder.system))
         builder.nodes = {name: self._devices.added_to(node) for name, node in builder.nodes.items()}
         self._add(devices)
         self._named = {n: replace(e, labels={**e.labels, NODE_NAME: n}) for n, e in builder.nodes.items()}
@@ -75,6 +75,7 @@ class Claims:
     def caveats(self, cluster: Cluster) -> Iterator[Caveat]:
         """Yield the caveats that depend on the queues, the scheduler's settings and the other gangs."""
         yield from self._devices.caveats(cluster)
+        yield from self._device_claims.evictions()
         members, competition = self._builder.collection.members, _Competition(cluster)
         waiting = {name: [pod for pod in pods if pod.is_waiting] for name, pods in members.items()}
         strays = [name for name, pods in waiting.items() if any(pod.claimed.may_stray for pod in pods)]

@@ -9,11 +9,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from reference.cluster import Effect, Node, Resources
+from reference.cluster import Caveat, Effect, Node, Operator, Reason, ReasonCode, Requirement, Resources
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.claimed import both
-from reference.manifests.core.constraints import read_node_selector
-from reference.manifests.core.devices import DEVICE_CLASS, OF_CLASS, Device, Devices
+from reference.manifests.core.constraints import NODE_NAME, read_node_selector
+from reference.manifests.core.devices import DEVICE_CLASS, MAX_PER_CLAIM, OF_CLASS, Device, Devices, Supply
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, whole_number
 from reference.manifests.core.pods import Pod
@@ -38,7 +38,9 @@ class _Demand:
     """What one pod asks for."""
 
     counts: Counter[str] = field(default_factory=Counter)
-    """Devices by class, without those of allocated claims."""
+    """Devices by class, without those of allocated claims. Those of a selection also count for its class."""
+    supplies: set[str] = field(default_factory=set)
+    """The class or the selection of each request."""
     allocated: list[Object] = field(default_factory=list)
     doubts: list[str] = field(default_factory=list)
     is_counted: bool = True
@@ -97,12 +99,15 @@ class DeviceClaims:
         }
         for pod, request in self._stated.items():
             for name in (each.removeprefix(OF_CLASS) for each in request if each.startswith(OF_CLASS)):
-                self._demands.setdefault(pod, _Demand()).counts[name] += 0
-                self._check_class(self._demands[pod], name)
+                demand = self._demands.setdefault(pod, _Demand())
+                demand.counts[name] += 0
+                demand.supplies.add(name)
+                self._check_class(demand, name)
+                _check_size(pod, "its claim", request[OF_CLASS + name] // kubernetes_amount("1", OF_CLASS + name))
 
     def apply(self, nodes: Mapping[str, Node], system: str) -> Iterator[tuple[str, dict[str, int]]]:
         """Add devices to the requests of the pods. Yield each such resource with its amount on each node."""
-        classes = {name for each in self._demands.values() for name in each.counts}
+        classes = {name for each in self._demands.values() for name in (*each.counts, *each.supplies)}
         claims = [claim for each in self._demands.values() for claim in each.allocated]
         classes |= {text_at(each, "deviceClassName") for claim in claims for each in device_requests(claim)}
         names = {
@@ -116,6 +121,14 @@ class DeviceClaims:
             devices = self._devices.supply(name).devices
             free = Counter(node for device, node in devices.items() if device not in held)
             yield resource, {node: kubernetes_amount(str(free[node]), resource) for node in set(devices.values())}
+
+    def evictions(self) -> Iterator[Caveat]:
+        """Yield a caveat for each DeviceTaintRule that may evict a bound pod."""
+        claims = (claim for pod, demand in self._demands.items() if pod.is_bound for claim in demand.allocated)
+        taints = (self._devices.taints(device) for claim in claims for device in _allocated(claim))
+        for name in sorted({each["NoExecute"] for each in taints if "NoExecute" in each}):
+            text = f"DeviceTaintRule {name} may evict the pods that use its devices"
+            yield Caveat("DeviceTaintRule", text, effects=Effect.EVICTS)
 
     def _is_counted(self, name: str, system: str) -> bool:
         return self._devices.supply(name).is_counted and system != "yunikorn"
@@ -147,30 +160,51 @@ class DeviceClaims:
                 demand.doubts.append(f"{name} is being deleted")
             if source.kind == RESOURCE_CLAIM[1] and source.status.get("allocation"):
                 demand.allocated.append(source)
+                if any(map(self._devices.taints, _allocated(source))):
+                    demand.doubts.append(f"a DeviceTaintRule applies to the devices of {name}")
+                for request in device_requests(source):  # a replacement of the pod has the same selectors
+                    self._select(pod, demand, name, self._devices.selection(source, request))
             elif sum(each.count for each in self._users.get(source.number, ())) > 1:
                 demand.lose_count(f"several pods share {name}, which is not modelled")
             else:
                 if _devices(source).list_of("constraints"):
                     demand.doubts.append(f"the constraints of {name} are not modelled")
-                for request in device_requests(source):
-                    self._add(demand, name, request)
+                counts = [self._add(pod, demand, name, source, each) for each in device_requests(source)]
+                _check_size(pod, name, sum(counts))
         return demand
 
-    def _add(self, demand: _Demand, source: str, request: Field) -> None:
+    def _add(self, pod: Pod, demand: _Demand, title: str, source: Object, request: Field) -> int:
+        """Add one request. Return the number of its devices, or 0 if that is not known."""
         stated, name = request.mapping(), text_at(request, "deviceClassName")
         if key := next((key for key in ("firstAvailable", "adminAccess", "capacity") if stated.get(key)), ""):
-            demand.lose_count(f"{key} in {source} is not modelled")
-            return
-        if stated.get("selectors"):
-            demand.doubts.append(f"the selectors of {source} are not modelled")
+            demand.lose_count(f"{key} in {title} is not modelled")
+            return 0
         self._check_class(demand, name)
+        selection = self._devices.selection(source, request)
+        if selection.doubt and not self._devices.supply(name).doubt:
+            demand.doubts.append(f"a selector of {title} cannot be evaluated ({selection.doubt})")
         count = whole_number(request.get("count"), 1) or 1
         if text_at(request, "allocationMode") == "All":
-            sizes = set(self._devices.supply(name).by_node().values())
-            if stated.get("selectors") or sizes - {count := max(sizes, default=1)}:
-                demand.lose_count(f"{source} asks for all devices of a node, and their number differs or is unknown")
-                return
-        demand.counts[name] += count
+            sizes = set(selection.by_node().values())
+            if selection.doubt or sizes - {count := max(sizes, default=1)}:
+                demand.lose_count(f"{title} asks for all devices of a node, and their number differs or is unknown")
+                return 0
+        demand.counts.update(dict.fromkeys((name, self._select(pod, demand, title, selection)), count))
+        return count
+
+    def _select(self, pod: Pod, demand: _Demand, title: str, selection: Supply) -> str:
+        """Return the supply that counts a request. A selection of whole nodes is node affinity, and needs no count."""
+        whole = self._devices.supply(selection.parent or selection.name)
+        name = whole.name
+        if selection.parent and whole.is_counted:
+            if selection.nodes_with_counts <= whole.nodes_with_counts:
+                others = tuple(sorted(node for node, _ in whole.nodes_with_counts - selection.nodes_with_counts))
+                terms = both(pod.claimed.terms, ((Requirement(NODE_NAME, Operator.NOT_IN, others),),))
+                pod.claimed = replace(pod.claimed, terms=terms, origin=pod.claimed.origin or title)
+            else:
+                name = selection.name
+        demand.supplies.add(name)
+        return name
 
     def _check_class(self, demand: _Demand, name: str) -> None:
         if (supply := self._devices.supply(name)).doubt:
@@ -227,7 +261,9 @@ class DeviceClaims:
         for name in (each for each in names if not held.isdisjoint(supplies[each])):
             text = f"a ResourceClaim that no single running pod owns holds devices of {name}, and may release them"
             doubts[name] = text, Effect.ADMITS
-        for name, other in itertools.product(names, supplies):
+        # A class that pods use only through selections has no device that those would count wrongly.
+        taken = set(extended).union(*(each.supplies for each in self._demands.values()))
+        for name, other in itertools.product(sorted(names.keys() & taken), sorted(supplies.keys() & taken)):
             is_counted_twice = name != other or (name in extended and extended[name] != names[name])
             if is_counted_twice and not supplies[name].isdisjoint(supplies[other]):
                 how = f"as {extended[name]}" if name == other else f"through DeviceClass {other}"
@@ -268,6 +304,12 @@ class DeviceClaims:
                     used = amount_of(stated, "pods") if (stated := at(quota.status, "used", key)) else 0
                     if used + wanted > amount_of(hard, "pods", is_limit=True):
                         yield (quota.namespace, name), f"its claims may exceed {key} of ResourceQuota {quota.full_name}"
+
+
+def _check_size(pod: Pod, claim: str, devices: int) -> None:
+    if devices > MAX_PER_CLAIM:
+        text = f"{claim} asks for {devices} devices, but one claim gets at most {MAX_PER_CLAIM}"
+        pod.claimed = replace(pod.claimed, hold=Reason(text, ReasonCode.REJECTED))
 
 
 def _names_class(pod: Pod) -> bool:

@@ -69,6 +69,8 @@ class Volume:
     """Why no pod can use the claim."""
     doubt: str = ""
     """Why a pod may be unable to use it on a node that ``terms`` allow."""
+    may_be_single_node: bool = False
+    """Whether it is for one node, but the input does not show that anything enforces this."""
 
 
 def access_modes(obj: Field) -> set[str]:
@@ -126,7 +128,7 @@ class Storage:
         """Return how many of the places where a new volume can be created these nodes are in."""
         entries = self.drivers.get(volume.driver, {})
         keys = {key.string() for each in entries.values() for key in each.list_of("topologyKeys")}
-        if not entries and volume.is_single_node:
+        if not entries and (volume.is_single_node or volume.may_be_single_node):
             keys = set(ZONE_LABELS)
         return len({tuple(map(node.labels.get, keys)) for node in nodes if not entries or node.name in entries})
 
@@ -154,13 +156,19 @@ class Storage:
         driver = text_at(volume.spec, "csi", "driver") or next(
             (new for key, (_, new) in MIGRATED.items() if key in spec), ""
         )
-        is_attached = self._attaches(driver) and not any(key in spec for key in UNATTACHED)
         modes = access_modes(volume.field) or access_modes(claim)
-        return Volume(_node_terms(volume), driver, is_attached and bool(modes) and modes.isdisjoint(_SHARED))
+        found = Volume(_node_terms(volume), driver)
+        return self._with_modes(found, modes) if modes and not any(key in spec for key in UNATTACHED) else found
 
-    def _attaches(self, driver: str) -> bool:
-        found = self._index.find(*CSI_DRIVER, driver)
-        return found is None or found.spec.optional("attachRequired", Field.boolean, True)
+    def _with_modes(self, volume: Volume, modes: set[str]) -> Volume:
+        """Only the attachment of a volume keeps it on one node. A CSI driver attaches unless it says otherwise."""
+        if not modes.isdisjoint(_SHARED):
+            return volume
+        if found := self._index.find(*CSI_DRIVER, volume.driver):
+            return replace(volume, is_single_node=found.spec.optional("attachRequired", Field.boolean, True))
+        if volume.driver in ("", *NO_SHARED_FILES) or volume.driver in self.drivers:
+            return replace(volume, is_single_node=True)
+        return replace(volume, may_be_single_node=True)
 
     def _unbound(self, mount: Mount, claim: Field) -> Volume:
         name = self.class_name(claim)
@@ -169,6 +177,8 @@ class Storage:
         provisions = found is not None and text_at(found.field, "provisioner") not in _NO_PROVISIONER
         if is_pending and not is_late and (found or not name):
             return Volume(problem="is not bound")
+        if is_late and options and not _has_modes(options[0], claim):  # the scheduler waits for it to be bound
+            return Volume(doubt=f"has the reserved volume {options[0].name}, which lacks its access modes")
         if found and provisions and (not options or _selected_node(claim)):
             return self._provisioned(claim, found)
         if options:
@@ -200,7 +210,7 @@ class Storage:
         volumes = [self._existing(each, claim) for each in options]
         terms, is_late = any_of([each.terms for each in volumes]), self._is_late(claim)
         volume = replace(volumes[0], terms=terms, is_single_node=any(each.is_single_node for each in volumes))
-        volume = replace(volume, is_uncounted=is_late)
+        volume = replace(volume, is_uncounted=is_late, may_be_single_node=any(e.may_be_single_node for e in volumes))
         names, is_uniform = frozenset(each.name for each in options), len(set(volumes)) == 1
         rivals = sum(count for others, count in self._demand.items() if others & names)
         if rivals > len(names) or (rivals > 1 and not is_uniform):
@@ -212,8 +222,8 @@ class Storage:
     def _provisioned(self, claim: Field, storage_class: Object) -> Volume:
         stated, modes = text_at(storage_class.field, "provisioner"), access_modes(claim)
         driver, is_late = dict(MIGRATED.values()).get(stated, stated), self._is_late(claim)
-        is_single = modes.isdisjoint(_SHARED) and self._attaches(driver)
-        volume = Volume(on_node(node) if (node := _selected_node(claim)) else (), driver, is_single, is_late)
+        volume = Volume(on_node(node) if (node := _selected_node(claim)) else (), driver, is_late=is_late)
+        volume = self._with_modes(volume, modes)
         allowed, spec = storage_class.field.list_of("allowedTopologies"), section(claim, "spec")
         if any(each.value == REMOVED for each in allowed):
             return replace(volume, doubt=f"needs the allowedTopologies of {storage_class.name}: take a new snapshot")
@@ -257,6 +267,8 @@ class Storage:
         """Return the existing volumes that a claim may get: one reserved for it, or else the smallest in reach."""
         if (key := id(claim.value)) not in self._matches:
             fitting = [each for each in self._free if self._may_bind(each, mount, claim)]
+            if not self._is_late(claim):  # the controller sees a reservation only among volumes with these modes
+                fitting = [each for each in fitting if _has_modes(each, claim)]
             if (selector := at(claim, "spec", "selector")) is not None:
                 rules = read_label_selector(selector)
                 fitting = [
@@ -275,11 +287,12 @@ class Storage:
         if (owner := volume.spec.get("claimRef")) is not None:
             is_released = text_at(volume.status, "phase") in ("Released", "Failed")
             names = text_at(owner, "namespace") or "default", text_at(owner, "name")
-            return names == (mount.namespace, mount.name) and not is_released
+            is_same = text_at(owner, "uid") in ("", text_at(claim, "metadata", "uid"))
+            return names == (mount.namespace, mount.name) and is_same and not is_released
         own = text_at(volume.metadata, "annotations", OLD_CLASS) or text_at(volume.spec, "storageClassName")
         # The controller looks for a volume before it gives a default class to a claim that has none.
         wanted = "" if is_stored(claim) and not at(claim, "spec", "storageClassName") else self.class_name(claim)
-        return own == wanted and access_modes(claim) <= (access_modes(volume.field) or access_modes(claim))
+        return own == wanted and _has_modes(volume, claim)
 
     @functools.cached_property
     def _waiting(self) -> list[tuple[Mount, Field, int]]:
@@ -314,6 +327,10 @@ def _bytes(quantity: Field | None) -> int:
 
 def _capacity(volume: Object) -> int:
     return _bytes(at(volume.spec, "capacity", "storage"))
+
+
+def _has_modes(volume: Object, claim: Field) -> bool:
+    return access_modes(claim) <= (access_modes(volume.field) or access_modes(claim))
 
 
 def _mode(obj: Field) -> str:

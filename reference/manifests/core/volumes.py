@@ -111,10 +111,12 @@ class Volumes:
                 pod.claimed = pod.claimed.with_caveat(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
 
     def _nodes_without_driver(self, driver: str) -> list[str]:
-        """Return the nodes that lack a CSI driver. A provisioner that no CSINode lists is assumed to need none."""
+        """Return the nodes that lack a CSI driver. A provisioner with a slash in its name is no CSI driver."""
+        if not driver or "/" in driver:
+            return []
         if driver not in self._lacking:
-            have = self.storage.drivers.get(driver)
-            self._lacking[driver] = [each.name for each in self._index.of(*CSI_NODE) if have and each.name not in have]
+            have = self.storage.drivers.get(driver, {})
+            self._lacking[driver] = [each.name for each in self._index.of(*CSI_NODE) if each.name not in have]
         return self._lacking[driver]
 
     def _share(
@@ -126,8 +128,8 @@ class Volumes:
             for pod in waiting:
                 text = f"{count} pods use {name}, but {_EXCLUSIVE} admits one at a time"
                 pod.claimed = pod.claimed.with_caveat(_EXCLUSIVE, text)
-        elif volume.is_single_node and sum(pod.count for pod in staying) > 1:
-            self._keep_together(mount, staying, shapes, candidates)
+        elif (volume.is_single_node or volume.may_be_single_node) and sum(pod.count for pod in staying) > 1:
+            self._keep_together(mount, volume, staying, shapes, candidates)
         elif volume.is_late and len(nodes := _all_nodes(waiting, candidates)) > 1:
             is_zonal = volume.terms[1:] or self.storage.domains(volume, map(self._nodes.__getitem__, nodes)) > 1
             for pod in waiting:
@@ -140,7 +142,9 @@ class Volumes:
                     text = f"until {name} is bound, all pods of the gang must fit the node of the first one"
                     pod.claimed = pod.claimed.with_caveat(SUBJECT, f"{text}: bind the claim first, with a single pod")
 
-    def _keep_together(self, mount: Mount, users: Sequence[Pod], shapes: Shapes, candidates: Candidates) -> None:
+    def _keep_together(
+        self, mount: Mount, volume: Volume, users: Sequence[Pod], shapes: Shapes, candidates: Candidates
+    ) -> None:
         """Give the pods that share a ReadWriteOnce claim an affinity to each other, and a caveat."""
         waiting, hosts = [pod for pod in users if pod.is_waiting], {pod.node for pod in users if pod.is_bound}
         label = _label_users(mount, users)
@@ -150,6 +154,12 @@ class Volumes:
         if len(nodes) < 2 or (len(hosts) < 2 and all(_stays_with(pod, users, shapes) for pod in waiting)):
             return
         count = sum(pod.count for pod in users)
+        if not volume.is_single_node:
+            text = f"{count} pods share the ReadWriteOnce claim {mount.full_name}, and need one node if"
+            text += f" {volume.driver} attaches its volumes: add its CSIDriver to the input, or use ReadWriteMany"
+            for pod in waiting:
+                pod.claimed = replace(pod.claimed, may_stray=True).with_caveat("ReadWriteOnce", text)
+            return
         text = (
             f"{count} pods share the ReadWriteOnce claim {mount.full_name} and need one node, but the scheduler may "
             f"part them: add pod affinity on {_HOSTNAME}, or use ReadWriteMany"

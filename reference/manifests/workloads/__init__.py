@@ -44,6 +44,7 @@ SUPPORTING_KINDS = (
     ("", "LimitRange"),
     devices.DEVICE_CLASS,
     devices.RESOURCE_SLICE,
+    devices.TAINT_RULE,
     device_claims.RESOURCE_CLAIM,
     device_claims.CLAIM_TEMPLATE,
     mounts.CLAIM,

@@ -8,6 +8,7 @@ import pytest
 import yaml
 from claim_objects import (
     DISK,
+    DRA,
     FROM_TEMPLATE,
     HOST,
     MANY,
@@ -20,6 +21,7 @@ from claim_objects import (
     claim_template,
     csi_node,
     device_class,
+    device_request,
     device_slice,
     ephemeral,
     machine,
@@ -32,7 +34,7 @@ from review_objects import obj, pod, queue, spec, volcano_job, written, yunikorn
 
 import gangproof
 from gangproof.api.snapshot.anonymize import anonymize
-from gangproof.api.snapshot.redact import redact
+from gangproof.api.snapshot.redact import redact, redacting
 from gangproof.cli import run
 from reference.manifests import load, to_native
 from reference.parsing.pruning import REMOVED
@@ -42,6 +44,7 @@ SYSTEMS = ("kubernetes", "volcano", "kueue", "yunikorn")
 NODES = [machine("n1", "a"), machine("n2", "b")]
 STATIC = storage_class(provisioner="kubernetes.io/no-provisioner")
 NFS = {"nfs": {"server": "files", "path": "/"}}
+ATTACHING = obj(STORAGE, "CSIDriver", DISK, spec={})
 GPUS = [device_class(), device_slice("n1", 4), device_slice("n2", 4)]
 
 
@@ -102,7 +105,37 @@ def holder(node, **more):
 
 
 ALONE = {"app": "g"}
+RESERVED = {"name": "data", "namespace": "default"}
+MANUAL = storage_class(mode="Immediate", provisioner="kubernetes.io/no-provisioner")
+NO_DRIVER = [csi_node(name, driver="other") for name in ("n1", "n2")]
 VOLUMES = {
+    "a reserved volume": (1, mounting("data"), [claim(), MANUAL, stored(volume("v", claimRef=RESERVED))], "starts"),
+    "a reserved volume with other modes": (
+        1,
+        mounting("data"),
+        [claim(mode=MANY), MANUAL, stored(volume("v", claimRef=RESERVED))],
+        "external",
+    ),
+    "a late reserved volume with other modes": (
+        1,
+        mounting("data"),
+        [claim(mode=MANY), storage_class(), volume("v", claimRef=RESERVED)],
+        "unknown",
+    ),
+    "a volume of an earlier claim": (
+        1,
+        mounting("data"),
+        [claim(), MANUAL, stored(volume("v", claimRef=RESERVED | {"uid": "old"}))],
+        "external",
+    ),
+    "a new claim without its driver": (1, mounting("data"), [claim(), storage_class(), NO_DRIVER], "unknown"),
+    "a bound claim without its driver": (1, mounting("data"), [bound(), NO_DRIVER], "unknown"),
+    "a provisioner that needs no driver": (
+        1,
+        mounting("data"),
+        [claim(), storage_class(provisioner="example.com/nfs"), NO_DRIVER],
+        "starts",
+    ),
     "a bound disk": (1, mounting("data"), [bound(), csi_node("n1", 25), csi_node("n2", 25)], "starts"),
     "a zone with room": (4, mounting("data"), bound(zones="b", mode=MANY), "starts"),
     "a zone without nodes": (1, mounting("data"), bound(zones="c"), "never"),
@@ -133,7 +166,7 @@ VOLUMES = {
     "two claims for one volume": (1, mounting("data"), [claim(), claim("other"), volume("v")], "unknown"),
     "ephemeral volumes": (8, ephemeral(), [storage_class()], "starts"),
     "a claim that is not in the input": (1, mounting("data"), [], "unknown"),
-    "a scheduler may part the pods of a disk": (2, mounting("data"), bound(), "unknown"),
+    "a scheduler may part the pods of a disk": (2, mounting("data"), [ATTACHING, bound()], "unknown"),
     "nothing attaches NFS": (8, mounting("data"), bound(source=NFS), "starts"),
     "a driver that does not attach": (
         8,
@@ -157,7 +190,7 @@ VOLUMES = {
     "a service has the disk and its node": (
         1,
         mounting("data"),
-        [bound(), holder("n1", overhead={"cpu": "3"}, **mounting("data"))],
+        [ATTACHING, bound(), holder("n1", overhead={"cpu": "3"}, **mounting("data"))],
         "never",
     ),
     "a full storage quota": (
@@ -169,7 +202,14 @@ VOLUMES = {
 }
 GANGS = {
     "a zone that is too small": (5, mounting("data"), bound(zones="b", mode=MANY), "never"),
-    "a disk for more pods than a node holds": (5, mounting("data"), bound(), "never"),
+    "a disk for more pods than a node holds": (5, mounting("data"), [ATTACHING, bound()], "never"),
+    "a driver that may not attach": (5, mounting("data"), bound(), "unknown"),
+    "a provisioner that may not attach": (
+        5,
+        mounting("data"),
+        [claim(), storage_class(provisioner="example.com/nfs")],
+        "unknown",
+    ),
     "ephemeral volumes in one zone": (5, ephemeral(), [storage_class(zones="a")], "never"),
     "attachments above the limit": (5, ephemeral(), [storage_class(), csi_node("n1", 2), csi_node("n2", 2)], "never"),
 }
@@ -211,14 +251,14 @@ def test_the_solver_puts_the_pods_of_a_disk_on_one_node(tmp_path):
     nodes = [machine("n1", cpu=2), machine("n2", cpu=3), machine("n3", cpu=2)]
     for each in nodes:
         del each["metadata"]["labels"]
-    path = written(tmp_path / "c.json", [nodes, bound(), gang("volcano", 3, **mounting("data"))])
+    path = written(tmp_path / "c.json", [nodes, ATTACHING, bound(), gang("volcano", 3, **mounting("data"))])
     assert [(each.node, each.count) for each in gangproof.place(path).placement.assignments] == [("n2", 3)]
 
 
 @pytest.mark.parametrize("is_doubted", [True, False])
 def test_pods_that_wait_for_a_disk_may_hold_the_room_of_others(is_doubted, tmp_path):
     nodes = [machine(f"n{i}", cpu=4) for i in range(2 if is_doubted else 3)]
-    objects = [nodes, bound(), gang("volcano", 5, **mounting("data")), volcano_job("other", 4)]
+    objects = [nodes, ATTACHING, bound(), gang("volcano", 5, **mounting("data")), volcano_job("other", 4)]
     pending = {
         each.gang: each.outlook.value
         for each in gangproof.explain_pending(written(tmp_path / "c.json", objects)).pending
@@ -272,7 +312,7 @@ def test_a_stateful_set_gets_its_old_claims_back(kept, expected, answer):
 def test_the_volumes_of_a_volcano_job(stated, expected, answer):
     *others, own = gang("volcano", 5)
     own["spec"]["volumes"] = [stated] if stated else REMOVED
-    assert answer(NODES, bound(), storage_class(mode="Immediate"), others, own) == expected
+    assert answer(NODES, ATTACHING, bound(), storage_class(mode="Immediate"), others, own) == expected
 
 
 def test_spark_mounts_a_volume_only_where_it_is_asked_to(tmp_path):
@@ -339,6 +379,18 @@ def using(name):
     return {"resourceClaims": [{"name": "gpu", "resourceClaimName": name}]}
 
 
+def selecting(*models, expression="device.attributes['gpu.example.com'].model.startsWith('h')", **more):
+    slices = [device_slice(f"n{i}", len(own.split())) for i, own in enumerate(models, 1)]
+    for each, own in zip(slices, models, strict=True):
+        for device, model in zip(each["spec"]["devices"], own.split(), strict=True):
+            device["attributes"] = {"model": {"string": model}, "serial": {"string": "hunter2"}}
+    return [device_class(), *slices, claim_template(selectors=[{"cel": {"expression": expression}}], **more)]
+
+
+def taint_rule(effect="NoSchedule", **selector):
+    return obj(DRA, "DeviceTaintRule", "r", spec={"deviceSelector": selector, "taint": {"key": "k", "effect": effect}})
+
+
 SELECTORS = [{"cel": {"expression": "device.capacity['gpu.example.com'].memory > quantity('1Gi')"}}]
 DEVICES = {
     "they fit": (2, [*GPUS, claim_template(4)], "starts"),
@@ -370,7 +422,30 @@ DEVICES = {
     "the claim of a running pod is missing": (2, [*GPUS, claim_template(4), holder("n1", **using("c"))], "unknown"),
     "selectors": (1, [*GPUS, claim_template(selectors=SELECTORS)], "unknown"),
     "selectors only narrow the choice": (1, [*GPUS, claim_template(5, selectors=SELECTORS)], "never"),
-    "the selector of the class": (1, [device_class(expression="true"), *GPUS[1:], claim_template()], "unknown"),
+    "the selector of the class": (1, [device_class(expression="true"), *GPUS[1:], claim_template()], "starts"),
+    "a class whose selector fails": (1, [device_class(expression="f()"), *GPUS[1:], claim_template()], "unknown"),
+    "a selection of nodes": (2, selecting("h100 h100", "a100 a100"), "starts"),
+    "too few selected nodes": (3, selecting("h100 h100", "a100 a100"), "never"),
+    "a selection on each node": (2, selecting("h100 a100", "a100 h200"), "starts"),
+    "too few selected devices": (3, selecting("h100 a100", "a100 h200"), "never"),
+    "all selected devices": (2, selecting("h100 a100", "h200", allocationMode="All"), "starts"),
+    "an empty selection": (1, selecting("a100", "a100"), "never"),
+    "another claim may take a selected device": (
+        2,
+        [
+            *selecting("h100 a100", "a100 h200"),
+            obj(DRA, "ResourceClaim", "c", spec=device_request()),
+            pod("p", **using("c")),
+        ],
+        "unknown",
+    ),
+    "the largest claim": (1, [GPUS[0], device_slice("n1", 40), claim_template(32)], "starts"),
+    "a claim above the limit": (1, [GPUS[0], device_slice("n1", 40), claim_template(33)], "external"),
+    "all of too many": (1, [GPUS[0], device_slice("n1", 40), claim_template(allocationMode="All")], "external"),
+    "a taint rule": (2, [*GPUS, claim_template(4), taint_rule(pool="n1")], "unknown"),
+    "a taint rule for all devices": (2, [*GPUS, claim_template(4), taint_rule()], "unknown"),
+    "a taint rule for another driver": (2, [*GPUS, claim_template(4), taint_rule(driver="nic.example.com")], "starts"),
+    "a taint rule without an effect": (2, [*GPUS, claim_template(4), taint_rule("None")], "starts"),
     "no template": (1, GPUS, "unknown"),
     "no class": (1, [*GPUS[1:], claim_template()], "unknown"),
     "no slices": (1, [GPUS[0], claim_template()], "unknown"),
@@ -392,6 +467,31 @@ def test_devices(system, case, answer):
     count, objects, expected = DEVICES[case]
     settings = [kueue_configuration("v0.17.0")] * (system == "kueue")
     assert answer(NODES, objects, settings, gang(system, count, **FROM_TEMPLATE)) == expected
+
+
+@pytest.mark.parametrize(
+    ("test", "expected"),
+    [("model == 'h100' // hunter2", "starts"), ("exists(name, name.startsWith('ser'))", "unknown")],
+)
+def test_a_snapshot_keeps_only_the_attributes_that_selectors_name(test, expected, answer):
+    objects = selecting("h100", "a100", expression=f"device.attributes['gpu.example.com'].{test}")
+    assert answer(NODES, objects, job(1, **FROM_TEMPLATE)) == "starts"
+    with redacting() as add:
+        kept = list(map(add, objects))
+    assert "hunter2" not in json.dumps(kept)
+    assert "h100" not in json.dumps(anonymize({"all": kept}))
+    assert answer(NODES, kept, job(1, **FROM_TEMPLATE)) == expected
+
+
+@pytest.mark.parametrize("expression", ["has({}.serial)", "'serial' in {}", "{}.?serial.hasValue()", "{}.serial != ''"])
+def test_a_new_selector_may_need_what_a_snapshot_has_dropped(expression, tmp_path):
+    *objects, template = selecting("h100", expression=expression.format("device.attributes['gpu.example.com']"))
+    with redacting() as add:
+        items = [add(stored(each)) for each in (*NODES, *objects)]
+    metadata = {"gangproof.dev/taken-at": "2026-01-01T00:00:00Z"}
+    (path := tmp_path / "c.json").write_text(json.dumps({"kind": "List", "metadata": metadata, "items": items}))
+    new = written(tmp_path / "new.json", [template, job(1, **FROM_TEMPLATE)])
+    assert [each.outlook.value for each in gangproof.explain_pending([path, new]).pending] == ["unknown"]
 
 
 def test_yunikorn_allocates_no_devices(answer):
@@ -423,7 +523,7 @@ def test_claims_and_the_extended_resource_take_the_same_devices(count, expected,
 
 
 @pytest.mark.parametrize("resource", ["example.com/gpu", "deviceclass.resource.kubernetes.io/gpu.example.com"])
-@pytest.mark.parametrize(("expression", "expected"), [(None, "starts"), ("true", "unknown")])
+@pytest.mark.parametrize(("expression", "expected"), [(None, "starts"), ("true", "starts"), ("f()", "unknown")])
 def test_a_class_as_an_extended_resource(resource, expression, expected, answer):
     own = device_class(expression=expression, extendedResourceName="example.com/gpu")
     containers = [{"name": "c", "resources": {"limits": {resource: 4}}}]

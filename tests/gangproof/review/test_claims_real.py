@@ -47,6 +47,12 @@ TRIALS = 150
 PROGRAMS = ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler")
 NAMESPACED = ("Pod", "PersistentVolumeClaim", "ResourceClaimTemplate", "ResourceClaim", "CSIStorageCapacity")
 LATE = "WaitForFirstConsumer"
+SELECTORS = (
+    "device.attributes['DRIVER'].model.lowerAscii().matches('^h')",
+    "cel.bind(own, device.attributes['DRIVER'], own.firmware.isLessThan(semver('1.10.0')))",
+    "device.capacity['DRIVER'].memory.compareTo(quantity('80Gi')) < 0",
+    "!has(device.attributes['other.example.com'].model)",
+)
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.skipif(
@@ -140,8 +146,22 @@ class Trial:
             self.mount(name, f"static-{name}")
 
     def devices(self):
-        self.objects += [device_class(self.driver), claim_template(self.rng.randint(1, 3), name=self.driver)]
-        self.objects += [device_slice(node, self.rng.randint(1, 4), self.driver) for node in self.nodes[1:]]
+        count, slices = (
+            self.rng.randint(1, 3),
+            [device_slice(n, self.rng.randint(1, 4), self.driver) for n in self.nodes[1:]],
+        )
+        rng = Random(self.name)
+        for device in (device for each in slices for device in each["spec"]["devices"]):
+            model, version = rng.choice(("a100", "H100")), rng.choice(("1.9.0", "1.10.0-rc.1", "1.10.0"))
+            device["attributes"] = {"model": {"string": model}, "firmware": {"version": version}}
+            device["capacity"] = {"memory": {"value": rng.choice(("40Gi", "80G", "81920Mi"))}}
+        chosen = (each.replace("DRIVER", self.driver) for each in rng.sample(SELECTORS, rng.choice((0, 1, 1))))
+        selectors = [{"cel": {"expression": each}} for each in chosen]
+        self.objects += [
+            device_class(self.driver),
+            claim_template(count, name=self.driver, selectors=selectors),
+            *slices,
+        ]
         for own in self.specs.values():
             own |= FROM_TEMPLATE
 
@@ -165,7 +185,9 @@ def placed(client):
             or selected.get((space, f"new-{name}"))
             or selected.get((space, f"{name}-scratch"))
         )
-        if node or any(c["reason"] == "Unschedulable" for c in each["status"].get("conditions", ())):
+        if node or any(
+            c["reason"] in ("Unschedulable", "SchedulerError") for c in each["status"].get("conditions", ())
+        ):
             found[f"{space}/{name}"] = node or ""
     return found
 
@@ -180,9 +202,29 @@ def shared_disk():
     return [machine("once-1", trial="once"), machine("once-2", trial="once"), volume("once"), *own]
 
 
+def refused_claims():
+    """A volume that is reserved for a claim of another mode, and a claim for 33 devices."""
+    near, driver = (
+        {"nodeSelector": {"trial": "refused"}, "containers": [{"name": "c", "image": "none"}]},
+        "many.example",
+    )
+    own = [claim("modes", MANY), pod("modes", **near, **mounting("modes"))]
+    own += [claim_template(33, name=driver), pod("many", **near, **FROM_TEMPLATE)]
+    for each in own:
+        each["metadata"]["namespace"] = "default"
+    reserved = volume("modes", claimRef={"name": "modes", "namespace": "default"})
+    return [
+        machine("refused", trial="refused"),
+        reserved,
+        device_class(driver),
+        device_slice("refused", 40, driver),
+        *own,
+    ]
+
+
 def record(output):
     require_isolation()
-    objects = [*(each for number in range(TRIALS) for each in Trial(number).objects), *shared_disk()]
+    objects = [*(each for number in range(TRIALS) for each in Trial(number).objects), *shared_disk(), *refused_claims()]
     with ControlPlane(gangs=False) as plane:
         client = Client(plane.kubeconfig())
         for each in objects:
@@ -262,6 +304,10 @@ def test_the_same_pods_get_nodes(form, real, tmp_path):
 
 def test_the_scheduler_parts_the_pods_of_a_read_write_once_claim(real):
     assert {real["placed"][f"default/{name}"] for name in "ab"} == {"once-1", "once-2"}
+
+
+def test_the_refused_claims_get_no_node(real):
+    assert [real["placed"][f"default/{name}"] for name in ("modes", "many")] == ["", ""]
 
 
 if __name__ == "__main__":

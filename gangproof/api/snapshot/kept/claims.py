@@ -13,7 +13,7 @@ from gangproof.api.snapshot.rules import (
     PRESENCE,
     RESOURCE,
     VALUE,
-    Names,
+    Map,
     Scalar,
     Struct,
     each_of,
@@ -21,32 +21,29 @@ from gangproof.api.snapshot.rules import (
     only,
 )
 from reference.manifests.core import attachments, device_claims, devices, mounts, storage
-from reference.parsing.pruning import REMOVED
+from reference.manifests.core.device_selectors import without_comments
 
 _WELL_KNOWN: Final = {*storage.NO_SHARED_FILES, *(driver for _, driver in storage.MIGRATED.values())}
 _DRIVER: Final = Scalar(lambda text, names: text if text in _WELL_KNOWN else names.key(text))
 _DRIVER_METADATA: Final = UNLABELLED_METADATA.plus(name=_DRIVER)
+_SELECTORS: Final = only(cel=only(expression=Scalar(lambda text, names: without_comments(text))))
+# Once all selectors are known, `drop_unread_attributes` reduces the attributes and capacities.
 _DEVICE: Final = only(
     name=NAME,
-    attributes=only(type=only(string=NAME)),
+    attributes=Map(VALUE, only("string int bool version")),
+    capacity=Map(VALUE, only("value")),
     **each_of("taints consumesCounters allowMultipleAllocations bindingConditions", PRESENCE),
 )
 _REQUEST: Final = only(
-    "allocationMode count adminAccess", deviceClassName=NAME, **each_of("selectors capacity firstAvailable", PRESENCE)
+    "allocationMode count adminAccess",
+    deviceClassName=NAME,
+    selectors=_SELECTORS,
+    **each_of("capacity firstAvailable", PRESENCE),
 )
 _DEVICE_CLAIM: Final = only(devices=only(requests=_REQUEST.plus(exactly=_REQUEST), constraints=PRESENCE))
 _ALLOCATION: Final = only(
     nodeSelector=NODE_SELECTOR, devices=only(results=only("adminAccess", **each_of("driver pool device", NAME)))
 )
-
-
-def _device_selector(expression: str, names: Names) -> str:
-    if (found := devices.SELECTOR.fullmatch(expression)) is None:
-        return REMOVED
-    driver = names.name(found["driver"])
-    of_type = f" && device.attributes['{driver}'].type == '{names.name(found['type'])}'" if found["type"] else ""
-    return f"device.driver == '{driver}'{of_type}"
-
 
 KINDS: Final[dict[tuple[str, str], Struct]] = {
     mounts.CLAIM: CLAIM,
@@ -58,7 +55,7 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
             nodeAffinity=fields(required=NODE_SELECTOR),
             storageClassName=NAME,
             capacity=AMOUNTS,
-            claimRef=only(name=NAME, namespace=NAMESPACE),
+            claimRef=only(name=NAME, uid=NAME, namespace=NAMESPACE),
             csi=only(driver=_DRIVER),
         ),
         status=only("phase"),
@@ -73,9 +70,7 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     storage.CSI_NODE: only(spec=only(drivers=only(name=_DRIVER, topologyKeys=KEY, allocatable=only("count")))),
     storage.STORAGE_CAPACITY: only("capacity maximumVolumeSize", storageClassName=NAME, nodeTopology=SELECTOR),
     attachments.ATTACHMENT: only(spec=only(attacher=_DRIVER, nodeName=NAME, source=only(persistentVolumeName=NAME))),
-    devices.DEVICE_CLASS: only(
-        spec=only(extendedResourceName=RESOURCE, selectors=only(cel=only(expression=Scalar(_device_selector))))
-    ),
+    devices.DEVICE_CLASS: only(spec=only(extendedResourceName=RESOURCE, selectors=_SELECTORS)),
     devices.RESOURCE_SLICE: only(
         spec=only(
             driver=NAME,
@@ -83,6 +78,9 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
             pool=only("generation resourceSliceCount", name=NAME),
             devices=_DEVICE.plus(basic=_DEVICE),
         )
+    ),
+    devices.TAINT_RULE: only(
+        spec=only(deviceSelector=only(**each_of("driver pool device", NAME)), taint=only("effect"))
     ),
     device_claims.RESOURCE_CLAIM: only(spec=_DEVICE_CLAIM, status=only(allocation=_ALLOCATION)),
     device_claims.CLAIM_TEMPLATE: only(spec=only(spec=_DEVICE_CLAIM)),
