@@ -20,8 +20,11 @@ _TEMPERATURE: Final = 0.02
 """The first temperature, as a share of the mean wait."""
 
 
-def search(problem: Problem, start: Solution, deadline: float, rounds: int | None = None) -> Solution:
-    """Return the best solution found by the deadline. With a number of ``rounds``, the result is reproducible."""
+def search(problem: Problem, start: Solution, deadline: float, rounds: int | None = None, bound: int = 0) -> Solution:
+    """Return the best solution found by the deadline, or the first whose total wait is ``bound``.
+
+    With a number of ``rounds``, the result is reproducible.
+    """
     columns = len(problem.limits) + sum(len(each.free) + len(each.cards or ()) for each in problem.bins)
     tasks = sum(len(gang.tasks) + 1 for gang in problem.gangs)
     if columns * tasks > _MAX_CELLS or time.monotonic() >= deadline:
@@ -34,7 +37,7 @@ def search(problem: Problem, start: Solution, deadline: float, rounds: int | Non
     state, rates = np.array([0x9E3779B97F4A7C15], dtype=np.uint64), [0.0, 0.0]
     began, done, total = time.monotonic(), 0, sum(jobs[:, tt.START].tolist())
     arrivals = sum(job.arrival for job in problem.jobs)
-    while (now := time.monotonic()) < deadline and done != rounds and total > arrivals:
+    while (now := time.monotonic()) < deadline and done != rounds and total > arrivals + bound:
         progress = (now - began) / (deadline - began) if rounds is None else done / rounds
         temperature = _TEMPERATURE * (total - arrivals) / len(jobs) * max(1 - 1.1 * progress, 0)
         kind = (EXCHANGE, SHIFT, int(rates[SHIFT] > rates[EXCHANGE]), int(rates[SHIFT] > rates[EXCHANGE]))[done % 4]

@@ -1,4 +1,4 @@
-"""Finds the best schedule within a time limit: baselines, bounds, annealing, and CP-SAT for small traces."""
+"""Finds the best schedule within a time limit: baselines, bounds, annealing, and exact methods for small traces."""
 
 # float: time limits in seconds
 
@@ -20,7 +20,7 @@ from reference.simulation import Job, Settings, Workload, simulate
 from reference.simulation.engine import check_workload
 from reference.simulation.schedulers.baselines import BaselineScheduler
 from solver_placement.over_time.bounds import busy_time_bound
-from solver_placement.over_time.exact import is_small, solve_exactly
+from solver_placement.over_time.exact import MAX_JOBS, is_small, solve_exactly
 from solver_placement.over_time.problem import Problem, Solution, build, shape_of
 from solver_placement.over_time.replay import PlannedScheduler, Schedule, Start, violations
 
@@ -102,11 +102,23 @@ class _Best:
                 self.offer(found)
             self.bound = self.wait if is_proved else self.bound
 
+    def branch_and_bound(self, deadline: float) -> None:
+        if self.is_done(deadline):
+            return
+        from solver_placement.over_time.branching import least_pooled_wait
+
+        bound, starts = least_pooled_wait(self.problem, self.solution.starts, deadline)
+        self.bound = max(self.bound, bound)
+        if self.problem.is_pooled:
+            self.offer(Solution(starts, self.solution.cells))
+
 
 def _improve(best: _Best, deadline: float) -> None:
     problem, has_exact = best.problem, is_small(best.problem)
     if has_exact:
-        best.solve_exactly(_part(deadline, 0.2), _FIRST_EFFORT)
+        best.solve_exactly(_part(deadline, 0.2), _FIRST_EFFORT / (10 if problem.is_pooled else 1))
+    if len(problem.jobs) <= MAX_JOBS:
+        best.branch_and_bound(_part(deadline, 0.6 if problem.is_pooled else 0.2))
     if best.is_done(deadline):
         return
     from solver_placement.over_time.prices import price_bound
@@ -117,10 +129,10 @@ def _improve(best: _Best, deadline: float) -> None:
     from solver_placement.over_time.search import search
 
     if has_exact:
-        best.offer(search(problem, best.solution, _part(deadline, 0.3), _SMALL_ROUNDS))
+        best.offer(search(problem, best.solution, _part(deadline, 0.3), _SMALL_ROUNDS, best.bound))
         best.solve_exactly(_part(deadline, 0.85), float("inf"))
     if not best.is_done(deadline):
-        best.offer(search(problem, best.solution, deadline))
+        best.offer(search(problem, best.solution, deadline, bound=best.bound))
 
 
 def _part(deadline: float, share: float) -> float:
