@@ -89,6 +89,9 @@ def compare_policies(
 
     runners = {name: runner(name) for name in names}
     found = compare_with_optimum(cluster, runners, time_limit, objectives=chosen, witness=witness and not quick)
+    if objectives and not any(each.gap for each in found.policies):
+        if any(objective.gap for each in found.policies for objective in each.objective_gaps):
+            found = replace(found, witness_note="the only gap is in nodes, for which no witness is sought")
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
@@ -104,6 +107,8 @@ class ComparisonReport(Compared, AboutCluster):
     compaction: Mapping[str, tuple[int, ...]]
     """By policy, the fewest nodes that suffice in each trial."""
     warnings: tuple[str, ...]
+    has_several_objectives: bool = False
+    """Whether the caller named more than one objective."""
 
 
 @with_checked_limits
@@ -141,7 +146,13 @@ def compare(
 
         write_plots(Path(plots), found.cluster, found.comparison)
     warnings = loaded.warnings_with(found.caveats)
-    return ComparisonReport(**fields_of(found), snapshot=loaded.cluster, compaction=nodes, warnings=warnings)
+    return ComparisonReport(
+        **fields_of(found),
+        snapshot=loaded.cluster,
+        compaction=nodes,
+        warnings=warnings,
+        has_several_objectives=len(chosen) > 1,
+    )
 
 
 def _names(policies: PolicyLike | Sequence[PolicyLike]) -> list[str]:

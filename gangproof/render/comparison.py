@@ -7,7 +7,7 @@ from typing import Final
 
 from gangproof.api.compare import ComparisonReport
 from gangproof.render.amounts import show_limit
-from gangproof.render.gap import gap_text
+from gangproof.render.gap import gap_cell, gap_text, objective_rows
 from gangproof.render.metrics import compaction_text, metrics_text
 from gangproof.render.text import paragraph, percent, table
 from gangproof.render.witness import free, left_out, whole_request
@@ -25,7 +25,7 @@ def comparison_text(result: ComparisonReport) -> str:
             p.objective.weight,
             f"{p.admitted_gangs} of {gangs}",
             p.objective.nodes,
-            "invalid" if p.refusals else percent(p.gap),
+            "invalid" if p.refusals else gap_cell(p, names_objective=result.has_several_objectives),
             f"{p.seconds:.2f}",
         )
         for p in comparison.policies
@@ -41,6 +41,10 @@ def comparison_text(result: ComparisonReport) -> str:
         )
     )
     parts = [table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
+    if result.has_several_objectives:
+        parts.append(table(*objective_rows(comparison.policies)))
+        if any(each.gap is None for policy in comparison.policies for each in policy.objective_gaps):
+            parts.append(paragraph("An objective has no gap if the policy falls short in an earlier one."))
     parts.append("\n".join(paragraph(gap_text(each)) for each in comparison.policies))
     if any(each.placement.evictions for each in comparison.policies):
         parts.append(paragraph("Each policy is measured against the best placement with the same evictions."))

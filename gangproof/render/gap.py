@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from decimal import Decimal
+from fractions import Fraction
 from typing import TypedDict
 
-from gangproof.render.text import percent
+from gangproof.render.text import counted, percent
 from reference.cluster import VCORE, Resources
 from reference.manifests.quantity import is_gpu
 from solver_placement.comparison.compare import PolicyResult
@@ -17,7 +19,7 @@ def gap_text(result: PolicyResult) -> str:
         return f"The placement of {result.name} failed validation."
     phase = result.standing.open_phase
     if phase is None or not phase.gap:
-        return f"{result.name} reaches the optimum."
+        return _at_bound_text(result)
     what = "the admitted weight" if phase.name == "admission" else f"the objective {phase.name}"
     what = f"the admitted weight at {phase.name}" if phase.counts_weight and phase.name != "admission" else what
     text = f"Under {result.name}, {what} is {phase.value}; the bound is {phase.bound} (gap {percent(phase.gap)})."
@@ -25,6 +27,35 @@ def gap_text(result: PolicyResult) -> str:
         return f"{text} No better placement was found."
     own, best = (_idle(each) for each in (result.idle, result.optimal_idle))
     return f"{text} It leaves {_listed(own)} idle; the best placement leaves {_listed(best)}." if own else text
+
+
+def _at_bound_text(result: PolicyResult) -> str:
+    """The policy is at the bound in the decisive objectives, so only a final ``nodes`` can have a gap."""
+    if not any(each.gap for each in result.objective_gaps):
+        return f"{result.name} reaches the optimum."
+    *earlier, nodes = result.objective_gaps
+    names = ", ".join(dict.fromkeys(each.name.partition(" ")[0] for each in earlier))
+    text = f"{result.name} reaches the optimum in {names}. It uses {counted(nodes.value, 'node')}"
+    if nodes.best == nodes.bound:
+        return f"{text}; the fewest possible is {nodes.best:,} (gap {percent(nodes.gap or Fraction(0))})."
+    return f"{text}; the best placement found uses {nodes.best:,}, and the bound is {nodes.bound:,}."
+
+
+def gap_cell(result: PolicyResult, *, names_objective: bool) -> str:
+    """Return the gap for a table. With ``names_objective``, it is that of the first objective that has one."""
+    for each in result.objective_gaps if names_objective else ():
+        if each.gap:
+            return f"{percent(each.gap)} in {each.name}"
+    return percent(result.gap)
+
+
+def objective_rows(results: Iterable[PolicyResult]) -> tuple[list[str], list[list[object]]]:
+    """Return the head and the rows of a table with each policy's gap in each objective."""
+    return ["policy", "objective", "value", "best", "bound", "gap"], [
+        [result.name, each.name, each.value, each.best, each.bound, "-" if each.gap is None else percent(each.gap)]
+        for result in results
+        for each in result.objective_gaps
+    ]
 
 
 class GapJson(TypedDict, total=False):

@@ -55,7 +55,7 @@ def optimum(result: Placed) -> Iterator[Block]:
 
 def comparison(result: ComparisonReport) -> Iterator[Block]:
     """Yield a row for each policy, their placements beside the optimum, and the witness."""
-    from gangproof.render.gap import gap_text
+    from gangproof.render.gap import gap_cell, gap_text, objective_rows
     from gangproof.render.metrics import compaction_text, metrics_text
 
     found, best = result.comparison, result.comparison.solution
@@ -66,12 +66,14 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
             p.objective.weight,
             _admitted(p.placement, best.placement),
             p.objective.nodes,
-            Status("invalid") if p.refusals else percent(p.gap),
+            Status("invalid") if p.refusals else gap_cell(p, names_objective=result.has_several_objectives),
         )
         for p in found.policies
     ]
     rows.append((label, best.objective.weight, _admitted(best.placement), best.objective.nodes, percent(best.gap)))
     yield Table(("policy", "weight", "gangs", "nodes", "gap"), rows, limit=None)
+    if result.has_several_objectives:
+        yield Table(*objective_rows(found.policies), limit=None)
     refusals = [(p.name, each) for p in found.policies for each in p.refusals]
     yield Table(("placement", "violated rule"), [*refusals, *((label, each) for each in found.solution_refusals)])
     shown = list(found.policies)

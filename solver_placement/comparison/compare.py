@@ -18,7 +18,7 @@ from solver_placement.answer import Objective, Solution, gap
 from solver_placement.classes.problem import Unsound
 from solver_placement.classes.sizes import check_sizes
 from solver_placement.comparison.witness import Policy, Search, Witness, find_witness, weight_of
-from solver_placement.comparison.yardstick import Standing, Yardstick
+from solver_placement.comparison.yardstick import ObjectiveGap, Standing, Yardstick
 from solver_placement.solve import DEFAULT
 
 WITNESS_SHARE = 4
@@ -44,6 +44,7 @@ class PolicyResult:
     idle: Resources = NOTHING
     optimal_idle: Resources = NOTHING
     """The free resources under the best placement with the same evictions."""
+    objective_gaps: tuple[ObjectiveGap, ...] = ()
 
     @property
     def admitted_gangs(self) -> int:
@@ -119,9 +120,9 @@ def _result(name: str, run: _Run, yardstick: Yardstick, best: Solution) -> Polic
             f"{name} has {what} {phase.value}, which passes validation, but the solver's bound is {phase.bound}"
         )
     idle, least = (idle_resources(cluster, each) for each in (run.placement, best.placement))
-    metrics = measure(cluster, run.placement)
+    metrics, gaps = measure(cluster, run.placement), yardstick.objective_gaps(best)
     return PolicyResult(
-        name, run.placement, run.objective, standing.gap, (), run.seconds, metrics, standing, idle, least
+        name, run.placement, run.objective, standing.gap, (), run.seconds, metrics, standing, idle, least, gaps
     )
 
 

@@ -78,6 +78,20 @@ class Standing:
         return all(phase.proven for phase in self.best)
 
 
+@dataclass(frozen=True, slots=True)
+class ObjectiveGap:
+    """One objective: the policy's ``value``, that of the ``best`` placement found, and the solver's ``bound``.
+
+    The bound assumes the best values of the earlier objectives. A policy that has other values there has no ``gap``.
+    """
+
+    name: str
+    value: int
+    best: int
+    bound: int
+    gap: Fraction | None
+
+
 class Yardstick:
     """The question that a valid ``placement`` answers.
 
@@ -142,6 +156,16 @@ class Yardstick:
         own = tuple(replace(phase, value=value) for phase, value in zip(best.phases, values, strict=False))
         return Standing(own, best.phases[: len(own)])
 
+    def objective_gaps(self, best: Solution) -> tuple[ObjectiveGap, ...]:
+        """Like ``standing``, for every objective, including a final ``nodes``."""
+        values = [value for name in self._objectives for value in self._values(name)]
+        found: list[ObjectiveGap] = []
+        for phase, value in zip(best.phases, values, strict=False):
+            is_comparable = all(earlier.value == earlier.best for earlier in found)
+            gap = replace(phase, value=value).gap if is_comparable else None
+            found.append(ObjectiveGap(phase.name, value, phase.value, phase.bound, gap))
+        return tuple(found)
+
     def _values(self, name: str) -> list[int]:
         apps, admitted = self.cluster.applications, set(self._placement.admitted)
         weights = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
@@ -151,6 +175,8 @@ class Yardstick:
             return [sum(weights.values())] if name == "admission" else list(weights.values())
         if name == "moves":  # a packing would not show that two equal pods have changed places
             return [len(self._placement.moves)]
+        if name == "nodes" and "moves" not in self._objectives:
+            return [self._placement.nodes_used()]
         from solver_placement.classes.question import Question
         from solver_placement.objectives.names import PHASES
 

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+from fractions import Fraction
 from pathlib import Path
 
 import pytest
 from command_line import EXAMPLE, answer
 
+from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, compare
 from gangproof.cli import run
+from gangproof.render.comparison import comparison_text
 from reference.schedulers.all_policies import ALL_POLICIES
 
 
@@ -48,3 +51,23 @@ def test_plots_that_cannot_be_written_are_reported(capsys: pytest.CaptureFixture
     (tmp_path / "file").write_text("")
     assert run(["compare", str(EXAMPLE), "--plots", str(tmp_path / "file")]) == 2
     assert str(tmp_path / "file") in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("nodes", "expected"),
+    [
+        (3, [("admission", 4, 4, 0), ("nodes", 3, 2, Fraction(1, 3))]),
+        (2, [("admission", 3, 4, 0.25), ("nodes", 2, 2, None)]),
+    ],
+)
+def test_each_named_objective_has_its_gap(nodes, expected):
+    groups = [TaskGroup("g", 1, Resources(vcore=size)) for size in (4, 4, 6, 6)]
+    cluster = Cluster(
+        tuple(Node(f"n{i}", Resources(vcore=10)) for i in range(nodes)),
+        QueueTree(Queue("root", children=(Queue("root.a"),))),
+        tuple(Application(f"j{i}", "root.a", (group,), i) for i, group in enumerate(groups)),
+    )
+    result = compare(cluster, "first-fit", objectives=["admission", "nodes"], witness=False)
+    gaps = result.comparison.policies[0].objective_gaps
+    assert [(each.name, each.value, each.bound, each.gap) for each in gaps] == expected
+    assert "reaches the optimum." not in comparison_text(result)

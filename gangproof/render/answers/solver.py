@@ -76,10 +76,10 @@ _POLICY = View(
     "Policy",
     """The placement of one policy. gap refers to gap_phase, the first objective in which the policy is below the bound.
     idle is the free CPU and GPU in thousandths, and idle_gap its excess over the best placement. compaction lists the
-    nodes that suffice in each random order.""",
+    nodes that suffice in each random order. Only objective_gaps covers a final objective nodes.""",
     "result.name result.gap",
     At("result", gap_json),
-    "result.seconds result.refusals result.metrics compaction",
+    "result.seconds result.refusals result.metrics result.objective_gaps compaction",
     At("result.placement", PLACEMENT),
     objective="result.objective.weight",
     nodes_used="result.objective.nodes",
