@@ -14,7 +14,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING, Final
 
 from gangproof import _aliases
-from gangproof.errors import UserError
+from gangproof.errors import UserError, explain_platform
 from gangproof.shadowing import explain_shadowing
 
 if TYPE_CHECKING:
@@ -133,7 +133,8 @@ if not TYPE_CHECKING:  # so that a type checker still reports a misspelt name
             return import_module("gangproof.review")
         for module, names in _MODULES.items():
             if name in names:
-                return getattr(import_module(module), name)
+                with explain_platform(f"gangproof.{name}"):
+                    return getattr(import_module(module), name)
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
     def __dir__() -> list[str]:

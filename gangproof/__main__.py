@@ -6,6 +6,8 @@ import os
 import sys
 from contextlib import suppress
 
+from gangproof.shadowing import prefer_our_packages
+
 
 def main() -> None:
     """Run the command line in a process of its own. Other callers use `gangproof.cli`."""
@@ -15,6 +17,7 @@ def main() -> None:
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     if sys.platform == "linux":
         sys.setdlopenflags(os.RTLD_LAZY)  # OR-Tools has far more symbols than a run calls
+    prefer_our_packages()
     gc.disable()
     from gangproof import cli
 
@@ -39,7 +42,7 @@ def _exit_without_teardown(status: list[int]) -> None:
 if __name__ == "__main__":
     from pathlib import Path
 
-    # -m puts the working directory first, where a user's model.py would hide our package.
+    # -m puts the working directory first, where a user's queue.py would hide a module that we import.
     if not sys.flags.safe_path and Path(sys.path[0]).resolve() != Path(__file__).resolve().parents[1]:
         sys.path.append(sys.path.pop(0))
     main()

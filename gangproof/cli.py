@@ -23,14 +23,13 @@ import click
 
 from gangproof import __version__
 from gangproof.commands.messages import print_message
-from gangproof.errors import UsageError, UserError
+from gangproof.errors import UsageError, UserError, explain_platform
 from reference.parsing.pipes import pipes_read_once
 
 BAD_INPUT = 2
 UNKNOWN = 3
 INTERNAL_ERROR = 70
 INTERRUPTED = 130
-_RUNS_USER_CODE = r"(\0--(policy|after|property)[=\0]|[=\0]properties=)[^\0]*\.py\b"
 
 
 class _Help(NamedTuple):
@@ -188,12 +187,7 @@ def main(arguments: list[str] | None = None) -> None:
         # When the reader closes the pipe (head, less), end by the signal. Its status, 141, is not that of a verdict.
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     gc.set_threshold(1_000_000)  # most objects live until the command ends, so frequent collections find little
-    if arguments is None and re.search(_RUNS_USER_CODE, "\0".join(sys.argv)):
-        from reference.external.supervisor import supervised
-
-        status = supervised(run)
-    else:
-        status = run(arguments)
+    status = run(arguments)
     gc.freeze()  # spares the collections at exit
     sys.exit(status)
 
@@ -201,7 +195,7 @@ def main(arguments: list[str] | None = None) -> None:
 def run(arguments: list[str] | None = None) -> int:
     """Run the command line and return the exit status. Bad input is reported in one line, without a traceback."""
     try:
-        with pipes_read_once():
+        with explain_platform("this command"), pipes_read_once():
             status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0

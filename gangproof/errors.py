@@ -1,5 +1,9 @@
 """The base class of user errors. Every package may import this module, so it imports none of them."""
 
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+
 
 class UserError(Exception):
     """Bad input: a file, spec or argument that cannot be used. Commands print the message and exit with status 2."""
@@ -16,6 +20,28 @@ class UsageError(UserError, ValueError):
 
     The message puts argument names in backticks, and a command shows each as its option.
     """
+
+
+class PlatformError(UserError):
+    """Something needs POSIX, and this is Windows."""
+
+
+def require_posix(what: str) -> None:
+    """Raise PlatformError on Windows."""
+    if sys.platform == "win32":
+        raise PlatformError(f"{what} needs a POSIX system, such as Linux. On Windows, run gangproof in WSL") from None
+
+
+@contextmanager
+def explain_platform(what: str) -> Iterator[None]:
+    """On Windows, turn the lack of a module or function of the standard library into a PlatformError."""
+    try:
+        yield
+    except (ImportError, AttributeError) as error:
+        module = error.name if isinstance(error, ImportError) else getattr(error.obj, "__name__", None)
+        if module in sys.stdlib_module_names:
+            require_posix(what)
+        raise
 
 
 __all__ = ["FileError", "UsageError", "UserError"]

@@ -1,13 +1,25 @@
-"""Explains an import that fails because a user's module has the name of one of our top-level packages."""
+"""Handles a user's module that has the name of one of our top-level packages."""
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 _PACKAGES = ("model", "reference", "solver_placement", "specs")
+
+
+def prefer_our_packages() -> None:
+    """Move each folder that hides one of our packages to the end of ``sys.path``, in a process that we own."""
+    root = Path(__file__).resolve().parents[1]
+
+    def hides(folder: str) -> bool:
+        files = (Path(folder, name + ending) for name in _PACKAGES for ending in (".py", "/__init__.py"))
+        return any(map(os.path.isfile, files)) and Path(folder).resolve() != root
+
+    sys.path.sort(key=hides)
 
 
 @contextmanager

@@ -14,7 +14,6 @@ from typing import Any, TypeVar
 
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
-from reference.external.supervisor import reported
 
 T = TypeVar("T")
 
@@ -24,7 +23,7 @@ def call_user_code(
 ) -> T:
     """Call a policy or a property. Raises PolicyError if it crashes or hangs, with ``hint`` in the second case."""
     try:
-        with reported(policy, seconds), output_to_stderr():
+        with output_to_stderr():
             return _with_alarm(function, seconds)
     except (InputError, PolicyError, KeyboardInterrupt):
         raise
@@ -38,7 +37,7 @@ def call_user_code(
 def load_user_code(file: str, run: Callable[[], object], seconds: float, hint: str) -> None:
     """Run the top level of a file. Raises InputError if it crashes or hangs, with ``hint`` in the second case."""
     try:
-        with reported(file, seconds, hint), output_to_stderr():
+        with output_to_stderr():
             _with_alarm(run, seconds)
     except _Alarm as error:
         place = f", and was stopped at {user_line(error)}" if error.was_running else ""
@@ -84,8 +83,8 @@ class _Alarm(BaseException):
 
 
 def _with_alarm(function: Callable[[], T], seconds: float) -> T:
-    """Raise _Alarm after ``seconds``. Only the main thread receives signals, so others have no limit."""
-    if seconds > 1e8 or not _is_main_thread():
+    """Raise _Alarm after ``seconds``. There is no limit outside the main thread, or on Windows."""
+    if seconds > 1e8 or not _is_main_thread() or not hasattr(signal, "SIGALRM"):
         return function()
     here, tracer, rings = sys._getframe(), sys.gettrace(), 0
 

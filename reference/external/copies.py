@@ -1,4 +1,4 @@
-"""Copies a Python callable together with its state, for a policy that cannot be loaded again from a file."""
+"""Copies a Python callable together with its state, for a policy that is passed as an object."""
 
 from __future__ import annotations
 

@@ -16,7 +16,7 @@ from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
 from reference.external.evictions import eviction_findings
-from reference.external.instance import Instance, Target, check_options, parameters_of
+from reference.external.instance import Instance, Target, check_options, parameter_names
 from reference.external.program import Program
 from reference.external.properties import Property, check_decision, parse_properties
 from reference.external.results import BadOutput, from_counts
@@ -60,8 +60,6 @@ class Guard:
     timeout: float | None = None
     validates: bool = True
     saves_input: bool = True
-    reload: Callable[[], Target] | None = None
-    """Returns ``target`` from a new run of its file."""
     properties: tuple[Property, ...] = ()
     """Checked besides those of the option."""
 
@@ -91,7 +89,7 @@ class Guard:
         for known, settings in self._parsed:
             if known.keys() == options.keys() and all(known[name] is options[name] for name in known):
                 return settings
-        parameters = parameters_of(self.target)
+        parameters = parameter_names(self.target)
         names = tuple(name for name in RESERVED_OPTIONS if name in _ALWAYS_RESERVED or name not in parameters)
         reserved = {name: value for name, value in options.items() if name in names}
         own = {name: value for name, value in options.items() if name not in names}
@@ -131,6 +129,7 @@ class Guard:
             return result
         findings = accepting(eviction_findings(cluster, placement), settings.accepts)
         if settings.properties:
+            session.instance.fetch_state(default_timeout(cluster))
             decision = Decision(cluster, placement, context())
             findings += tuple(check_decision(settings.properties, decision))
             if session.decisions is not None:

@@ -5,18 +5,21 @@ from __future__ import annotations
 import inspect
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Any, Final, TypeAlias
 
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.calls import call_user_code
+from reference.external.files import Hosted, Remote
+from reference.external.messages import Portable
 from reference.external.program import Process, Program
 from reference.external.results import to_result
 from reference.framework.context import Context
 from reference.framework.options import check_names
 from reference.framework.result import ScheduleResult
 
-Target: TypeAlias = Callable[..., object] | Program
+Target: TypeAlias = Callable[..., object] | Program | Hosted
 _METHODS: Final = ("__call__", "schedule")
 
 
@@ -26,7 +29,7 @@ def method_of(target: object) -> str:
     return next((name for name in _METHODS if any(name in vars(each) for each in classes)), "")
 
 
-def parameters_of(target: Target) -> Mapping[str, inspect.Parameter]:
+def parameters_of(target: Callable[..., object] | Program) -> Mapping[str, inspect.Parameter]:
     """Return the parameters of a function or of a class's constructor. Compiled code and programs have none."""
     try:
         return {} if isinstance(target, Program) else inspect.signature(target).parameters
@@ -34,8 +37,25 @@ def parameters_of(target: Target) -> Mapping[str, inspect.Parameter]:
         return {}
 
 
+def parameter_names(target: Target) -> tuple[str, ...]:
+    """Return the names of `parameters_of`."""
+    return target.apply(parameter_names) if isinstance(target, Hosted) else tuple(parameters_of(target))
+
+
+def portable(options: Mapping[str, object]) -> dict[str, object]:
+    """Prepare options for the process of a file. Raises InputError."""
+    found = {name: Portable.of(value) for name, value in options.items()}
+    for name, value in found.items():
+        if not value.data:
+            raise InputError(f"the option {name} cannot be pickled; pass the policy itself instead of its file", "")
+    return {**found}
+
+
 def check_options(name: str, target: Target, options: Mapping[str, object], reserved: tuple[str, ...]) -> None:
     """Raise InputError unless ``target`` can be called with these options."""
+    if isinstance(target, Hosted):
+        target.apply(partial(check_options, name, options=dict.fromkeys(options), reserved=reserved))
+        return
     if isinstance(target, Program):
         return
     try:
@@ -70,6 +90,7 @@ class Instance:
         self._name, self._target = name, target
         self._decide: Callable[[Cluster, Callable[[], Context]], object] | None = None
         self._process: Process | None = None
+        self._remote: Remote[Instance] | None = None
         self.state: dict[str, Any] = {}
 
     def decide(
@@ -89,6 +110,14 @@ class Instance:
                 return ScheduleResult(self._name, target.run(cluster, options, seconds))
             self._process = self._process or Process(target, options)
             return ScheduleResult(self._name, self._process.exchange(cluster, context(), seconds))
+        if isinstance(target, Hosted):
+            # Only the first cycle reads the options.
+            options = {} if self._remote else portable(options)
+            self._remote = self._remote or target.create(self._name, partial(Instance, self._name))
+            target.file.is_used, times = True, context()
+            cycle = partial(_hosted_cycle, cluster, replace(times, state={}), options, seconds, hint)
+            result, times.wake_ms[:] = self._remote.call(cycle, seconds, hint)
+            return result
 
         def call() -> object:
             self._decide = self._decide or _bound(target, options)
@@ -97,11 +126,33 @@ class Instance:
 
         return to_result(self._name, cluster, call_user_code(self._name, call, seconds, hint))
 
+    def fetch_state(self, seconds: float) -> None:
+        """Bring ``state`` up to date if the policy runs in another process."""
+        if self._remote:
+            self.state.clear()
+            self.state.update(self._remote.call(_portable_state, seconds))
+
     def close(self) -> None:
-        """End the process, if there is one."""
+        """End the process of this run, if there is one."""
+        self._remote = None
+        if isinstance(self._target, Hosted) and self._target.is_disposable:
+            self._target.file.close()
         if self._process:
             self._process.close()
             self._process = None
+
+
+def _hosted_cycle(
+    cluster: Cluster, times: Context, options: Mapping[str, object], seconds: float, hint: str, instance: Instance
+) -> tuple[ScheduleResult, list[int]]:
+    context = replace(times, state=instance.state)
+    result = instance.decide(cluster, lambda: context, options, seconds=seconds, hint=hint, keep_alive=False)
+    log = tuple(Portable.of(each, str(each)) for each in result.log)
+    return replace(result, log=log, state=None if result.state is None else Portable.of(result.state)), context.wake_ms
+
+
+def _portable_state(instance: Instance) -> list[tuple[Any, Portable]]:
+    return [(Portable.of(key), Portable.of(value)) for key, value in instance.state.items()]
 
 
 def _bound(

@@ -3,20 +3,27 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Callable, Mapping
-from dataclasses import replace
+from collections.abc import Mapping
+from dataclasses import fields, replace
+from functools import partial
+from operator import methodcaller
 from types import ModuleType
+from typing import Any, Final
 
 from reference.cluster.features import Feature
 from reference.errors import InputError
-from reference.external.files import UserFile
+from reference.external.files import Hosted, UserFile
 from reference.external.guard import Guard
-from reference.external.instance import Target, method_of
+from reference.external.instance import Target, method_of, portable
+from reference.external.messages import Portable
+from reference.external.online import HostedLocation
 from reference.external.program import Program
 from reference.framework.findings import parse_accepted
 from reference.framework.options import parse_names
 from reference.framework.policy import Policy, PolicyName
 from reference.framework.registry import EXEC
+
+_HOOKS: Final = ("features_with", "keeps_composites")
 
 
 def load(reference: str) -> Policy:
@@ -24,16 +31,46 @@ def load(reference: str) -> Policy:
     if reference.startswith(EXEC):
         return guarded(reference, Program.parse(reference.removeprefix(EXEC)))
     file, _, name = (reference, "", "") if reference.endswith(".py") else reference.rpartition(":")
-    source = UserFile(file)
-    module = source.run()
+    source = Hosted(UserFile(file), partial(_find, file, name))
+    target = replace(source, find=partial(_find_target, file, name))
+    outline = source.apply(_outline)
+    if outline is None:
+        return guarded(reference, target)
+    outline["schedule"] = Guard(reference, outline["schedule"] or target)
+    outline["simulator"] = HostedLocation(outline["simulator"])
+    outline["simulator"].file = source.file
+    for hook in _HOOKS:
+        outline[hook] = partial(_call_hook, source, hook) if outline[hook] else None
+    return guarded(reference, Policy(**outline))
+
+
+def _outline(found: object) -> dict[str, Any] | None:
+    """Return the fields of a ``Policy`` without its code, which stays in the file's process."""
+    if not isinstance(found, Policy):
+        return None
+    outline = {each.name: getattr(found, each.name) for each in fields(Policy)}
+    outline["schedule"] = target if isinstance(target := _target(found), Program) else None
+    outline["simulator_arguments"] = portable(found.simulator_arguments)
+    return outline | {hook: bool(outline[hook]) for hook in _HOOKS}
+
+
+def _call_hook(source: Hosted, hook: str, *arguments: object) -> Any:
+    return source.apply(methodcaller(hook, *map(Portable.of, arguments)))
+
+
+def _find_target(file: str, name: str, module: ModuleType) -> Target:
+    return _target(_find(file, name, module))
+
+
+def _find(file: str, name: str, module: ModuleType) -> Policy | Target:
     offered = _offered(module)
     if not name and len(offered) == 1:
         name = offered[0]
-    found = getattr(module, name, None)
+    found: Policy | Target | None = getattr(module, name, None)
     if not isinstance(found, Policy) and not callable(found):
         problem = f"no function or Policy is named {name!r}" if name else f"name the policy, as in {file}:NAME"
         raise InputError(f"{problem}; the file defines {', '.join(offered) or 'none'}", "", file)
-    return guarded(reference, found, lambda: _target(getattr(source.run(), name)))
+    return found
 
 
 def _offered(module: ModuleType) -> list[str]:
@@ -49,18 +86,17 @@ def _target(source: Policy | Target) -> Target:
     return target.target if isinstance(target, Guard) else target
 
 
-def guarded(name: str, source: Policy | Target, reload: Callable[[], Target] | None = None) -> Policy:
+def guarded(name: str, source: Policy | Target) -> Policy:
     """Return a policy whose ``name`` leads ``get_policy`` back to it, and that has the reserved options."""
     label = PolicyName(name)
     inner = source if isinstance(source, Policy) else Policy(name, Guard(name, source))
     parse_accepted(inner.accepts)
-    reload = reload or (inner.schedule.reload if isinstance(inner.schedule, Guard) else None)
 
     def features_with(options: Mapping[str, object]) -> frozenset[Feature]:
         # Priorities reach every user's policy, so no caveat may say that they are ignored.
         return inner.supported(options) | parse_features(options.get("features", ())) | {Feature.PRIORITY}
 
-    guard = Guard(name, _target(inner), reload=reload)
+    guard = Guard(name, _target(inner))
     label.policy = replace(inner, name=label, schedule=guard, features_with=features_with)
     return label.policy
 

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 import pkgutil
 from collections import Counter
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
+from operator import methodcaller
+from types import SimpleNamespace
 from typing import Any, Final
 
 from reference.cluster import Application, Assignment, Cluster, Node, Placement, RunningPod
@@ -14,17 +17,10 @@ from reference.cluster.status import is_whole
 from reference.errors import InputError
 from reference.external.calls import call_user_code
 from reference.external.errors import InvalidPlacement, PolicyError, describe
+from reference.external.files import Hosted, Remote, UserFile
 from reference.external.guard import RESERVED_OPTIONS, Guard, default_timeout, save_input
-from reference.external.instance import parameters_of
-from reference.framework.online import (
-    Bound,
-    Change,
-    Closed,
-    Released,
-    SchedulerEvent,
-    SupportsElasticGroups,
-    UsesDurations,
-)
+from reference.external.instance import parameters_of, portable
+from reference.framework.online import Bound, Change, Closed, Released, SchedulerEvent
 from reference.framework.policy import PolicyName
 from reference.validate import Rule, Violation, validate
 
@@ -32,12 +28,57 @@ _NOT_PER_POD: Final = frozenset({Rule.PENDING, Rule.FLAVOR})
 """An adapter reports neither reasons nor reservations."""
 
 
+class HostedLocation(str):
+    """A ``module:Class`` that is imported in the process of ``file``."""
+
+    file: UserFile
+
+    def hosted(self, policy: str) -> Hosted:
+        """Return the class."""
+        return Hosted(self.file, partial(_import_adapter, str(policy), str(self)))
+
+
 def adapter_of(policy: str, location: str) -> Any:
-    """Return the class at ``module:Class``. Raises InputError."""
+    """Return the class at ``module:Class``, or only its ``knows`` if it is in another process. Raises InputError."""
+    if isinstance(location, HostedLocation):
+        return SimpleNamespace(knows=location.hosted(policy).apply(_features))
+    return _import_adapter(policy, location)
+
+
+def _features(adapter: object) -> frozenset[Feature]:
+    known = getattr(adapter, "knows", ())
+    return frozenset(known if isinstance(known, Iterable) else ())
+
+
+def _import_adapter(policy: str, location: str, _module: object = None) -> Any:
     try:
         return pkgutil.resolve_name(location)
     except Exception as error:
         raise InputError(f"the simulator {location} of {policy} cannot be loaded: {describe(error)}", "") from error
+
+
+class _Adapter:
+    """An instance of the user's class, in the process that has the class."""
+
+    def __init__(self, name: str, cluster: Cluster, arguments: Mapping[str, object], adapter: Any) -> None:
+        self._name, self._seconds = name, default_timeout(cluster)
+        reserved = set(RESERVED_OPTIONS) - parameters_of(adapter).keys()
+        own = {key: value for key, value in arguments.items() if key not in reserved}
+        self._inner = call_user_code(name, partial(adapter, cluster, **own), self._seconds)
+
+    def features(self) -> frozenset[Feature]:
+        return _features(self._inner)
+
+    def tell(self, method: str, *arguments: object) -> object:
+        def call() -> object:
+            result = getattr(self._inner, method)(*arguments)
+            if method == "cycle":
+                return list(result or ())
+            return result if method == "next_timer" else None
+
+        if method in ("expect", "group_ended") and not getattr(self._inner, method, None):
+            return None
+        return call_user_code(self._name, call, self._seconds)
 
 
 class GuardedScheduler:
@@ -47,9 +88,6 @@ class GuardedScheduler:
         self.name, self._cluster, self._seconds = name, cluster, default_timeout(cluster)
         guard = name.policy.schedule if isinstance(name, PolicyName) else None
         self._saves_input = not isinstance(guard, Guard) or guard.saves_input
-        adapter = adapter_of(name, location)
-        reserved = set(RESERVED_OPTIONS) - parameters_of(adapter).keys()
-        arguments = {key: value for key, value in arguments.items() if key not in reserved}
         self._location, self._arguments = location, arguments
         self._nodes: dict[str, Node] = {}
         self._gangs: dict[str, Application] = {}
@@ -57,18 +95,24 @@ class GuardedScheduler:
         self._incomplete: set[str] = set()
         self._may_be_partial: set[str] = set()
         """The gangs that have started, or have had placeholders, after which a Soft gang is placed pod by pod."""
-        self._inner = self._call(adapter, cluster, **arguments)
-        self.knows: frozenset[Feature] = getattr(self._inner, "knows", frozenset())
+        self._adapter: _Adapter | Remote[_Adapter]
+        if isinstance(location, HostedLocation):
+            self._adapter = location.hosted(name).create(name, partial(_Adapter, name, cluster, portable(arguments)))
+        else:
+            self._adapter = _Adapter(name, cluster, arguments, adapter_of(name, location))
+        self.knows: frozenset[Feature] = self._call(_Adapter.features)
 
     def fresh(self) -> GuardedScheduler:
         """Return a scheduler with a new adapter."""
         return GuardedScheduler(self.name, self._location, self._cluster, self._arguments)
 
-    def _call(self, function: Callable[..., Any], /, *arguments: object, **options: object) -> Any:
-        return call_user_code(self.name, lambda: function(*arguments, **options), self._seconds)
+    def _call(self, function: Callable[[_Adapter], Any]) -> Any:
+        if isinstance(self._adapter, Remote):
+            return self._adapter.call(function, self._seconds)
+        return function(self._adapter)
 
     def _tell(self, method: str, *arguments: object) -> Any:
-        return self._call(lambda: getattr(self._inner, method)(*arguments))
+        return self._call(methodcaller("tell", method, *arguments))
 
     def add_node(self, node: Node, now: int) -> None:
         self._nodes[node.name] = replace(node, labels=dict(node.labels))
@@ -79,8 +123,7 @@ class GuardedScheduler:
         self._tell("remove_node", node, now)
 
     def expect(self, application: str, arrival: int, durations: tuple[int, ...]) -> None:
-        if isinstance(self._inner, UsesDurations):
-            self._tell("expect", application, arrival, durations)
+        self._tell("expect", application, arrival, durations)
 
     def submit(self, application: Application, now: int) -> None:
         self._forget(application.name)
@@ -98,15 +141,14 @@ class GuardedScheduler:
         self._tell("pod_ended", application, pod, now)
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
-        if isinstance(self._inner, SupportsElasticGroups):
-            self._tell("group_ended", application, task_group, now)
+        self._tell("group_ended", application, task_group, now)
 
     def next_timer(self) -> int | None:
         timer: int | None = self._tell("next_timer")
         return timer
 
     def cycle(self, now: int) -> Sequence[Change]:
-        changes: list[Change] = self._call(lambda: list(self._inner.cycle(now) or ()))
+        changes: list[Change] = self._tell("cycle", now)
         for change in changes:
             is_known = isinstance(change, Bound | Released | Closed) and change.application in self._gangs
             if not is_known and not isinstance(change, SchedulerEvent):

@@ -19,6 +19,7 @@ from typing import IO, Final
 
 import msgspec
 
+from gangproof.errors import require_posix
 from reference.cluster import Cluster, Placement
 from reference.errors import InputError, one_line, shorten
 from reference.external.results import BadOutput, from_json
@@ -44,6 +45,7 @@ class Program:
     @classmethod
     def parse(cls, command: str) -> Program:
         """Split ``command`` as a POSIX shell does. Raises InputError if it names no executable file."""
+        require_posix("exec:COMMAND")
         try:
             arguments = shlex.split(command)
         except ValueError as error:
@@ -120,15 +122,20 @@ class Process:
             os.close(self._input)
             raise
 
-    def exchange(self, cluster: Cluster, context: Context, seconds: float) -> Placement:
-        """Run one cycle. Raises as ``Program.run`` does."""
-        message = {**to_native(cluster), "context": {name: getattr(context, name) for name in _TIMES}}
+    def ask(self, message: object, seconds: float) -> bytes:
+        """Send a line of JSON, and return the answer. Raises as ``Program.run`` does."""
         request = _Request(self._input, memoryview(msgspec.json.encode(message) + b"\n"))
         output, log = _read(self._process, time.monotonic() + seconds, request)
         if not output.strip():
             self._program.check_status(self._process.returncode, log)
-            raise BadOutput("exited without an answer; with keep_alive it must answer every line" + _last_lines(log))
+            raise BadOutput("exited without an answer; it must answer every line of its input" + _last_lines(log))
         sys.stderr.write(log.decode(errors="replace"))
+        return output
+
+    def exchange(self, cluster: Cluster, context: Context, seconds: float) -> Placement:
+        """Run one cycle. Raises as ``Program.run`` does."""
+        message = {**to_native(cluster), "context": {name: getattr(context, name) for name in _TIMES}}
+        output = self.ask(message, seconds)
         placement = from_json(cluster, output)
         try:
             wake = msgspec.json.decode(output.removeprefix(b"\xef\xbb\xbf"), type=_Wake).wake_at_ms

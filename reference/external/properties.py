@@ -8,11 +8,16 @@ import reprlib
 import traceback
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
+from functools import partial
+from operator import attrgetter
+from types import ModuleType
+from typing import Any
 
 from reference.errors import InputError, one_line
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, user_line
-from reference.external.files import UserFile
+from reference.external.files import Hosted, UserFile
+from reference.external.messages import Portable
 from reference.framework.context import Decision, History
 from reference.framework.findings import Check, Finding
 
@@ -24,15 +29,22 @@ class Property:
     """``function`` takes a history, or a cluster and a placement, or those and a context."""
 
     name: str
-    function: Callable[..., object]
+    function: Callable[..., object] | Hosted
     arity: int
 
     def check(self, *arguments: object) -> Iterator[Finding]:
         """Yield a finding if it returns False or a message, or an assertion fails. Raises InputError if it crashes."""
+        function, arguments = self.function, arguments[: self.arity]
+        if isinstance(function, Hosted):
+            try:
+                yield from function.apply(partial(_findings, Portable.of(arguments)))
+            except PolicyError as error:
+                raise InputError(str(error), "") from error
+            return
 
         def verdict() -> object:
             try:
-                return self.function(*arguments[: self.arity])
+                return function(*arguments)
             except AssertionError as error:
                 frame = traceback.extract_tb(error.__traceback__)[-1]
                 return str(error) or f"{user_line(error)}: {linecache.getline(frame.filename, frame.lineno or 0)}"
@@ -56,15 +68,27 @@ def parse_properties(given: object) -> tuple[Property, ...]:
     return tuple(each if isinstance(each, Property) else _property(each) for each in items if each)
 
 
+def _findings(arguments: Any, hosted: Property) -> list[Finding]:
+    return list(hosted.check(*arguments))
+
+
 def _property(given: object) -> Property:
-    function, name = given, getattr(given, "__name__", type(given).__name__)
     if isinstance(given, str) and ".py:" in given:
         file, _, name = given.strip().rpartition(":")
-        function = getattr(UserFile(file, "property").run(), name, None)
-        if not callable(function):
-            raise InputError(f"no function is named {name!r}", "", file)
-    if not callable(function):
+        hosted = Hosted(UserFile(file, "property"), partial(_find, file, name))
+        return Property(name, hosted, hosted.apply(attrgetter("arity")))
+    if not callable(given):
         raise InputError(repr(given), "a function, or FILE.py:NAME", where="property")
+    return _of_function(getattr(given, "__name__", type(given).__name__), given)
+
+
+def _find(file: str, name: str, module: ModuleType) -> Property:
+    if not callable(function := getattr(module, name, None)):
+        raise InputError(f"no function is named {name!r}", "", file)
+    return _of_function(name, function)
+
+
+def _of_function(name: str, function: Callable[..., object]) -> Property:
     parameters = inspect.signature(function).parameters.values()
     arity = sum(each.default is each.empty and each.kind <= each.POSITIONAL_OR_KEYWORD for each in parameters)
     if not 1 <= arity <= 3:

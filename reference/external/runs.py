@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 
 from reference.cluster import Cluster
 from reference.external.copies import copy_with_state
+from reference.external.files import Hosted
 from reference.external.guard import Guard
 from reference.external.instance import Instance, Target
 from reference.external.monitor import Monitor
@@ -21,12 +22,9 @@ from reference.framework.policy import PolicyName
 
 
 def fresh_targets(guard: Guard) -> Callable[[], Target]:
-    """Return a function that makes independent copies of the policy.
-
-    It runs the policy's file again. Without a file, it copies the policy's present state.
-    """
-    if guard.reload:
-        return guard.reload
+    """Return a function that makes independent copies: of a file just after its import, or of an object as it is."""
+    if isinstance(guard.target, Hosted):
+        return guard.target.fresh
     return functools.partial(copy_with_state, copy_with_state(guard.target))
 
 
@@ -58,7 +56,8 @@ def monitored(
         return
     settings, new = guard.settings(options or {}), fresh or fresh_targets(guard)
     timeline = Timeline()
-    instance = Instance(guard.name, target or (guard.reload() if guard.reload else guard.target))
+    is_used = isinstance(guard.target, Hosted) and guard.target.file.is_used
+    instance = Instance(guard.name, target or (new() if is_used else guard.target))
     keeps_decisions = any(each.arity == 1 for each in settings.properties)
     session = Session(guard.target, instance, timeline, [] if keeps_decisions else None)
 

@@ -116,13 +116,8 @@ class Search:
         self.has_placed |= bool(session and session.timeline and session.timeline.start_ms)
 
     def _record(self, trial: Trial) -> Trial:
-        """Count a trial, or stop the search if it has failed.
-
-        A failure is first repeated on a fresh copy of the policy, as state left by other trials may have caused it.
-        """
-        if trial.kind and trial.kind != TIMEOUT and self.subject.shares_target:
-            trial = self.subject.repeat(trial)
-            self.subject.shares_target = False
+        """Count a trial, or stop the search if it has failed."""
+        trial = self.subject.confirmed(trial)
         if trial.kind:
             self.failure = trial
             raise _Stop
@@ -147,6 +142,7 @@ def smallest_failure(subject: Subject, failure: Trial, should_stop: Callable[[],
 
     def fails_alike(trial: Trial) -> bool:
         nonlocal failure, has_hung
+        trial = subject.confirmed(trial)
         has_hung |= trial.kind == TIMEOUT
         if trial.kind != failure.kind or (trial.kind == CRASH and _site(trial) != _site(failure)):
             return False

@@ -5,7 +5,6 @@ from __future__ import annotations
 
 import io
 import random
-import time
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, redirect_stderr
 from dataclasses import dataclass, field, replace
@@ -14,6 +13,7 @@ from typing import Final
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
+from reference.external.files import Hosted
 from reference.external.guard import Guard
 from reference.external.instance import Instance, Target
 from reference.external.loading import parse_features
@@ -32,7 +32,8 @@ from reference.validate import Violation, validate
 CRASH: Final = "crash or bad output"
 TIMEOUT: Final = "timeout"
 _REGISTERED_SECONDS: Final = 60
-_QUICK_COPY_SECONDS: Final = 0.005
+_COPY_SECONDS: Final = 0.03
+"""If a fresh copy of a file needs longer on average until its first answer, trials share one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +59,7 @@ class Subject:
         guard = policy.schedule
         is_bundled = not isinstance(guard, Guard)
         if not isinstance(guard, Guard):
-            guard = Guard(policy.name, guard, is_registered=True, reload=lambda: policy.schedule)
+            guard = Guard(policy.name, guard, is_registered=True)
         timeout = _REGISTERED_SECONDS if guard.is_registered else None
         self._guard = guard = replace(guard, timeout=timeout, saves_input=False, properties=tuple(properties))
         self._options = options = options or {}
@@ -77,21 +78,23 @@ class Subject:
         # A program that starts for each cycle has no state, and it is slow, as are the models of real schedulers.
         restarts = isinstance(guard.target, Program) and not settings.keep_alive
         self.clusters_per_history = 50 if restarts else 20 if is_bundled else 5
-        self._copy = fresh_targets(guard)
-        self.shares_target = not (guard.reload and self._copies_quickly())
-        """Whether trials use the given object, so that its owner sees the calls, or a slow file runs less often."""
+        self._copy = (lambda: policy.schedule) if is_bundled else fresh_targets(guard)
+        self._may_share = not is_bundled
+        self._has_shared = False
+        self._probe = guard.target.fresh(is_disposable=False) if isinstance(guard.target, Hosted) else None
 
-    def _copies_quickly(self) -> bool:
-        def seconds() -> float:
-            started = time.process_time()
-            with _quiet():
-                self._copy()
-            return time.process_time() - started
-
-        return any(seconds() < _QUICK_COPY_SECONDS for _ in range(2))
+    @property
+    def shares_target(self) -> bool:
+        """Whether trials use the given object, so that its owner sees the calls, or a slow start is not repeated."""
+        if isinstance(target := self._guard.target, Hosted) and not self._has_shared:
+            return target.file.copy_seconds > 1 + target.file.copies * _COPY_SECONDS
+        return self._may_share
 
     def _target(self, is_fresh: bool) -> Target:
-        return self._copy() if is_fresh or not self.shares_target else self._guard.target
+        if is_fresh or not self.shares_target:
+            return self._copy()
+        self._has_shared = True
+        return self._guard.target
 
     def run(self, cluster: Cluster, *, is_fresh: bool = False) -> Trial:
         """Run the policy on one cluster. ``is_fresh`` asks for a copy of it that no other trial has used."""
@@ -111,9 +114,12 @@ class Subject:
         session = None
         try:
             with _quiet():
-                target = self._target(is_fresh or bool(self._guard.reload))
+                target = self._target(is_fresh)
+                probe = self._probe if target is self._guard.target else None
                 adapter = make(self._strict, cluster, options=self._options)
-                with monitored(adapter, self._options, cluster, target=target, fresh=self._copy) as run:
+                with monitored(
+                    adapter, self._options, cluster, target=target, fresh=lambda: probe or self._copy()
+                ) as run:
                     assert run.session
                     session, run.session.inputs = run.session, []
                     simulate(cluster, trace, run.scheduler)
@@ -121,6 +127,14 @@ class Subject:
             return replace(_failed(cluster, error), trace=trace, session=session)
         broken = [each for each in run.findings if each.is_violation]
         return Trial(cluster, None, *_described(broken), trace, run.findings, session)
+
+    def confirmed(self, trial: Trial) -> Trial:
+        """Repeat a failure on a fresh copy of the policy, if state left by other trials may have caused it."""
+        if trial.kind in ("", TIMEOUT) or not (self._has_shared and self._may_share):
+            return trial
+        again = self.repeat(trial)
+        self._may_share = isinstance(self._guard.target, Hosted) and again.kind == trial.kind
+        return again
 
     def repeat(self, trial: Trial) -> Trial:
         """Run a fresh copy of the policy on the same input."""
