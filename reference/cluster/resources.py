@@ -67,6 +67,9 @@ class Resources(Mapping[str, int]):
             self._hash = hash(tuple(self._amounts.items()))
         return self._hash
 
+    def __reduce__(self) -> tuple[object, ...]:
+        return _unchecked, (self._amounts,)  # without the cached hash, which differs between processes
+
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Resources) and self._amounts == other._amounts
 
