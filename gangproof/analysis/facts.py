@@ -297,14 +297,17 @@ class Facts:
         """
         if self._present is None:
             model, unlimited = self.model, Budget(math.inf, sys.maxsize)
-            state, model.before_cycle = model.initial, unlimited.spend
+            state = model.initial
             while names := model.controllers.competing(state):
                 state = model.next_state(state, Action(Event.CREATE, (names[0],)))
-            self.first_cycle = model.cycle(model.controllers.create(state)).placement
+            with unlimited.charged():
+                self.first_cycle = model.cycle(model.controllers.create(state)).placement
             rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
             try:
-                for state in model.cycles(state):  # noqa: B020  # the last one counts
-                    model.before_cycle = rounds.spend if state.evictions else unlimited.spend
+                cycles = model.cycles(state)
+                while not state.is_idle:
+                    with (rounds if state.evictions else unlimited).charged():
+                        state = next(cycles)
                 state = DefaultRuns(model, unlimited).settle(state)
             except Exhausted:
                 model.caveats[_UNSETTLED] = None

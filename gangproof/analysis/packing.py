@@ -57,9 +57,9 @@ def may_fit_on_other_nodes(runs: DefaultRuns, before: State, after: State, workl
 
 def _may_act_in_another_order(runs: DefaultRuns, idle: State) -> bool:
     """The order of a gang's pods also decides whom they evict, and which of them get the quota."""
-    runs.model.before_cycle = runs.budget.spend
     outcomes = enumerate(runs.model.other_cycles(idle.changed(), pods_end=False))
-    return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)
+    with runs.budget.charged():
+        return any(count >= _MAX_ORDERS or state.pods != idle.pods for count, state in outcomes)
 
 
 def depends_on_nodes(state: State, workload: str) -> bool:

@@ -52,21 +52,16 @@ class Region:
             action = strategy(state, actions)
             return action if action and is_relevant(state, action) else None
 
-        yield from self._reading(reader, self.search.follow(choose), budget)
+        yield from self._reading(reader, self.search.follow(choose, budget.step))
         self._runs.add(tuple(run))
 
     def explore(self, reader: Hashable, is_relevant: Relevance, budget: Budget) -> Iterator[Found]:
         """Yield the unread states, and then the rest of the graph. Raises Exhausted."""
-        return self._reading(reader, self.search.explore(is_relevant), budget)
+        return self._reading(reader, self.search.explore(is_relevant, budget.step))
 
-    def _reading(self, reader: Hashable, nodes: Generator[Found, None, None], budget: Budget) -> Iterator[Found]:
-        def before_step() -> None:
-            budget.spend()
-            self.transitions.model.before_cycle = budget.spend
-
+    def _reading(self, reader: Hashable, nodes: Generator[Found, None, None]) -> Iterator[Found]:
         with contextlib.closing(nodes):
             yield from self._unread(reader)
-            self.search.before_step = before_step
             for _ in nodes:
                 yield from self._unread(reader)
 

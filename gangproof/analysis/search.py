@@ -2,7 +2,8 @@
 
 It first takes the default at every choice, then allows one deviation, then two, until the graph is complete. A search
 that is stopped early has therefore seen the likeliest runs. Any method may be interrupted by an exception from the
-model or from ``before_step``, and a later call goes on from there.
+model or from its ``limit``, and a later call goes on from there. Models yield their states lazily, because one action
+can have more successors than fit in memory.
 """
 
 from __future__ import annotations
@@ -10,11 +11,14 @@ from __future__ import annotations
 import heapq
 import itertools
 from collections.abc import Callable, Generator, Hashable, Iterator, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field
 from typing import Generic, Protocol, TypeVar
 
 S = TypeVar("S")
 A = TypeVar("A", bound=Hashable)
+Limit = Callable[[], AbstractContextManager[None]]
+"""Each step runs in a context from this function, which counts the work and raises an exception at its limit."""
 
 
 class Model(Protocol[S, A]):
@@ -70,13 +74,14 @@ class Search(Generic[S, A]):
     def __init__(self, model: Model[S, A]) -> None:
         self.model = model
         self.nodes: list[Node[S, A]] = []
-        self.before_step: Callable[[], None] = lambda: None
         self._by_key: dict[Hashable, Node[S, A]] = {}
         self._numbers = itertools.count()
         self._tasks: list[tuple[int, int, _Task[S, A]]] = []
         self._push(0, _Task(None))
 
-    def follow(self, choose: Callable[[S, Sequence[A]], A | None]) -> Generator[Node[S, A], None, None]:
+    def follow(
+        self, choose: Callable[[S, Sequence[A]], A | None], limit: Limit = nullcontext
+    ) -> Generator[Node[S, A], None, None]:
         """Yield the nodes of one run from the first initial state, until ``choose`` returns None or the run repeats."""
         node, seen = self._node(next(self.model.initial_states()), None, 0), set[Node[S, A]]()
         while node not in seen:
@@ -85,12 +90,14 @@ class Search(Generic[S, A]):
             if (action := choose(node.state, self._actions(node))) is None:
                 return
             if action not in node.edges:
-                self.before_step()
-                state = next(self.model.successors(node.state, action))
+                with limit():
+                    state = next(self.model.successors(node.state, action))
                 self._reach(node, action, state, node.deviations + (action not in self._actions(node)[:1]))
             node = node.edges[action][0]
 
-    def explore(self, is_relevant: Callable[[S, A], bool]) -> Generator[Node[S, A], None, None]:
+    def explore(
+        self, is_relevant: Callable[[S, A], bool], limit: Limit = nullcontext
+    ) -> Generator[Node[S, A], None, None]:
         """Yield each new node, until every relevant action of every node has all its successors."""
         skipped = []
         try:
@@ -101,7 +108,8 @@ class Search(Generic[S, A]):
                     heapq.heappop(self._tasks)
                 elif node is None or is_relevant(node.state, self._actions(node)[task.position]):
                     known = len(self.nodes)
-                    self._advance(task, deviations)
+                    with limit():
+                        self._advance(task, deviations)
                     yield from self.nodes[known:]
                 else:
                     skipped.append(heapq.heappop(self._tasks))
@@ -127,7 +135,6 @@ class Search(Generic[S, A]):
         """Find one more state for the first task. It leaves the queue only after that, in case of an exception."""
         node, states, task.remaining = task.node, task.remaining, None
         action = None if node is None else self._actions(node)[task.position]
-        self.before_step()
         if states is None:
             model = self.model
             every = model.initial_states() if node is None or action is None else model.successors(node.state, action)

@@ -74,13 +74,12 @@ def remedies_of(cluster: Cluster) -> type[Remedies]:
 def _after_rollout(analysis: Analysis, rollout: Rollout, seconds: float) -> None:
     """Let a new analysis begin in every state in which a change can land. Its proofs know only the final rules."""
     analysis.model.other_starts = rollout.landings
-    analysis.model.before_cycle = _rollout_budget(analysis, seconds).spend
     try:
-        analysis.has_known_races &= rollout.stays_within_last_rules()
-        analysis.admits_in_order = not analysis.model.scheduler.has_admission or rollout.keeps_order()
+        with _rollout_budget(analysis, seconds).charged():
+            analysis.has_known_races &= rollout.stays_within_last_rules()
+            analysis.admits_in_order = not analysis.model.scheduler.has_admission or rollout.keeps_order()
     except Exhausted:
         analysis.has_known_races = False
-    analysis.model.before_cycle = lambda: None
 
 
 def _rollout_budget(analysis: Analysis, seconds: float) -> Budget:
@@ -239,14 +238,12 @@ class Forecast:
     def landings(self) -> tuple[list[State], bool]:
         """The states in which the last step of a fix can land, and whether these are all."""
         found: list[State] = []
-        self.analysis.model.before_cycle = _rollout_budget(self.analysis, self._seconds).spend
         try:
-            for each in self.analysis.model.other_starts():
-                found.append(each)
+            with _rollout_budget(self.analysis, self._seconds).charged():
+                for each in self.analysis.model.other_starts():
+                    found.append(each)
         except Exhausted:
             return found, False
-        finally:
-            self.analysis.model.before_cycle = lambda: None
         return found, True
 
     def victims_in_any_order(self) -> tuple[set[str], set[str]]:

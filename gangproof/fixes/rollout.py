@@ -19,6 +19,7 @@ from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import Exhausted
 from gangproof.editing.text import NotEditable
 from reference.dynamics import Action, Cycle, Event, Model, State, Transitions
+from reference.dynamics.meter import charge
 from reference.dynamics.pods import refreshed
 from reference.errors import InputError
 
@@ -71,7 +72,7 @@ class Moment:
 
 
 class Rollout:
-    """``versions`` go from the snapshot to the result. The last one's ``before_cycle`` limits the search.
+    """``versions`` go from the snapshot to the result. The caller's budget is charged for the search.
 
     The controllers of the ``late`` gangs are backing off. With ``restarts``, a step restarts the scheduler.
     """
@@ -117,7 +118,7 @@ class Rollout:
         first = self._versions[0]
         yield Moment(first.model.initial)
         for state in first.runs.initial_states() if first.model.scheduler.no_memory is not None else ():
-            after = self._limited(first).next_state(replace(state, decisions=()), Action(Event.CYCLE))
+            after = first.model.next_state(replace(state, decisions=()), Action(Event.CYCLE))
             if not after.decisions and not state.absent:
                 yield Moment(after)
 
@@ -127,26 +128,22 @@ class Rollout:
         if version is self._versions[-1]:
             return []
         own = version.runs.actions(moment.state) if moment.version else []
-        return [*own, *[Operator.APPLY] * (moment.state.is_idle or not version.waits)]
+        if version.waits and not moment.state.is_idle:
+            return [*own]
+        return [*own, Operator.APPLY]
 
     def successors(self, moment: Moment, action: Action | Operator) -> Iterator[Moment]:
         """Yield each state that an action can lead to."""
         version = self._versions[moment.version]
         if isinstance(action, Action):
-            self._limited(version)
             yield from (replace(moment, state=each) for each in version.runs.successors(moment.state, action))
             return
-        self._versions[-1].model.before_cycle()
         history = (*moment.history, moment.state.decisions or ())
         after = self._versions[len(history)]
         model, is_last = after.model, after is self._versions[-1]
         has_new_nodes = len(model.cluster.nodes) > len(version.model.cluster.nodes)
-        states = [self._inherited(after, moment.state, history)]
-        if not (is_last or any(history)):
-            states += after.runs.initial_states()
-        if late := _backing_off(model, states[0], self._late):
-            states.append(late)
-        for state in states:
+        for state in self._after_step(moment.state, history):
+            charge()
             for each in model.scheduler.after_change(state, has_new_nodes=has_new_nodes, is_restarted=self._restarts):
                 yield Moment(replace(each, is_settling=True, decisions=None if is_last else ()), history)
 
@@ -155,9 +152,14 @@ class Rollout:
         evicted = frozenset(each.victim for each in moment.state.evictions)
         return moment.version, self._versions[moment.version].runs.key(moment.state), evicted
 
-    def _limited(self, version: Version) -> Model:
-        version.model.before_cycle = self._versions[-1].model.before_cycle
-        return version.model
+    def _after_step(self, old: State, history: Sequence[Sequence[Cycle]]) -> Iterator[State]:
+        """Yield the states in which the next version can begin. There may be one for each order of the gangs."""
+        version = self._versions[len(history)]
+        yield (inherited := self._inherited(version, old, history))
+        if late := _backing_off(version.model, inherited, self._late):
+            yield late
+        if not (version is self._versions[-1] or any(history)):
+            yield from version.runs.initial_states()
 
     def _inherited(self, version: Version, old: State, history: Sequence[Sequence[Cycle]]) -> State:
         """Repeat the earlier decisions in a version. Raises Exhausted if they do not have the same result there."""

@@ -15,6 +15,7 @@ from typing import Final
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.slots import room
 from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.analysis.verification.budget import OutOfTime, interrupted_at
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
 from gangproof.fixes.candidates import MAX_CAUSES, Candidate, Candidates, Values, changes_of
@@ -24,7 +25,7 @@ from gangproof.fixes.parts import Part
 from gangproof.fixes.ranking import blocks_other_gangs, is_harmless, rank
 from gangproof.fixes.results import Fix, Fixes, Problem
 from gangproof.fixes.sizes import first_sizes, smallest
-from gangproof.fixes.trials import Goal, Obstacle, OutOfTime, Trial, Trials
+from gangproof.fixes.trials import Goal, Obstacle, Trial, Trials
 from gangproof.remedies.scope import Scope
 from reference.errors import InputError
 from reference.manifests import System
@@ -32,6 +33,8 @@ from reference.manifests import System
 MAX_ALTERNATIVES: Final = 3
 _TRIAL_SECONDS: Final = 3.0
 """One undecidable candidate must not use up the time of all the others."""
+_GRACE: Final = 0.1
+"""The share of the time limit by which the last trial may exceed it."""
 _WORK_FOR_WAITING: Final = 2_000
 """In a large cluster without problems, the nodes and pods of all trials for gangs that only wait."""
 
@@ -71,7 +74,8 @@ def fixes_of(
     before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known, pending)
     goals = list(problem_goals(before, quick, gangs))
     trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (time.monotonic() - began)))
-    search, problems = _Search(trials, quick), []
+    cutoff = deadline + time_limit * _GRACE
+    search, problems = _Search(trials, quick, cutoff), []
     for position, goal in enumerate(goals):
         # A problem may take twice its even share, and what it leaves goes to the next ones.
         share = (
@@ -84,7 +88,7 @@ def fixes_of(
     if not (quick or skip_waiting):
         trials.deadline = deadline
         if not trials.is_small:
-            search, trials.allowed = _Search(trials, quick), 0 if goals else _WORK_FOR_WAITING // trials.size
+            search, trials.allowed = _Search(trials, quick, cutoff), 0 if goals else _WORK_FOR_WAITING // trials.size
         for goal in waiting_goals(before, {goal.gang for goal in goals}):
             is_unknown = before.diagnoses[goal.gang].outlook is Outlook.UNKNOWN
             problems.append(replace(search.solve(goal), is_outlook_unknown=is_unknown))
@@ -125,8 +129,9 @@ def _as_fix_of(goal: Goal, trial: Trial, fix: Fix, orders: int) -> Fix | None:
 class _Search:
     """Solves the problems of one cluster in turn. A later problem may reuse the fix of an earlier one."""
 
-    def __init__(self, trials: Trials, quick: bool) -> None:
-        self._trials, self._quick = trials, quick
+    def __init__(self, trials: Trials, quick: bool, cutoff: float) -> None:
+        """A trial that is still running at ``cutoff`` is abandoned."""
+        self._trials, self._quick, self._cutoff = trials, quick, cutoff
         self._wanted = MAX_ALTERNATIVES if trials.is_small and not quick else 1
         self._solutions: list[tuple[Trial, set[str]]] = []
         """The fixes so far, each with the gangs that it was made for."""
@@ -152,11 +157,12 @@ class _Search:
         self._is_undecided, self._offers_likely = False, not first.orders
         found, rejected, is_complete = dict[frozenset[str], Fix](), dict[str, str](), True
         try:
-            for variants in self._resolving(goal, first, rejected):
-                for fix in self._fixes(goal, variants):
-                    found.setdefault(frozenset(fix.changes), fix)
-                if self._is_enough(found.values(), first.scope):
-                    break
+            with interrupted_at(self._cutoff):
+                for variants in self._resolving(goal, first, rejected):
+                    for fix in self._fixes(goal, variants):
+                        found.setdefault(frozenset(fix.changes), fix)
+                    if self._is_enough(found.values(), first.scope):
+                        break
         except OutOfTime:
             is_complete = False
         # A fix that stops other gangs for good is offered only if there is no other.
@@ -219,7 +225,7 @@ class _Search:
         is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
         if is_proved and trials.is_small and not _is_for_named_gang(goal):  # that gets its own alternatives too
             return
-        if not trials.allowed:
+        if not trials.allowed or time.monotonic() >= self._cutoff:
             raise OutOfTime
         if local := self._found_in_part(goal, first.scope):
             yield local
@@ -277,7 +283,9 @@ class _Search:
             return []
         if part not in self._parts:
             try:
-                self._parts[part] = _Search(trials.on(part.cut_from(trials.before.source)), self._wanted == 1)
+                self._parts[part] = _Search(
+                    trials.on(part.cut_from(trials.before.source)), self._wanted == 1, self._cutoff
+                )
             except (InputError, NotEditable):
                 return []
         inner, found = self._parts[part], []

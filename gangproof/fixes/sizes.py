@@ -8,8 +8,9 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Final
 
+from gangproof.analysis.verification.budget import OutOfTime
 from gangproof.fixes.candidates import Values, changes_of
-from gangproof.fixes.trials import OutOfTime, Trial, Trials
+from gangproof.fixes.trials import Trial, Trials
 from gangproof.remedies.setting import Remedy, Risk
 
 _FEW_STEPS: Final = 3

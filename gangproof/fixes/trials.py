@@ -15,6 +15,7 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
+from gangproof.analysis.verification.budget import OutOfTime
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
 from gangproof.fixes.forecast import Forecast, Prospect, as_changed, prospect_of, remedies_of
@@ -32,10 +33,6 @@ from reference.errors import InputError, sample
 
 _MAX_CACHED: Final = 50_000
 """The most nodes and pods to keep in the clusters of earlier trials."""
-
-
-class OutOfTime(Exception):
-    """The time or the trials of one problem are used up."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -31,6 +31,7 @@ from reference.dynamics.endings import Endings, finishing_statuses
 from reference.dynamics.events import Action, Event, Step, arriving, listed
 from reference.dynamics.first_state import read_state, without_uncreated
 from reference.dynamics.loops import LoopDetector
+from reference.dynamics.meter import charge
 from reference.dynamics.pods import first_pods, in_node_order, is_held
 from reference.dynamics.released import bind_preferring
 from reference.dynamics.scheduler import Cycle, Scheduler, Timer
@@ -65,8 +66,8 @@ class Model:
         self.workloads = workloads_of(cluster, uncertain)
         self.caveats: dict[Caveat, None] = {}
         """The caveats of all cycles so far."""
-        self.before_cycle: Callable[[], None] = lambda: None
-        """Called before the scheduler runs, and after it for every few victims. An exception stops a search."""
+        self.before_cycle: Callable[[], None] = charge
+        """Called before the scheduler runs, and after it for every few victims. See ``meter``."""
         self.other_starts: Callable[[], Iterable[State]] = tuple
         """The states in which a change of the cluster can leave it, if the snapshot shows the result of one."""
         self.labels = {node.name: node.labels for node in cluster.nodes}

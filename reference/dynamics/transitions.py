@@ -179,7 +179,9 @@ class Transitions:
 
 def _together(event: Event, names: Sequence[str], is_certain: bool = True) -> list[Action]:
     """Return the event for all of them at once, which saves cycles in a large cluster, and then for each."""
-    groups = [tuple(names)] * (len(names) > 1) + [(name,) for name in names]
+    groups: list[tuple[str, ...]] = [(name,) for name in names]
+    if len(names) > 1:
+        groups.insert(0, tuple(names))
     return [Action(event, each, is_certain=is_certain) for each in groups]
 
 

@@ -1,13 +1,35 @@
-"""The time and state limits of one search."""
+"""The time and state limits of one search, and a deadline for many."""
 
 # float: seconds only
 from __future__ import annotations
 
+import math
 import time
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager
+from contextvars import ContextVar
+
+from reference.dynamics.meter import metered
+
+_shared_deadline: ContextVar[float] = ContextVar("shared_deadline", default=math.inf)
 
 
 class Exhausted(Exception):
     """A search stopped without an answer. The message says why."""
+
+
+class OutOfTime(Exception):
+    """A task of many searches has used up its time. Unlike Exhausted, no search turns this into UNKNOWN."""
+
+
+@contextmanager
+def interrupted_at(deadline: float) -> Iterator[None]:
+    """Make every budget raise OutOfTime in this block once ``time.monotonic`` reaches the deadline."""
+    token = _shared_deadline.set(min(deadline, _shared_deadline.get()))
+    try:
+        yield
+    finally:
+        _shared_deadline.reset(token)
 
 
 class Budget:
@@ -23,7 +45,7 @@ class Budget:
     @property
     def seconds_left(self) -> float:
         """The time until the deadline."""
-        return max(self._deadline - time.monotonic(), 0.0)
+        return max(min(self._deadline, _shared_deadline.get()) - time.monotonic(), 0.0)
 
     @property
     def is_share_spent(self) -> bool:
@@ -42,9 +64,20 @@ class Budget:
             raise Exhausted(f"the limit of {self._states:,} states was reached")
         self.check()
 
+    def charged(self) -> AbstractContextManager[None]:
+        """Count each cycle that a scheduler runs in this block."""
+        return metered(self.spend)
+
+    def step(self) -> AbstractContextManager[None]:
+        """Count one step of a search, and the cycles inside it."""
+        self.spend()
+        return self.charged()
+
     def check(self) -> None:
         """Raise Exhausted if the time is up."""
         if not self.seconds_left:
+            if time.monotonic() >= _shared_deadline.get():
+                raise OutOfTime
             self.timed_out = self._origin.timed_out = True
             raise Exhausted(f"the time limit of {self._seconds:g} s was reached")
 

@@ -26,8 +26,8 @@ class DefaultRuns:
 
     def step(self, state: State, action: Action) -> State:
         """Return the state after an action."""
-        self.model.before_cycle = self.budget.spend
-        return self.model.next_state(state, action)
+        with self.budget.charged():
+            return self.model.next_state(state, action)
 
     def settle(self, state: State) -> State:
         """Let the controllers and the scheduler run until nothing changes."""
@@ -44,8 +44,7 @@ class DefaultRuns:
     def play(self, state: State, strategy: strategies.Phase = strategies.default) -> Iterator[State]:
         """Yield the idle states of one run. By default all work ends at once, in rounds, until the timeouts."""
         search = Search(Transitions(self.model, state, any_arrival=True))
-        search.before_step = lambda: setattr(self.model, "before_cycle", self.budget.spend)
-        return (node.state for node in search.follow(strategy) if node.state.is_idle)
+        return (node.state for node in search.follow(strategy, self.budget.charged) if node.state.is_idle)
 
     def alone(self, state: State, workload: str, staying: Collection[str] = ()) -> State:
         """Schedule one workload beside nothing but the bound pods of services, and those of ``staying``."""

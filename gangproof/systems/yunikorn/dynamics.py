@@ -209,7 +209,8 @@ class YuniKornScheduler(Scheduler):
         """The core orders the gangs of one second at random, and the shim submits them in any order."""
         gangs = sorted((state.gangs[name] for name in names), key=lambda gang: gang.definition.submitted)
         if state.memory == self.no_memory:  # the other gangs have yet to arrive, but these may have waited
-            yield from [replace(state, memory=Reservations(frozenset(names)))] * bool(names)
+            if names:
+                yield replace(state, memory=Reservations(frozenset(names)))
             return
         memories = list(self._memories(state, gangs))
 

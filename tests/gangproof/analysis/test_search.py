@@ -1,6 +1,7 @@
 """The search on random graphs, against a plain traversal."""
 
 import itertools
+from contextlib import nullcontext
 from random import Random
 
 import pytest
@@ -64,16 +65,16 @@ def test_it_goes_on_after_interruptions_and_other_questions(seed):
     def interrupt():
         if next(steps) % 3 == 0:
             raise TimeoutError
+        return nullcontext()
 
     def is_relevant(state, action):
         return action != "a1"
 
     list(search.follow(lambda state, actions: next((each for each in actions[::-1] if is_relevant(state, each)), None)))
-    search.before_step = interrupt
     for question in (is_relevant, everything):
         while True:
             try:
-                if not list(itertools.islice(search.explore(question), random.choice([1, 99]))):
+                if not list(itertools.islice(search.explore(question, interrupt), random.choice([1, 99]))):
                     break
             except TimeoutError:
                 continue

@@ -104,8 +104,8 @@ def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
         analysis.starts.ask(analysis.waiting())
         for attempt in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS):
             analysis.starts.attempt(attempt, budget, lambda: False)
-        names, analysis.model.before_cycle = analysis.starts.blocked, budget.spend
-        for node in Search(Transitions(analysis.model)).explore(before_timeouts) if names else ():
+        names = analysis.starts.blocked
+        for node in Search(Transitions(analysis.model)).explore(before_timeouts, budget.charged) if names else ():
             assert not (node.state.is_idle and any(map(node.state.has_started, names))), seed
         blocked += len(names)
     assert blocked

@@ -69,7 +69,6 @@ def test_every_run_of_the_searches_replays_with_offered_actions(system):
         draw = evicting_snapshot if seed % 4 == 3 and system != "yunikorn" else snapshot
         found = draw(system, Random(seed).choice, operators=seed % 3 == 2)
         verify(found, analysis=(analysis := Analysis(found, default_policy(found))), max_states=150)
-        analysis.model.before_cycle = lambda: None
         for region in (*analysis.starts.regions, *analysis.starts_in_any_order.regions):
             runs = region.transitions
             for node in [each for each in region.search.nodes if runs.rest(each.state)][:4]:
