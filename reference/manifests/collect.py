@@ -46,7 +46,7 @@ _CLUSTER_INFO: Final = (
 )
 _ONLY_FOR_CLAIMS: Final = (
     *(f"{name}.storage.k8s.io" for name in ("csidrivers", "csinodes", "csistoragecapacities", "volumeattachments")),
-    *(f"{name}.resource.k8s.io" for name in ("resourceclaims", "resourceclaimtemplates")),
+    *(f"{name}.resource.k8s.io" for name in ("devicetaintrules", "resourceclaims", "resourceclaimtemplates")),
 )
 NOT_COLLECTED: Final = "gangproof.dev/not-collected"
 """The key in a List's metadata under which ``gangproof snapshot`` records what it could not list."""
