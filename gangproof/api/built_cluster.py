@@ -40,6 +40,19 @@ def _converted(value: Any, annotation: str) -> Any:
     return value
 
 
+def missing_names(cluster: Cluster) -> dict[str, str]:
+    """Return each queue and node that is named but does not exist, with a message."""
+    queues, nodes = {queue.name for queue in cluster.queues}, {node.name for node in cluster.nodes}
+    found = {}
+    for app in cluster.applications:
+        if app.queue not in queues:
+            found[app.queue] = f"application {app.name!r} is in the queue {app.queue!r}, which the cluster lacks"
+    for pod in (*cluster.running, *cluster.foreign):
+        if pod.node not in nodes:
+            found[pod.node] = f"pod {pod.name!r} runs on the node {pod.node!r}, which the cluster lacks"
+    return found
+
+
 def name_warnings(cluster: Cluster) -> Iterator[str]:
     """Yield a warning if CPUs have two names. Reports call ``vcore`` cpu, so that is an easy mistake."""
     amounts = [node.capacity for node in cluster.nodes] + [queue.maximum for queue in cluster.queues]

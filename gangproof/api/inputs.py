@@ -11,7 +11,7 @@ from typing import TypeAlias, overload
 
 import reference.manifests
 from gangproof.api.arguments import StrPath, check_choice
-from gangproof.api.built_cluster import name_warnings, normalised
+from gangproof.api.built_cluster import missing_names, name_warnings, normalised
 from gangproof.errors import UsageError
 from gangproof.systems import SYSTEMS
 from reference.cluster import Caveat, Cluster
@@ -103,9 +103,14 @@ def reading(source: Input, system: str | None, gang_seed: int = 1, shared_gpus: 
     elif system is not None or gang_seed != 1 or shared_gpus:
         raise UsageError("`system`, `gang_seed` and `shared_gpus` apply to files; pass them to load()")
     cluster, warnings = (normalised(source), ()) if isinstance(source, Cluster) else (source.cluster, source.warnings)
+    missing = missing_names(cluster) if isinstance(source, Cluster) else {}
     own = name_warnings(cluster) if isinstance(source, Cluster) else ()
     try:
-        yield Loaded(cluster, (*map(str, warnings), *own))
+        yield Loaded(cluster, (*map(str, warnings), *own, *missing.values()))
+    except KeyError as error:  # some schedulers only reject such a gang, so the cluster cannot be refused in advance
+        for name in missing.keys() & error.args:
+            raise InputError(missing[name], "") from None
+        raise
     except InputError as error:
         error.warnings = error.warnings or warnings
         raise
