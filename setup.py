@@ -1,4 +1,4 @@
-"""Copies examples/ into the wheel. Everything else is configured in pyproject.toml."""
+"""Copies examples/ and notebooks/ into the wheel. Everything else is configured in pyproject.toml."""
 
 import shutil
 from pathlib import Path
@@ -12,9 +12,10 @@ class BuildWithExamples(build_py):
 
     def run(self) -> None:
         super().run()
-        target = Path(self.build_lib, "gangproof", "examples")
-        shutil.rmtree(target, ignore_errors=True)
-        shutil.copytree("examples", target, ignore=shutil.ignore_patterns("__pycache__"))
+        for name in ("examples", "notebooks"):
+            target = Path(self.build_lib, "gangproof", name)
+            shutil.rmtree(target, ignore_errors=True)
+            shutil.copytree(name, target, ignore=shutil.ignore_patterns("__pycache__", ".*"))
 
 
 setup(cmdclass={"build_py": BuildWithExamples})

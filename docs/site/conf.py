@@ -35,7 +35,7 @@ CHAPTERS = {
     "Reference": ["docs/reference/*"],
     "Systems": ["specs/*/README", "specs/**"],
     "Schedulers": ["docs/reference/schedulers/*", "reference/**"],
-    "Examples": ["examples/*/README", "notebooks/data/README"],
+    "Examples": ["examples/*/README", "notebooks/README", "notebooks/data/README"],
     "How it is built": ["ARCHITECTURE"],
 }
 """Which pages stand under which heading; globs. A page stands where it is named first."""

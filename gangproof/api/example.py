@@ -10,20 +10,29 @@ from pathlib import Path
 from reference.errors import InputError
 
 
-def _folder() -> Path:
+def _folders() -> dict[str, Path]:
     package = Path(__file__).resolve().parents[1]
-    installed = package / "examples"
-    return installed if installed.is_dir() else package.parent / "examples"
+    root = package if (package / "examples").is_dir() else package.parent
+    found = {readme.parent.name: readme.parent for readme in sorted(root.glob("examples/*/README.md"))}
+    return {**found, "notebooks": root / "notebooks"}
 
 
 def examples() -> dict[str, str]:
     """Return the title of each bundled example, by name."""
     titles = {}
-    for readme in sorted(_folder().glob("*/README.md")):
-        name, heading = readme.parent.name, readme.read_text(encoding="utf-8").partition("\n")[0]
+    for name, folder in _folders().items():
+        heading = (folder / "README.md").read_text(encoding="utf-8").partition("\n")[0]
         title = heading.removeprefix("# ").removeprefix(f"{name}: ")
         titles[name] = title[:1].upper() + title[1:]
     return titles
+
+
+def missing_example_hint(message: str) -> str:
+    """Return advice if an error names examples/NAME, which exists only in a clone."""
+    for name in re.findall(r"(?<![\w/-])(?:\./)?examples/([\w-]+)", message):
+        if name in _folders() and not Path("examples", name).exists():
+            return f"; to get this example, run: gangproof example {name} examples/{name}"
+    return ""
 
 
 def example(name: str, destination: str | Path | None = None) -> Path:
@@ -34,7 +43,7 @@ def example(name: str, destination: str | Path | None = None) -> Path:
     name = name.removesuffix("/")
     if name not in examples():
         raise InputError(f"unknown example {name!r}; choose one of {', '.join(examples())}", "")
-    source, target = _folder() / name, Path(destination or name)
+    source, target = _folders()[name], Path(destination or name)
     files = sorted(path for path in source.rglob("*") if path.is_file() and path.suffix != ".pyc")
     try:
         target.mkdir(parents=True)
@@ -43,7 +52,8 @@ def example(name: str, destination: str | Path | None = None) -> Path:
             copy.parent.mkdir(parents=True, exist_ok=True)
             shutil.copyfile(path, copy)
         readme = target / "README.md"
-        own = re.compile(rf"(?<![\w./-])examples/{re.escape(name)}(?![\w-])")
+        in_clone = r"\./notebooks" if name == "notebooks" else f"examples/{re.escape(name)}"
+        own = re.compile(rf"(?<![\w./-]){in_clone}(?![\w-])")
         text = own.sub(lambda _: shlex.quote(str(target)), readme.read_text(encoding="utf-8"))
         readme.write_text(text, encoding="utf-8", errors="surrogateescape")
     except FileExistsError:

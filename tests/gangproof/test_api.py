@@ -16,6 +16,7 @@ from gangproof.render.answers.schemas import schemas
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 OTHER_INPUTS = {
+    "notebooks",
     "async-interface",
     "gang-conservation",
     "gang-log",

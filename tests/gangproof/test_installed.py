@@ -24,7 +24,7 @@ def python(folder: Path, *arguments: str, packages: Path = ROOT) -> subprocess.C
 
 def test_every_example_is_listed(capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["example"]) == 0
-    assert set(examples()) == {path.name for path in (ROOT / "examples").iterdir() if path.is_dir()}
+    assert set(examples()) - {"notebooks"} == {path.name for path in (ROOT / "examples").iterdir() if path.is_dir()}
     assert set(examples()) <= set(capsys.readouterr().out.split())
 
 
