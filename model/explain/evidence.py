@@ -12,7 +12,8 @@ from typing import Final
 from model.explain.helpers import HelperWording
 from model.explain.reasons import Comparison, Reasoner
 from model.language import Const, Expr, Machine, Property, PropertyKind, Quantified
-from model.language.walking import children
+from model.language.expressions import Let
+from model.language.walking import children, walk
 from model.semantics import Environment, Fault, Instance, Semantics, State
 from model.trace import Evidence, Quantity, Reason, Trace, named_state, show
 from model.verdict import Outcome, PropertyVerdict
@@ -64,6 +65,8 @@ class _Explainer:
         sizes: dict[int, int] = {}
 
         def size(expr: Expr) -> int:
+            if isinstance(expr, Let):  # its value is remembered, so this estimates the mean of its uses
+                return sum(1 for _ in walk(expr))
             if id(expr) not in sizes:
                 symbols = expr.symbols if isinstance(expr, Quantified) else ()
                 cases = math.prod(len(self._machine.values(each.domain)) for each in symbols)

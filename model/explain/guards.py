@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from model.errors import QueryError
@@ -14,6 +14,8 @@ from model.explain.reasons import Ordering, Reasoner
 from model.explain.wording import Wording
 from model.json_types import EnablingJson, PartJson
 from model.language import Const, Expr, Guard, Ite, Machine, Op, Quantified, Read, Symbol
+from model.language.definitions import Definition
+from model.language.expressions import Let
 from model.language.walking import operands, walk
 from model.semantics import Environment, Fault, Instance, Semantics, State
 from model.trace import Value, named_state, show
@@ -157,6 +159,7 @@ class _Teller:
         self._semantics: Final = semantics
         self._state: Final = state
         self._wording: Final = wording or Wording(machine)
+        self._explained: Final[set[tuple[Definition, tuple[int, ...]]]] = set()
 
     def conjuncts(self, guards: Sequence[Guard], env: Environment) -> Iterator[Conjunct]:
         """Each conjunct, those joined by & one by one."""
@@ -170,10 +173,22 @@ class _Teller:
         """``expr`` with its value and the parts that determine it."""
         if isinstance(expr, Ordering):
             return self._ordering(expr, env)
+        if isinstance(expr, Let) and expr.definition.stage is not None:
+            return self._after_writes(expr, env)
+        if isinstance(expr, Let) and expr.definition.is_encoding:
+            return replace(self.part(expr.body, env), text=self._wording.text(expr, env))
         inside = [self.part(e, inner) for e, inner in self._below(expr, env)]
         shown = tuple(inside[:_MAX_PARTS])
         value = self._wording.value(expr, self._raw(expr, env))
         return Part(self._wording.text(expr, env), value, shown, len(inside) - len(shown), self._compared(expr, env))
+
+    def _after_writes(self, guard: Let, env: Environment) -> Part:
+        inner, text = guard.environment(env), self._wording.text(guard, env)
+        state = self._semantics.state_of(guard.definition, self._state, inner)
+        if state is None:
+            return Part(text, True)
+        teller = _Teller(self._machine, self._semantics, state, self._wording)
+        return replace(teller.part(guard.definition.body, inner), text=text)
 
     def _ordering(self, expr: Ordering, env: Environment) -> Part:
         """Show shares and keys as the spec writes them, because their encoding is unreadable."""
@@ -214,6 +229,11 @@ class _Teller:
                 return [*([(c, env)] if varies else []), *([] if _is_plain(taken) else [(taken, env)])]
             case Quantified(kind=kind, body=body):
                 return self._elements(kind, expr, body, env)
+            case Let(definition=definition):
+                key = definition, tuple(expr.environment(env).values())
+                if key not in self._explained:
+                    self._explained.add(key)
+                    return [(definition.body, expr.environment(env))]
         return []
 
     def _elements(self, kind: str, expr: Quantified, body: Expr, env: Environment) -> list[tuple[Expr, Environment]]:

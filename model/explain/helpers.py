@@ -6,17 +6,23 @@ import ast
 import enum
 import itertools
 import re
-from collections.abc import Iterator, Mapping
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping
+from types import FunctionType
 
 from model.explain.wording import ATOM, COMPARISON, Wording
 from model.language import Const, Expr, Lookup, Machine, Op, Symbol, Table, VariableBase
 from model.language.data.base import Derived
 from model.language.data.mappings import MappingTable
+from model.language.definitions import as_written, stage_of
 from model.language.enabling import Enabled
+from model.language.expressions import Let
 from model.language.origins import Call, Site
+from model.language.refused import NoPythonValue
 from model.language.source import source_of
 from model.language.walking import children, free_symbols
 
+_INDEX = re.compile(r"\b\w+(?=[\]),])")
 _NEUTRAL = {"&": 1, "|": 0, "+": 0, "-": 0, "*": 1}
 
 
@@ -46,18 +52,20 @@ class HelperWording(Wording):
         if site is not None and site is not user and not isinstance(expr, Symbol | Const):
             running = () if user is None else list(user.call.stack())
             finished = [each for each in site.call.stack() if each.is_helper and each not in running]
+            finished = [each for each in finished if each.has_its_arguments]
             if finished:
                 self._helpers.setdefault(id(expr), finished[-1])
             if site.is_construct:
                 self._operations.add(id(expr))
         if id(expr) not in self._seen and expr.stands_for is None:  # which shares parts with a guard
             self._seen.add(id(expr))
-            for child in children(expr):
+            for child in children(expr) if stage_of(expr) is None else [as_written(expr)]:
                 self._scan(child, site or user)
 
     def is_named(self, expr: Expr) -> bool:
         """Return whether ``expr`` is shown as a call, and not by its operands."""
-        return id(expr) in self._helpers or expr.stands_for is not None or self.is_construct(expr)
+        is_let = isinstance(expr, Let) and not expr.definition.is_encoding and expr.definition.stage is None
+        return is_let or id(expr) in self._helpers or expr.stands_for is not None or self.is_construct(expr)
 
     def is_construct(self, expr: Expr) -> bool:
         """Return whether the operands of ``expr`` are only the encoding of a set, a channel or the like."""
@@ -65,10 +73,13 @@ class HelperWording(Wording):
 
     def _with_elements(self, text: str, expr: Expr, env: Mapping[int, int]) -> str:
         """Replace the symbols in the source of ``expr`` by their elements."""
-        known: dict[str, object] = {each.name: each for each in free_symbols(expr)}
+        given: dict[str, object] = {}
         for call in reversed(list(expr.origin.call.stack())) if expr.origin else ():
-            known |= call.arguments
+            # A function sees the arguments of its caller only if it is nested in it.
+            given = {name: each for name, each in given.items() if name in call.code.co_freevars} | call.arguments
+        known = _by_name(free_symbols(expr)) | given
         names = {name: self.text(s, env) for name, s in known.items() if isinstance(s, Symbol) and s.uid in env}
+        names |= {name: self._argument(each, expr, env) for name, each in given.items() if _is_computed(each)}
         for rebound in re.findall(r"(?:lambda|for) ([\w, ]+?)(?::| in )", text):
             names = {name: element for name, element in names.items() if name not in rebound.split(", ")}
         plain = "|".join(each.name for each in self._machine.variables if each.label == each.name)
@@ -79,11 +90,9 @@ class HelperWording(Wording):
         if id(expr) in self._parameters:
             return self._parameters[id(expr)], ATOM
         if expr is not self._defined and (call := self._helpers.get(id(expr))) is not None:
-            given = [
-                self.text(each, env) if isinstance(each, Expr) else _literal(each) for each in call.arguments.values()
-            ]
-            given += [self.text(each, env) for each in _captured(call, expr)]
-            return f"{self._define(call, expr)}({', '.join(filter(None, given))})", ATOM
+            given = [self._argument(each, expr, env) for each in call.arguments.values()]
+            captured = [f"{each.name}={self.text(each, env)}" for each in _not_passed(call, expr)]
+            return _call(self._define(call, expr), given, captured), ATOM
         if expr.stands_for is not None:
             return enabled_text(self, expr.stands_for, env)
         if self._constructs and id(expr) in self._operations and (node := source_node(expr.origin)) is not None:
@@ -100,14 +109,23 @@ class HelperWording(Wording):
                 return self._text(right, env)
         return super()._text(expr, env)
 
+    def _argument(self, value: object, result: Expr, env: Mapping[int, int]) -> str:
+        """Return the text of a value that the helper which built ``result`` was given."""
+        if isinstance(value, Expr):
+            return self.text(value.operand(), env)
+        if not _is_computed(value):
+            return _literal(value)
+        names = {name: self.text(each, env) for name, each in _by_name(free_symbols(result)).items()}
+        return _INDEX.sub(lambda word: names.get(word[0], word[0]), repr(value))
+
     def _define(self, call: Call, result: Expr) -> str:
         """Return the helper's name, with a number if it has another meaning than a helper of the same name."""
         key = id(call), id(result)
         if key not in self._names:
             outer = self._bound, self._parameters, self._defined
-            symbolic = {name: each for name, each in call.arguments.items() if isinstance(each, Expr)}
+            symbolic = {name: each.operand() for name, each in call.arguments.items() if isinstance(each, Expr)}
             captured = []
-            for symbol in _captured(call, result):
+            for symbol in _not_passed(call, result):
                 names = itertools.chain([symbol.name], (f"{symbol.name}_{number}" for number in itertools.count(2)))
                 captured.append(next(name for name in names if name not in symbolic))
                 symbolic[captured[-1]] = symbol
@@ -116,16 +134,42 @@ class HelperWording(Wording):
             self._defined = result
             body = self.text(result, {})
             self._bound, self._parameters, self._defined = outer
-            shown = (name if name in symbolic else _literal(each) for name, each in call.arguments.items())
-            parameters, name = ", ".join(filter(None, (*shown, *captured))), call.code.co_name
+            shown = [_parameter(name, each) for name, each in call.arguments.items()]
+            name = call.code.co_name
             names = itertools.chain([name], (f"{name}_{number}" for number in itertools.count(2)))
-            self._names[key] = next(n for n in names if self.definitions.setdefault(f"{n}({parameters})", body) == body)
+            free = (n for n in names if self.definitions.setdefault(_call(n, shown, captured), body) == body)
+            self._names[key] = next(free)
         return self._names[key]
 
 
-def _captured(call: Call, result: Expr) -> list[Symbol]:
-    """Return the elements that a nested helper takes from the code around it. They are shown as parameters."""
-    given = {s.uid for each in call.arguments.values() if isinstance(each, Expr) for s in free_symbols(each)}
+def _call(name: str, arguments: list[str], captured: list[str]) -> str:
+    return f"{name}({', '.join(filter(None, arguments))})" + (f"[{', '.join(captured)}]" if captured else "")
+
+
+def _parameter(name: str, value: object) -> str:
+    if _is_computed(value):
+        return f"{name}={value!r}"
+    return name if isinstance(value, Expr) and not isinstance(value, VariableBase) else _literal(value)
+
+
+def _is_computed(value: object) -> bool:
+    """Return whether ``value`` is an element, a set or a share that depends on the state or on other elements."""
+    return isinstance(value, NoPythonValue) and not isinstance(value, Expr)
+
+
+def _by_name(symbols: Iterable[Symbol]) -> dict[str, Symbol]:
+    """Return the symbols whose names are unambiguous."""
+    distinct = {each.uid: each for each in symbols}.values()
+    counts = Counter(each.name for each in distinct)
+    return {each.name: each for each in distinct if counts[each.name] == 1}
+
+
+def _not_passed(call: Call, result: Expr) -> list[Symbol]:
+    """Return the elements that a helper depends on, but that its arguments do not show. They follow in brackets."""
+    values = call.arguments.values()
+    given = {s.uid for each in values if isinstance(each, Expr) for s in free_symbols(each.operand())}
+    words = {word for each in values if _is_computed(each) for word in _INDEX.findall(repr(each))}
+    given |= {each.uid for name, each in _by_name(free_symbols(result)).items() if name in words}
     return sorted({s.uid: s for s in free_symbols(result) if s.uid not in given}.values(), key=lambda each: each.uid)
 
 
@@ -157,12 +201,14 @@ def _literal(value: object) -> str:
     """Return the text of an argument, or nothing for one that only carries the spec's variables, such as ``self``."""
     if isinstance(value, enum.Enum | VariableBase | Table | Derived):
         return value.name
+    if isinstance(value, tuple | list | dict | FunctionType):
+        return "..."
     return str(value).lower() if isinstance(value, int) else repr(value) if isinstance(value, str) else ""
 
 
 def _roots(machine: Machine) -> Iterator[tuple[Expr, Site | None]]:
     for action in machine.actions:
-        yield from ((each.condition, each.origin) for each in action.guards)
+        yield from ((as_written(each.condition), each.origin) for each in action.guards)
         for update in action.updates:
             yield from ((each, update.origin) for each in (update.condition, update.value))
     for claim in (*machine.properties, *machine.auxiliaries, *machine.terminals, *machine.initial_constraints):

@@ -7,17 +7,20 @@ import itertools
 import operator
 import re
 import textwrap
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
 from model.explain.helpers import HelperWording, construct_text, source_node
 from model.explain.wording import Wording
-from model.language import Action, Const, Expr, Location, Machine, Op, Property, Symbol, Update, VariableBase
+from model.language import Action, Const, Expr, Location, Machine, Op, Property, Read, Symbol, Update, VariableBase
 from model.language.data.base import View
 from model.language.data.mappings import MappingTable
+from model.language.definitions import as_written, expressions_of, stage_of, uses_in
 from model.language.origins import Site
+from model.language.tracing import Guard, Stage
 from model.language.types import describe_domain
+from model.language.variables import BooleanTable
 from model.language.walking import conjunction, free_symbols
 from model.notebook import Displayed
 from model.trace import show
@@ -105,6 +108,8 @@ def declarations(machine: Machine) -> Iterator[Part]:
             )
     for table in machine.tables:
         sorts, values = table.sorts, [str(value) for _, value in sorted(table.values.items())]
+        if isinstance(table, BooleanTable):
+            values = [show(bool(value)) for _, value in sorted(table.values.items())]
         if isinstance(table, MappingTable):
             names = machine.sorts[sorts[1]].names
             sorts, values = sorts[:1], [names[target] for (_, target), is_it in sorted(table.values.items()) if is_it]
@@ -165,6 +170,7 @@ def _initial(machine: Machine, variable: VariableBase) -> str:
 
 
 def _claim(machine: Machine, claim: Property, wording: Wording) -> Iterator[str]:
+    yield from _lets((each for each in (claim.trigger, claim.condition) if each is not None), wording)
     if claim.trigger is not None:
         yield f"whenever {wording.text(claim.trigger, {})}"
     yield ("eventually " if claim.kind.is_liveness else "") + wording.text(claim.condition, {})
@@ -174,19 +180,52 @@ def _claim(machine: Machine, claim: Property, wording: Wording) -> Iterator[str]
 
 
 def _body(action: Action, wording: Wording) -> Iterator[str]:
-    as_source = isinstance(wording, HelperWording)
     for choice in action.choices:
         yield f"choose {_typed((choice,))}"
-    for guard in action.guards:
-        if isinstance(guard.condition, Const) and guard.condition.raw:
-            continue
-        if not (as_source and _statement(guard.origin) and any(each.origin is guard.origin for each in action.updates)):
-            yield f"require {f'{guard.name}: ' if guard.name and as_source else ''}{wording.text(guard.condition, {})}"
-    for stage, updates in action.stages:
-        lines = _writes([each for each in updates if not each.variable.is_generated], wording)
-        if stage is not None:
-            yield f"for {_typed(stage.symbols)}, in order:" if stage.symbols else "then:"
-        yield from (_INDENT * (stage is not None) + line for line in lines)
+    loops: tuple[Symbol, ...] = ()
+    for stage in (None, *action.later_stages):
+        guards = [each for each in action.guards if _stage_in(action, each) is stage]
+        updates = [u for u in action.updates if u.stage is stage and (u.is_copy or not u.variable.is_generated)]
+        conditions = [as_written(each.condition) if stage else each.condition for each in guards]
+        lines = list(_lets([*conditions, *expressions_of(updates)], wording))
+        for guard, condition in zip(guards, conditions, strict=True):
+            lines += _require(action, guard, condition, wording)
+        lines += _writes(updates, wording)
+        if stage is None:
+            yield from lines
+        elif lines:
+            yield from _headings(stage, loops)
+            yield from (_INDENT * len(stage.symbols) + line for line in lines)
+            loops = stage.symbols
+
+
+def _stage_in(action: Action, guard: Guard) -> Stage | None:
+    stage = stage_of(guard.condition)
+    return stage if stage in action.later_stages else None
+
+
+def _headings(stage: Stage, loops: tuple[Symbol, ...]) -> Iterator[str]:
+    """Open the loops of ``stage`` that the stage before it, which is inside ``loops``, does not have."""
+    common = sum(1 for _ in itertools.takewhile(bool, map(operator.is_, loops, stage.symbols)))
+    if common == len(stage.symbols):
+        yield _INDENT * common + "then"
+    picked = {each.turn.uid: each.element for each in stage.picks}
+    for depth, symbol in enumerate(stage.symbols[common:], common):
+        order = "that order" if symbol.uid in picked else "order"
+        yield f"{_INDENT * depth}for {_typed((picked.get(symbol.uid, symbol),))}, in {order}:"
+
+
+def _lets(roots: Iterable[Expr], wording: Wording) -> Iterator[str]:
+    for each in uses_in(roots):
+        if not each.is_encoding and each.stage is None:
+            yield f"let {wording.text(each(), {})} = {wording.text(each.body, {})}"
+
+
+def _require(action: Action, guard: Guard, condition: Expr, wording: Wording) -> Iterator[str]:
+    as_source = isinstance(wording, HelperWording)
+    is_in_statement = _statement(guard.origin) and any(each.origin is guard.origin for each in action.updates)
+    if not (isinstance(condition, Const) and condition.raw) and not (as_source and is_in_statement):
+        yield f"require {f'{guard.name}: ' if guard.name and as_source else ''}{wording.text(condition, {})}"
 
 
 def _writes(updates: list[Update], wording: Wording) -> Iterator[str]:
@@ -195,6 +234,9 @@ def _writes(updates: list[Update], wording: Wording) -> Iterator[str]:
     opened: list[str] = []
     # A channel records its writes at the end of the body.
     for update in sorted(updates, key=lambda each: each.origin.number if each.origin else 0):
+        if update.is_copy and isinstance(update.value, Read):
+            yield f"let {update.variable.name} = {update.value.variable.label}"
+            continue
         site, loops, condition = update.origin, update.binders, update.condition
         text = _statement(site) if as_source else None
         if text is not None and site is not None:

@@ -11,6 +11,7 @@ from typing import Final, TypeAlias
 
 from model.explain.helpers import HelperWording
 from model.language import After, Const, Expr, Ite, Op, Quantified, Read, Share, Symbol
+from model.language.expressions import Let
 from model.language.ranking import Ranked
 from model.language.shares import ShareComparison
 from model.language.types import BOOL, INT
@@ -85,6 +86,13 @@ class Reasoner:
             case Ite(condition=condition, then=then, otherwise=otherwise):
                 yield from self.reasons(then if self._raw(condition, env) else otherwise, env, depth)
                 yield from self.reasons(condition, env, depth)
+            case Let(definition=definition) if definition.stage is not None:
+                inner = expr.environment(env)
+                if (state := self._semantics.state_of(definition, self._state, inner)) is not None:
+                    later = Reasoner(self._semantics, self._wording, state).reasons(definition.body, inner, depth)
+                    yield from (Reason(r.depth, "afterwards, " * (r.depth == depth) + r.text) for r in later)
+            case Let():
+                yield from self.reasons(expr.body, env, depth)
             case After(body=body) if self._after is not None:
                 later = Reasoner(self._semantics, self._wording, self._after, self._after).reasons(body, env, depth)
                 yield from (Reason(r.depth, "afterwards, " * (r.depth == depth) + r.text) for r in later)
@@ -141,6 +149,8 @@ class Reasoner:
         match expr:
             case _ if self._wording.is_construct(expr):
                 pass
+            case Let():
+                below = [(expr.body, env)]
             case Op(op="+"):
                 below = [(each, env) for each in self._operands(expr.args[0], "+") + self._operands(expr.args[1], "+")]
                 below = [each for each in below if self._raw(*each)]

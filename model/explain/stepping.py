@@ -53,8 +53,16 @@ class WhyNot(Displayed):
         """Each failing guard, and below it the values that decide it, with their depth."""
         return tuple(dict.fromkeys(line for each in self.failing for line in _reasons(each.part, 0)))
 
+    @property
+    def summary(self) -> tuple[tuple[int, str], ...]:
+        """The `reasons` of the first failing guard, and a line for each later one, which often fails because of it."""
+        lines = [line for each in self.failing[:1] for line in _reasons(each.part, 0)]
+        if others := self.failing[1:]:
+            lines += [(0, "Also false:"), *((1, each.part.text) for each in others)]
+        return tuple(dict.fromkeys(lines))
+
     def __repr__(self) -> str:
-        lines = [line for depth, text in self.reasons for line in wrapped("  " * (depth + 1) + text)]
+        lines = [line for depth, text in self.summary for line in wrapped("  " * (depth + 1) + text)]
         return "\n".join([f"{self.headline}{':' if lines else '.'}", *lines])
 
 

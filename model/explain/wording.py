@@ -1,6 +1,6 @@
 """Formats expressions with element names and minimal parentheses.
 
-`model.query` can parse the result if the names are identifiers.
+`model.query` can parse the result if the names are identifiers, and no value is named by ``let``.
 """
 
 from __future__ import annotations
@@ -9,7 +9,9 @@ import itertools
 from collections.abc import Mapping
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
+from model.language.expressions import Let
 from model.language.types import BOOL, EnumType
+from model.language.variables import BooleanTable
 
 _STRENGTH = {
     "|": 1,
@@ -55,6 +57,14 @@ class Wording:
                 return self._indexed(variable.label, indices, env), ATOM
             case Lookup(table=table, indices=indices):
                 return self._indexed(table.name, indices, env), ATOM
+            case Op(op="==", args=(Lookup(table=BooleanTable()) as entry, Const(raw=1))):
+                return self._text(entry, env)
+            case Let(definition=definition, arguments=arguments):
+                if definition.stage is not None:
+                    return f"afterwards({self.text(expr.body, env)})", ATOM
+                if definition.is_encoding:
+                    return self._text(expr.body, env)
+                return self._indexed(definition.name, arguments, env), ATOM
             case After(body=body):
                 return f"after({self.text(body, env)})", ATOM
             case Ite(condition=c, then=t, otherwise=e):

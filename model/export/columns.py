@@ -11,6 +11,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from model.language import Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
+from model.language.expressions import Let
+from model.semantics import Semantics
 
 Column = NDArray[np.int64]
 
@@ -73,6 +75,11 @@ class Columns:
                     for values in itertools.product(*ranges)
                 )
                 return functools.reduce(lambda a, b: _FOLDS[kind](a, b).astype(np.int64), parts)
+            case Let(definition=definition) if definition.is_encoding:
+                return self.value(definition.body, states, expr.environment(env))
+            case Let():  # the interpreter computes each named value once
+                evaluate = Semantics(self._machine).evaluate
+                return np.array([evaluate(expr, tuple(row), dict(env)) for row in states.tolist()], np.int64)
         raise TypeError(f"not an expression over one state: {expr!r}")
 
     @staticmethod

@@ -14,7 +14,7 @@ def enums_of(machine: Machine) -> list[type[enum.Enum]]:
     """The enum classes that variables and symbols range over."""
     domains: list[Any] = [v.domain for v in machine.variables]
     for action in machine.actions:
-        domains += [s.domain for s in action.symbols]
+        domains += [s.domain for s in action.symbols] + [each.variable.domain for each in action.updates]
         domains += [s.domain for g in action.guards for e in walk(g.condition) for s in getattr(e, "symbols", ())]
     for claim in (*machine.properties, *machine.terminals, *machine.initial_constraints):
         parts = [claim.condition, *(() if claim.trigger is None else (claim.trigger,))]

@@ -109,8 +109,8 @@ def run_spin(model: Model, folder: Path, timeout: int = 300, *, deadlocks: bool 
     if wrong is None:
         assert stuck is not None
         return Found(stored, "deadlock_free", int(stuck[1]) - before, said)
-    # Spin numbers the failing step from 0.
-    return Found(stored, wrong[1], int(wrong[2]) + 1 - before, said)
+    # Spin numbers the failing step from 0. The step that asserts deadlock freedom is not one of the run.
+    return Found(stored, wrong[1], int(wrong[2]) + (wrong[1] != "deadlock_free") - before, said)
 
 
 def _run(command: list[str], folder: Path, timeout: int) -> str:

@@ -35,9 +35,10 @@ from model.language.quantifiers import all_, any_, count_, first, max_, min_, su
 from model.language.ranking import argmax, argmin, is_argmax, is_argmin
 from model.language.shares import Share, dominant, share
 from model.language.sorts import Sort
-from model.language.stages import in_order
+from model.language.stages import in_order, then
 from model.language.statements import after, choose, require, when
 from model.language.tracing import Guard, Update
+from model.language.values import let, local
 from model.language.variables import Scalar, Table, Variable, VariableBase, one_of
 from model.language.variation import Variation
 
@@ -93,6 +94,8 @@ __all__ = [
     "is_argmax",
     "is_argmin",
     "ite",
+    "let",
+    "local",
     "max_",
     "min_",
     "one_of",
@@ -103,6 +106,7 @@ __all__ = [
     "strong",
     "successor",
     "sum_",
+    "then",
     "weak",
     "when",
 ]

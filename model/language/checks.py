@@ -13,11 +13,11 @@ from typing import TYPE_CHECKING, Any, cast
 
 from model.language.data.base import Handle
 from model.language.errors import Location, SpecError, definition, user_frame, where
-from model.language.expressions import Const, Expr, Lookup, Op, Quantified, Read, Symbol, lift
+from model.language.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol, lift
 from model.language.properties import BUILT_IN
 from model.language.sizes import Size, names_of, within
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import closed
+from model.language.tracing import Update, closed
 from model.language.types import BOOL, LARGEST, SortType, describe_domain, domain_type
 from model.language.variables import Table, VariableBase
 from model.language.walking import children, free_symbols
@@ -117,15 +117,15 @@ def check_action(machine: Machine, action: Action) -> None:
         raise SpecError(f"action {action.name} has {count:,} instances, more than {MAX_INSTANCES:,}", action.at)
     bound = frozenset(s.uid for s in action.symbols)
     for guard in action.guards:
-        check_expression(machine, action.name, guard.condition, bound, guard.at)
+        check_expression(machine, action.name, guard.condition, bound, guard.at, action.updates)
     for update in action.updates:
         for symbol in update.binders:
             _check_sort(machine, action.name, symbol, update.at)
         if not machine._owns(update.variable):
             raise SpecError(f"{action.name}: {update.variable.name} belongs to another machine", update.at)
-        inside = bound | {s.uid for s in (*update.binders, *(update.stage.symbols if update.stage else ()))}
+        inside = bound | {s.uid for s in (*update.binders, *(update.stage.bound if update.stage else ()))}
         for expr in (update.value, update.condition, *update.indices):
-            check_expression(machine, action.name, expr, inside, update.at)
+            check_expression(machine, action.name, expr, inside, update.at, action.updates)
     _check_conflicts(machine, action)
 
 
@@ -155,9 +155,11 @@ def _check_conflicts(machine: Machine, action: Action) -> None:
             )
 
 
-def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[int], at: Location) -> None:
+def check_expression(
+    machine: Machine, owner: str, expr: Expr, bound: frozenset[int], at: Location, updates: Sequence[Update] = ()
+) -> None:
     """Check nesting and that symbols are bound, sorts are declared, variables are this machine's, and ``<`` is used
-    only on ordered sorts."""
+    only on ordered sorts. It may read the local variables of ``updates``."""
     known: dict[int, tuple[int, frozenset[int]]] = {}
     parts: list[Expr] = []
 
@@ -172,6 +174,8 @@ def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[
                 deepest, free = depth if depth > deepest else deepest, free | below
             if isinstance(part, Quantified):
                 free -= {s.uid for s in part.symbols}
+            elif isinstance(part, Let):
+                free = frozenset(s.uid for s in part.arguments if isinstance(s, Symbol))
             found = known[id(part)] = deepest + 1, free
         if found is None or found[0] > room:
             raise SpecError(f"{owner}: the expression is nested too deeply; combine values with sum_, all_, any_", at)
@@ -188,8 +192,16 @@ def check_expression(machine: Machine, owner: str, expr: Expr, bound: frozenset[
                 compares = f"{part!r} compares elements of {kind.sort.__name__}"
                 raise SpecError(f"{owner}: {compares}, which is not declared ordered=True", part.at)
         elif isinstance(part, Read):
+            if part.variable.is_local and not any(each.variable is part.variable for each in updates):
+                raise SpecError(f"{owner}: {part.variable.name} is local to another action", at)
             if not machine._owns(part.variable):
                 raise SpecError(f"{owner}: {part.variable.name} belongs to another machine", part.at)
+        elif isinstance(part, Let):
+            definition = part.definition
+            updates = (*updates, *definition.updates)  # parents come first
+            if definition.stage is not None:
+                inside = frozenset(s.uid for s in definition.parameters)
+                check_expression(machine, owner, definition.body, inside, at, updates)
         elif isinstance(part, Const):
             if isinstance(part.value, int) and abs(part.value) > LARGEST:
                 raise SpecError(f"{owner}: an integer must be within -2**40..2**40, not {part.value}", part.at)

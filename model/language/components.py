@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import itertools
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
-from model.language.errors import Location
+from model.language.definitions import Definition
+from model.language.errors import Location, standing_at
 from model.language.expressions import Expr, Symbol
 from model.language.sorts import Sort
 from model.language.tracing import Block, Guard, Stage, Update
@@ -43,6 +44,8 @@ class Action:
     blocks: tuple[Block, ...] = ()
     must_fire: bool = True
     """Whether the verdict is VACUOUS if no reachable state enables it."""
+    later_stages: tuple[Stage, ...] = ()
+    """All stages but the first, in the order of the source."""
 
     @property
     def symbols(self) -> tuple[Symbol, ...]:
@@ -56,13 +59,29 @@ class Action:
 
     @property
     def stages(self) -> list[tuple[Stage | None, tuple[Update, ...]]]:
-        """The writes in the order in which they take effect. Without ``in_order``, they are one group."""
+        """The writes of each stage, in the order of the source. `passes` unrolls their loops."""
         return [(stage, tuple(group)) for stage, group in itertools.groupby(self.updates, lambda each: each.stage)]
 
     @property
     def is_staged(self) -> bool:
-        """Whether it has an ``in_order`` loop."""
+        """Whether some writes see the result of others."""
         return any(each.stage is not None for each in self.updates)
+
+    def writes_before(self, stage: Stage) -> tuple[Update, ...]:
+        """The writes that ``stage`` sees."""
+        earlier = (None, *self.later_stages[: self.later_stages.index(stage)])
+        return tuple(each for each in self.updates if each.stage in earlier)
+
+    def placed(self, guard: Guard) -> Guard:
+        """Return ``guard``, whose condition reads the state of its stage, as one on the state before the step."""
+        if guard.stage is None:
+            return guard
+        updates = self.writes_before(guard.stage)
+        if not updates:
+            return guard
+        definition = Definition(f"{self.name}_guard", self.symbols, guard.condition, False, guard.stage, updates)
+        with standing_at(guard.at):
+            return replace(guard, condition=definition())
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -1,4 +1,7 @@
-"""Prints a machine as Python source that builds it again, with parameters substituted and helpers inlined."""
+"""Prints a machine as Python source that builds it again, with parameters substituted and helpers inlined.
+
+Local variables, nested loops and guards that follow writes are printed in full, but not as source that runs.
+"""
 
 from __future__ import annotations
 
@@ -9,10 +12,12 @@ from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from model import language
-from model.language.expressions import After, Const, Expr, Ite, Lookup, Op, Operand, Quantified, Read, Symbol
+from model.language.definitions import Definition
+from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Operand, Quantified, Read, Symbol
 from model.language.fairness import Fairness
 from model.language.machine import Action, Machine
 from model.language.properties import Property
+from model.language.relinking import inlined
 from model.language.sorts import Sort
 from model.language.tracing import Update
 from model.language.types import EnumType, domain_type
@@ -24,13 +29,14 @@ Names = dict[int, str]
 
 _INDENT = "    "
 # Digests hash this text, so words that later releases added must not change it for a spec that does not use them.
-_LATER_WORDS = ("Share", "argmax", "argmin", "dominant", "in_order", "is_argmax", "is_argmin", "share")
+_LATER_WORDS = {"Share", "argmax", "argmin", "dominant", "in_order", "is_argmax", "is_argmin", "share"}
+_LATER_WORDS |= {"let", "local", "then"}
 _WORDS = tuple(each for each in language.__all__ if each not in _LATER_WORDS)
 
 
 def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
     """``machine`` as the source of a module with one spec function. ``docs`` replaces all docstrings, by name."""
-    return "\n".join(_Writer(machine, docs).module()) + "\n"
+    return "\n".join(_Writer(inlined(machine, lambda each: each.is_encoding), docs).module()) + "\n"
 
 
 def describe_expression(machine: Machine, expr: Expr) -> str:
@@ -52,6 +58,8 @@ class _Writer:
         for cls in (*machine.sorts, *self._enums()):
             self.classes[cls] = _fresh(cls.__name__, taken)
         arrays: list[VariableBase | Table[Any]] = [*machine.variables, *machine.tables]
+        self.definitions: dict[Definition, str] = {}
+        self.functions: list[str] = []
         self.handles = {id(each): _fresh(each.name, taken) for each in arrays}
         self.taken = taken | {v.name for v in machine.variables}
 
@@ -76,7 +84,8 @@ class _Writer:
 
     def module(self) -> Iterator[str]:
         machine = self.machine
-        body = [line for part in (self.declarations(), self.steps(), self.claims()) for line in part]
+        behaviour = [*self.steps(), *self.claims()]
+        body = [*self.declarations(), *self.functions, *behaviour]
         used = [n for n in self.words if any(f"{n}(" in line for line in body)]
         used += ["Expr"] if self._properties() else []
         used += [n for n in ("Machine", "Sort") if n not in used]
@@ -152,18 +161,26 @@ class _Writer:
             yield f"{names[choice.uid]} = choose({self.domain(choice.domain)}, {choice.name!r})"
         if action.guards:
             yield f"require({', '.join(self.bare(g.condition, names) for g in action.guards)})"
-        follows_loop = False
-        for stage, updates in action.stages:
-            inner, symbols = dict(names), stage.symbols if stage else ()
-            for symbol in symbols:
+        yield from self.stages(action.updates, names)
+
+    def stages(self, writes: tuple[Update, ...], names: Names) -> Iterator[str]:
+        follows_loop, before = False, set[int]()
+        for stage, group in itertools.groupby(writes, lambda each: each.stage):
+            inner, symbols, updates = dict(names), stage.symbols if stage else (), list(group)
+            for symbol in stage.bound if stage else ():
                 inner[symbol.uid] = self._bind(symbol, inner)
+            if continued := [inner[s.uid] for s in symbols if s.uid in before]:
+                yield f"# in the same pass of {', '.join(continued)}"
+            before = {s.uid for s in symbols}
+            for pick in stage.picks if stage else ():
+                yield f"# where {self.bare(pick.has_turn, inner)}"
             if symbols:
                 targets, domains = (inner[s.uid] for s in symbols), (self.domain(s.domain) for s in symbols)
                 yield f"for {', '.join(targets)} in in_order({', '.join(domains)}):"
             elif stage is not None and not follows_loop:  # the loop before it has no writes
                 yield from ("for _ in in_order(range(1)):", f"{_INDENT}pass")
             follows_loop = bool(symbols)
-            lines = self.updates(list(updates), _early(updates), 0, inner)
+            lines = self.updates(updates, _early(updates), 0, inner)
             yield from (_INDENT * bool(symbols) + line for line in lines)
 
     def _variables(self) -> set[str]:
@@ -198,7 +215,7 @@ class _Writer:
         if not (isinstance(update.condition, Const) and update.condition.raw):
             yield f"with when({self.bare(update.condition, names)}):"
             indent = _INDENT
-        target = self.handles[id(update.variable)]
+        target = self._handle(update.variable)
         target += (
             f"[{', '.join(names[i.uid] for i in update.indices if isinstance(i, Symbol))}]"
             if update.indices
@@ -274,13 +291,33 @@ class _Writer:
                 )
             case Op(op=op, args=(left, right)):
                 return f"({self.expression(left, names)} {op} {self.expression(right, names)})"
+            case Let(definition=definition) if definition.is_encoding:
+                return self.expression(expr.body, names)
+            case Let(definition=definition, arguments=arguments):
+                return f"{self._function(definition)}({', '.join(self.bare(x, names) for x in arguments)})"
             case Quantified():
                 return self._quantified(expr, names)
         raise TypeError(f"not an expression: {type(expr).__name__}")
 
+    def _handle(self, array: VariableBase | Table[Any]) -> str:
+        if id(array) not in self.handles:
+            self.handles[id(array)] = _fresh(f"local_{array.name}", self.taken)
+        return self.handles[id(array)]
+
+    def _function(self, definition: Definition) -> str:
+        """Print ``definition`` as a helper, once, and return its name."""
+        if definition not in self.definitions:
+            name = self.definitions[definition] = _fresh(f"let_{definition.name}", self.taken)
+            names: Names = {}
+            for symbol in definition.parameters:
+                names[symbol.uid] = self._bind(symbol, names)
+            lines = [*self.stages(definition.updates, names), f"return {self.bare(definition.body, names)}"]
+            self.functions += ["", f"def {name}({', '.join(names.values())}):", *(_INDENT + line for line in lines)]
+        return self.definitions[definition]
+
     def _cell(self, array: VariableBase | Table[Any], indices: tuple[Expr, ...], names: Names) -> str:
         inside = ", ".join(self.expression(i, names) for i in indices)
-        return self.handles[id(array)] + (f"[{inside}]" if indices else "")
+        return self._handle(array) + (f"[{inside}]" if indices else "")
 
     def _quantified(self, expr: Quantified, names: Names) -> str:
         """Choices inside ``enabled`` have no sort, so their values are unrolled."""
@@ -311,7 +348,7 @@ def _early(updates: Iterable[Update]) -> dict[int, list[Expr]]:
 def _reading(expr: Expr, written: set[int]) -> Iterator[Expr]:
     """The smallest parts of ``expr`` that read ``written`` variables and can stand outside every quantifier."""
     reads = any(isinstance(p, Read) and id(p.variable) in written for p in walk(expr))
-    if reads and isinstance(expr, (Read, Quantified)):
+    if reads and isinstance(expr, (Read, Quantified, Let)):
         yield expr
     elif reads:
         for child in children(expr):

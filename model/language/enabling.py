@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from model.language.errors import SpecError, where
 from model.language.expressions import Expr, Quantified, Read, Symbol
-from model.language.origins import note_built
+from model.language.origins import STAGE, note_built
 from model.language.tracing import OPEN, Kind
 from model.language.walking import disjunction, substitute, walk
 
@@ -48,7 +48,7 @@ def any_enabled(actions: Sequence[Action], but: Sequence[str] = ()) -> Expr:
 def marked(expr: Expr, meaning: Enabled | None) -> Expr:
     """Return a copy of ``expr`` that stands for ``meaning``. The original may be a guard itself."""
     other = copy.copy(expr)
-    other.origin, other.stands_for = note_built(other), meaning
+    other.origin, other.stage, other.stands_for = note_built(other), STAGE.get(), meaning
     return other
 
 

@@ -3,24 +3,28 @@
 An expression is data. It has a type (`types`) and no truth value (`refused`), and the operators of Python build larger
 ones. Engines walk these classes and no others:
 
-``Const Symbol Read Lookup Op Ite Quantified After``
+``Const Symbol Read Lookup Op Ite Quantified After Let``
 """
 
 from __future__ import annotations
 
+import copy
 import enum
 import functools
 import itertools
+from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
-from model.language.errors import Location, SpecError, where
-from model.language.origins import Site, note_built
+from model.language.errors import Location, SpecError, standing_at, where
+from model.language.origins import STAGE, Site, note_built
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.types import BOOL, INT, Domain, EnumType, SortType, Type, domain_type
 
 if TYPE_CHECKING:
+    from model.language.definitions import Definition
     from model.language.enabling import Enabled
+    from model.language.tracing import Stage
     from model.language.variables import Table, VariableBase
 
 Operand: TypeAlias = "Expr | int | bool | enum.Enum"
@@ -29,17 +33,19 @@ Operand: TypeAlias = "Expr | int | bool | enum.Enum"
 class Expr(NoPythonValue):
     """Base of all expressions. ``at`` is the user's line that built it, and ``origin`` the call."""
 
-    __slots__ = ("at", "origin", "stands_for", "type")
+    __slots__ = ("at", "origin", "stage", "stands_for", "type")
 
     type: Type
     at: Location
     origin: Site | None
+    stage: Stage | None
+    """The part of a body that built it; see `carrying`."""
     stands_for: Enabled | None
 
     def __init__(self, type_: Type) -> None:
         self.type = type_
         self.at = where()
-        self.origin, self.stands_for = note_built(self), None
+        self.origin, self.stage, self.stands_for = note_built(self), STAGE.get(), None
 
     def operand(self) -> Expr:
         """The expression to use where this one is an operand (scalars note the read here)."""
@@ -273,6 +279,59 @@ class After(Expr):
 
     def __repr__(self) -> str:
         return f"after({self.body!r})"
+
+
+class Let(Expr):
+    """The value of ``definition`` for ``arguments``, which are symbols."""
+
+    __slots__ = ("_body", "_expand", "arguments", "definition")
+
+    def __init__(
+        self, definition: Definition, arguments: tuple[Expr, ...], expand: Callable[[], Expr | None] | None = None
+    ) -> None:
+        super().__init__(definition.body.type)
+        self.definition, self.arguments, self._expand = definition, arguments, expand
+        self._body: Expr | None = None
+
+    @property
+    def body(self) -> Expr:
+        """The definition's body with the arguments in place. Engines use `environment`, which copies nothing."""
+        definition = self.definition
+        if not definition.is_encoding and list(map(id, self.arguments)) == list(map(id, definition.parameters)):
+            return definition.body
+        if self._body is None:
+            with standing_at(self.at):
+                self._body = self._expand() if self._expand else definition.expanded(self.arguments)
+        assert self._body is not None
+        return self._body
+
+    def environment(self, env: Mapping[int, int]) -> dict[int, int]:
+        """Return the raw values of the definition's parameters, given those of the arguments. Keys are uids."""
+        values = (env[each.uid] for each in self.arguments if isinstance(each, Symbol))
+        return {each.uid: value for each, value in zip(self.definition.parameters, values, strict=True)}
+
+    def with_definition(self, definition: Definition) -> Let:
+        """Return the same use of a changed definition."""
+        if definition is self.definition:
+            return self
+        other = copy.copy(self)
+        other.definition, other._body, other._expand = definition, None, None
+        return other
+
+    def __repr__(self) -> str:
+        if self.definition.stage is not None:
+            return f"afterwards({self.body!r})"
+        refuse_text(self.definition.name)
+        return self.definition.name + (f"[{', '.join(map(repr, self.arguments))}]" if self.arguments else "")
+
+
+def read_here(expr: Expr) -> Expr:
+    """Return ``expr`` as a value of the open stage. One from outside all bodies is otherwise read where it is used."""
+    if expr.stage is not None or STAGE.get() is None or isinstance(expr, Const | Symbol):
+        return expr
+    other = copy.copy(expr)
+    other.stage = STAGE.get()
+    return other
 
 
 def lift(value: object) -> Expr:

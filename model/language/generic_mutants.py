@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
-from model.language.expressions import After, Const, Expr, Ite, Lookup, Op, Quantified, Read
+from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read
 from model.language.mutation import Edit, disabled
 from model.language.tracing import Guard
 from model.language.types import EnumType
@@ -158,12 +158,19 @@ def conjuncts(expr: Expr, path: Path = ()) -> Iterator[tuple[Path, Expr]]:
 
 
 def places(expr: Expr, path: Path = ()) -> Iterator[tuple[Path, Expr]]:
-    """Yield ``expr`` and its subexpressions with their paths, except indices and divisors."""
-    yield path, expr
-    if not isinstance(expr, (Read, Lookup)):
-        for number, child in enumerate(children(expr)):
-            if not (number == 1 and isinstance(expr, Op) and expr.op in ("//", "%")):
-                yield from places(child, (*path, number))
+    """Yield ``expr`` and its subexpressions with their paths, except indices and divisors. A definition counts once."""
+    seen, todo = set(), [(path, expr)]
+    while todo:
+        path, expr = todo.pop()
+        yield path, expr
+        below = children(expr)
+        if isinstance(expr, Let):
+            below = () if expr.definition in seen else below[:1]
+            seen.add(expr.definition)
+        elif isinstance(expr, Op) and expr.op in ("//", "%"):
+            below = below[:1]
+        if not isinstance(expr, (Read, Lookup)):
+            todo += reversed([((*path, number), child) for number, child in enumerate(below)])
 
 
 def replaced(expr: Expr, path: Path, change: Callable[[Expr], Expr]) -> Expr:
@@ -179,6 +186,8 @@ def replaced(expr: Expr, path: Path, change: Callable[[Expr], Expr]) -> Expr:
             return Ite(*below)
         case Quantified(kind=kind, symbols=symbols):
             return Quantified(kind, symbols, below[0])
+        case Let(definition=definition):
+            return expr.with_definition(replace(definition, body=below[0]))
         case After():
             return After(below[0])
         case _:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 from model.language.errors import Location, SpecError
-from model.language.expressions import Op
+from model.language.expressions import Let, Op
 from model.language.source import source_of
 from model.language.tracing import Guard
 from model.language.walking import in_text
@@ -51,6 +51,10 @@ def split_at(action: Action, text: str, at: Location) -> tuple[tuple[Guard, ...]
 
 def _conjuncts(guard: Guard) -> list[Guard]:
     node, condition = _node(guard), guard.condition
+    if isinstance(condition, Let) and guard.stage is not None and condition.definition.stage is guard.stage:
+        inner = _conjuncts(replace(guard, condition=condition.definition.body))
+        definitions = (replace(condition.definition, body=each.condition) for each in inner)
+        return [replace(g, condition=condition.with_definition(d)) for g, d in zip(inner, definitions, strict=True)]
     if isinstance(node, ast.BinOp) and isinstance(node.op, ast.BitAnd) and isinstance(condition, Op):
         parts = (
             replace(guard, condition=part, name="", node=(node.left, node.right)[side])

@@ -11,9 +11,10 @@ from abc import ABC, abstractmethod
 from collections.abc import Iterator
 from typing import Generic, TypeVar
 
+from model.language.definitions import Definition, define
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Quantified, Symbol, ite
-from model.language.origins import current_site
+from model.language.origins import STAGE, current_site, note_built, reading_in
 from model.language.partial import Partial
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
@@ -67,6 +68,25 @@ class ComputedElement(NoPythonValue, ABC, Generic[S_co]):
     __hash__ = NoPythonValue.__hash__
 
 
+class DefinedElement(ComputedElement[S_co]):
+    """The element for which ``definition`` holds, as its first parameter."""
+
+    def __init__(self, name: str, definition: Definition, may_be_none: bool) -> None:
+        symbol = definition.parameters[0]
+        assert isinstance(symbol, Sort)
+        self._name, self._sort, self._may_be_none = name, type(symbol), may_be_none
+        self._definition, self._operands = definition, (definition.body,)
+        self._is_none = define(f"no_{definition.name}", super().is_none())
+        note_built(self)
+
+    def _holds(self, symbol: Symbol) -> Expr:
+        return self._definition(symbol)
+
+    def is_none(self) -> Expr:
+        """Whether it is none."""
+        return self._is_none()
+
+
 def element_of(name: str, sort: type[Sort], given: object) -> Symbol:
     """Return ``given`` as a symbol of ``sort``, or raise a SpecError that names ``name``."""
     if isinstance(given, Symbol) and given.type == SortType(sort):
@@ -88,15 +108,17 @@ class Selection:
             if not isinstance(each, Symbol) and isinstance(each, ComputedElement):  # the second test is slow
                 indices[position] = symbol = bound_symbol(each._sort)
                 self.computed.append((symbol, each))
-        self.indices = tuple(indices)
+        self.indices, self._stage = tuple(indices), STAGE.get()
         if self.computed and (site := current_site()) is not None:
             site.is_construct = True
 
     def _selected(self) -> Expr:
-        return conjunction(tuple(element._holds(symbol) for symbol, element in self.computed))
+        with reading_in(self._stage):
+            return conjunction(tuple(element._holds(symbol) for symbol, element in self.computed))
 
     def _if_defined(self, value: Expr, default: Const) -> Expr:
-        defined = tuple(~element.is_none() for _, element in self.computed if element._may_be_none)
+        with reading_in(self._stage):
+            defined = tuple(~element.is_none() for _, element in self.computed if element._may_be_none)
         return Partial(conjunction(defined), value, default) if defined else value
 
     def read(self, value: Expr) -> Expr:
@@ -104,7 +126,8 @@ class Selection:
         if not self.computed:
             return value
         # A handle can be read inside its own write, so every read binds new symbols.
-        again = Selection(self.given)
+        with reading_in(self._stage):
+            again = Selection(self.given)
         symbols, selected = tuple(symbol for symbol, _ in again.computed), again._selected()
         value = substitute(value, {old.uid: new for (old, _), new in zip(self.computed, symbols, strict=True)})
         if value.type == BOOL:

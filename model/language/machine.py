@@ -13,6 +13,7 @@ from types import FunctionType
 from typing import Any, TypeVar, overload
 
 from model.language import checks, enabling, liveness, partial
+from model.language.carrying import carry_values
 from model.language.components import Action, Cell, SortDeclaration
 from model.language.data.declarations import DataDeclarations
 from model.language.errors import Location, SpecError, definition, user_frame, where
@@ -21,12 +22,12 @@ from model.language.fairness import Fairness
 from model.language.marks import is_property_marked
 from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
-from model.language.slips import Audit
+from model.language.slips import Audit, aliases
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import Kind, Recording, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
-from model.language.variables import Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
+from model.language.variables import BooleanTable, Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
 from model.notebook import Displayed
 
 T = TypeVar("T")
@@ -83,7 +84,7 @@ class Machine(DataDeclarations, Displayed):
         self._audit.note_functions(check_code(function, variables, scopes))
 
     def _owns(self, variable: VariableBase) -> bool:
-        return id(variable) in map(id, self.variables)
+        return variable.is_local or id(variable) in map(id, self.variables)
 
     @contextlib.contextmanager
     def _declaring(self, kind: str, body: Any) -> Iterator[None]:
@@ -193,9 +194,12 @@ class Machine(DataDeclarations, Displayed):
         self, name: str, index: tuple[type[T], type[U]], values: Sequence[Sequence[int]]
     ) -> Table[tuple[T, U]]: ...
     def constant(self, name: str, index: Any, values: Any) -> Table[Any]:
-        """A table of integers that never change: ``capacity = m.constant("capacity", Node, [2, 3])``."""
+        """A table of integers or booleans that never change: ``capacity = m.constant("capacity", Node, [2, 3])``."""
         sorts = self._index_sorts(name, index)
-        table: Table[Any] = Table(name, sorts, dict(self._per_element(name, sorts, values)))
+        entries = dict(self._per_element(name, sorts, values))
+        table: Table[Any] = Table(name, sorts, entries)
+        if all(isinstance(each, bool) for each in entries.values()):
+            table = BooleanTable(name, sorts, {position: int(each) for position, each in entries.items()})
         for position, value in table.values.items():
             if type(value) is not int or abs(value) > LARGEST:
                 raise SpecError(
@@ -240,7 +244,7 @@ class Machine(DataDeclarations, Displayed):
     def action(self, body: F, *, must_fire: bool = True) -> F: ...
     @overload
     def action(self, *, must_fire: bool = True) -> Callable[[F], F]: ...
-    def action(self, body: Any = ..., *, must_fire: bool = True) -> Any:
+    def action(self, body: Any = None, *, must_fire: bool = True) -> Any:
         """Declare an action: parameters are annotated with sorts; the body calls ``require`` and writes variables.
 
         An action that never fires makes the verdict VACUOUS. If some sizes cannot reach it, declare it all the same,
@@ -248,7 +252,7 @@ class Machine(DataDeclarations, Displayed):
         """
         if not isinstance(must_fire, bool):
             raise SpecError(f"must_fire takes True or False, not {must_fire!r}", where())
-        if body is ...:
+        if body is None:
             return lambda function: self.action(function, must_fire=must_fire)
         with self._declaring("actions", body):
             self._declare_action(checks.is_function(body, "an action").__name__, body, must_fire)
@@ -287,12 +291,19 @@ class Machine(DataDeclarations, Displayed):
             python_state.check()
         if result is not None:
             raise SpecError(f"action {name} returns {result!r}; an action must not return a value", at)
-        if not recorded.updates:
+        if all(each.variable.is_local for each in recorded.updates):
             raise SpecError(f"action {name} writes nothing", at)
+        if python_state is not None and recorded.stage is not None:
+            aliases.note_handed_out(recorded, python_state.handed_out(), at)
+        carry_values(recorded)
         doc, choices = inspect.cleandoc(body.__doc__ or ""), tuple(recorded.choices)
         guards, updates = tuple(recorded.guards), partial.with_checks(self, name, recorded.updates)
         action = Action(name, doc, parameters, choices, guards, updates, at, tuple(recorded.blocks), must_fire)
+        if recorded.stage is not None:
+            action = replace(action, later_stages=tuple(recorded.stages[1:]))
+            action = replace(action, guards=tuple(map(action.placed, guards)))
         self._put_action(action)
+        self._audit.aliases[name] = list(aliases.findings(recorded))
         body.__gangproof_action__ = action  # type: ignore[attr-defined]
         return action
 

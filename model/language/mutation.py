@@ -20,6 +20,7 @@ from types import FunctionType
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
+from model.language.definitions import as_written, expressions_of, stage_of
 from model.language.errors import SpecError, definition, where
 from model.language.expressions import Const, Expr, Operand, Read, boolean, lift
 from model.language.guards import split_at
@@ -84,8 +85,9 @@ def replace_guard(action: str, guard: str, condition: Callable[..., Operand], ma
 
     def change(old: Action) -> Action:
         before, found, after = split_at(old, guard, at)
-        new = _condition(old, condition, machine, old=found.condition)
-        return replace(old, guards=(*before, replace(new, name=found.name), *after))
+        written = as_written(found.condition) if stage_of(found.condition) is found.stage else found.condition
+        new = _condition(old, condition, machine, old=written)
+        return replace(old, guards=(*before, old.placed(replace(new, name=found.name, stage=found.stage)), *after))
 
     return Edit(action, f"{action} with the guard {guard} replaced", change)
 
@@ -109,6 +111,9 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
         python_state.check()
         if result is not None or not (more.guards or more.updates):
             raise SpecError(f"{body.__name__} must call require() or write a variable, and return nothing", at)
+        if more.stage is not None:
+            problem = f"an extension cannot add an in_order loop, then() or local(); declare {old.name} anew"
+            raise SpecError(problem, more.stages[1].at)
         guards, updates = (*old.guards, *more.guards), _merged(old, more.updates)
         choices, blocks = (*old.choices, *more.choices), (*old.blocks, *more.blocks)
         return replace(old, choices=choices, guards=guards, updates=updates, blocks=blocks)
@@ -119,12 +124,14 @@ def extended(action: str, body: FunctionType, machine: Machine | None = None) ->
 def _merged(old: Action, more: list[Update]) -> tuple[Update, ...]:
     """Add writes that read the state before the step. They must not change what an ``in_order`` loop does."""
     staged = [each for each in old.updates if each.stage is not None]
-    parts = (part for each in staged for expr in (each.condition, each.value) for part in walk(expr))
+    roots = (*expressions_of(staged), *(each.condition for each in old.guards if each.stage is not None))
+    parts = (part for expr in roots for part in walk(expr))
     used = {each.variable.name for each in (*staged, *parts) if isinstance(each, Update | Read)}
     for each in more:
-        if each.stage is not None or each.variable.name in used:
+        if each.variable.name in used:
             raise SpecError(
-                f"an extension cannot add an in_order loop, or write a variable that one uses; declare {old.name} anew",
+                f"an extension cannot write a variable that is used in or after an in_order loop or then(); "
+                f"declare {old.name} anew",
                 each.at,
             )
     return (*old.updates[: len(old.updates) - len(staged)], *more, *staged)

@@ -14,11 +14,13 @@ from contextvars import ContextVar
 from types import CodeType, FrameType
 from typing import TYPE_CHECKING
 
+from model.language import bytecode
 from model.language.errors import LANGUAGE
 from model.language.source import remember
 
 if TYPE_CHECKING:
     from model.language.expressions import Expr, Symbol
+    from model.language.tracing import Stage
 
 _CONSTRUCTS = tuple(LANGUAGE + name for name in (f"data{os.sep}", "indexing.py", "order.py", "ranking.py", "shares.py"))
 _INSIDE = (LANGUAGE, contextlib.__file__)  # which enters the language's own context managers
@@ -28,11 +30,12 @@ _numbers = itertools.count()
 class Call:
     """One run of a function of the spec, started by the instruction at ``offset`` of ``caller``."""
 
-    __slots__ = ("arguments", "caller", "code", "offset")
+    __slots__ = ("arguments", "caller", "code", "first_use", "offset")
 
     def __init__(self, frame: FrameType, caller: Call | None, offset: int) -> None:
         self.code = code = frame.f_code
         self.caller, self.offset = caller, offset
+        self.first_use = frame.f_lasti
         remember(code)
         values = frame.f_locals if self.is_helper else {}
         names = code.co_varnames[: code.co_argcount + code.co_kwonlyargcount]
@@ -42,6 +45,12 @@ class Call:
     def is_helper(self) -> bool:
         """Whether it is a named function below the body, rather than the body, a generator or a lambda."""
         return self.caller is not None and not self.code.co_name.startswith("<")
+
+    @property
+    def has_its_arguments(self) -> bool:
+        """Whether ``arguments`` are those of the call. They are taken at the first use of the language."""
+        earlier = (each for each in bytecode.instructions(self.code) if each.offset < self.first_use)
+        return not any(each.opname == "STORE_LOCAL" and each.argval in self.arguments for each in earlier)
 
     def stack(self) -> Iterator[Call]:
         """Yield this call and its callers."""
@@ -121,6 +130,17 @@ class Origins:
 
 
 ORIGINS: ContextVar[Origins | None] = ContextVar("the origins in the open body", default=None)
+STAGE: ContextVar[Stage | None] = ContextVar("the stage whose state new expressions read", default=None)
+
+
+@contextlib.contextmanager
+def reading_in(stage: Stage | None) -> Iterator[None]:
+    """Build expressions for a value that was written in ``stage``, such as an element. None changes nothing."""
+    token = STAGE.set(stage or STAGE.get())
+    try:
+        yield
+    finally:
+        STAGE.reset(token)
 
 
 def current_site() -> Site | None:

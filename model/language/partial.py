@@ -9,10 +9,12 @@ from __future__ import annotations
 import itertools
 import operator
 from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
 from typing import TYPE_CHECKING
 
+from model.language.definitions import Definition
 from model.language.errors import Location, SpecError, standing_at
-from model.language.expressions import After, Const, Expr, Ite, Op, Quantified, Read, Symbol
+from model.language.expressions import After, Const, Expr, Ite, Let, Op, Quantified, Read, Symbol
 from model.language.properties import Property, PropertyKind
 from model.language.tracing import Update
 from model.language.walking import children, conjunction
@@ -39,7 +41,9 @@ def with_checks(machine: Machine, name: str, updates: Sequence[Update]) -> tuple
         if stage is not None:
             with standing_at(stage.at):
                 if (defined := _are_defined(own)) is not None:
-                    flag = _flag(machine, name) or machine.scalar(f"{name}{_FLAG}", bool, False)
+                    flag = _flag(machine, name)
+                    if flag is None:
+                        flag = machine.scalar(f"{name}{_FLAG}", bool, False)
                     flag.is_generated = True
                     found.append(Update(flag, (), False, Const(True), (), ~defined, stage.at, stage=stage))
     return tuple(found)
@@ -106,15 +110,38 @@ class _Definedness:
     """Computes the condition under which an expression is defined. None means always."""
 
     def __init__(self) -> None:
-        self._known: dict[int, Expr | None] = {}
+        # Holding an expression keeps its identity unique.
+        self._known: dict[int, tuple[Expr, Expr | None]] = {}
+        self._definitions: dict[Definition, Definition | None] = {}
 
     def of(self, expr: Expr) -> Expr | None:
-        key = id(expr)
-        if key not in self._known:
-            below = list(map(self.of, children(expr)))
-            is_total = not isinstance(expr, Partial) and all(map(operator.is_, below, itertools.repeat(None)))
-            self._known[key] = None if is_total else _combined(expr, below)
-        return self._known[key]
+        if id(expr) not in self._known:
+            if isinstance(expr, Let):
+                found = self._of_let(expr)
+            else:
+                below = list(map(self.of, children(expr)))
+                is_total = not isinstance(expr, Partial) and all(map(operator.is_, below, itertools.repeat(None)))
+                found = None if is_total else _combined(expr, below)
+            self._known[id(expr)] = expr, found
+        return self._known[id(expr)][1]
+
+    def _of_let(self, use: Let) -> Expr | None:
+        if use.definition not in self._definitions:
+            self._definitions[use.definition] = self._of_definition(use.definition)
+        found = self._definitions[use.definition]
+        if found is None:
+            return None
+        # Stored digests depend on which parts the expanded condition shares with the expanded use.
+        return Let(found, use.arguments, (lambda: self.of(use.body)) if found.is_encoding else None)
+
+    def _of_definition(self, old: Definition) -> Definition | None:
+        name, body = f"{old.name}_is_defined", self.of(old.body)
+        if old.stage is not None:  # a false guard must not hide that the writes before it were undefined
+            flags = [each.variable for each in old.updates if each.variable.is_generated and not each.is_copy]
+            body = _all(~Read(flags[0], ()) if flags else None, body)
+            afterwards = None if body is None else replace(old, name=name, body=body)()
+            body = _all(_are_defined(each for each in old.updates if each.stage is None), afterwards)
+        return None if body is None else Definition(name, old.parameters, body, old.is_encoding)
 
 
 def _combined(expr: Expr, below: Sequence[Expr | None]) -> Expr | None:

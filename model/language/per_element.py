@@ -153,6 +153,12 @@ class ActionState(_PythonState):
         self._action = body.__name__
         self._watch(body.__name__, body, (), {})
 
+    def handed_out(self) -> Iterator[tuple[str, object]]:
+        """Yield the values that the action has stored outside itself, each with the name of its place."""
+        for name, value, before in self._before:
+            pairs = itertools.zip_longest(before, _contents(value))
+            yield from ((name, new) for old, new in pairs if old is not new)
+
     def _found_source(self, name: str) -> None:
         """One value for the whole action is a constant."""
 

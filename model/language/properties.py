@@ -7,10 +7,10 @@ import itertools
 from dataclasses import dataclass
 
 from model.language.errors import Location
-from model.language.expressions import Expr, Op, Quantified, Symbol
+from model.language.expressions import Expr, Let, Op, Quantified, Symbol
 from model.language.fairness import Fairness
 from model.language.types import BOOL
-from model.language.walking import children, conjunction, disjunction
+from model.language.walking import children, conjunction, disjunction, walk
 
 BUILT_IN = ("deadlock_free", "values_in_range", "one_write_per_cell")
 """The properties of every machine: only terminal states lack a step, values stay in their domains, and no step writes a
@@ -78,6 +78,10 @@ class AllCases(Op):
         self.cases = cases
 
 
+def _has_implication(expr: Expr) -> bool:
+    return any(isinstance(each, Op) and each.op == "=>" for each in walk(expr))
+
+
 def premises(expr: Expr) -> tuple[Expr, ...]:
     """The premises of the implications that ``expr`` is made of, each closed under its quantifiers."""
     match expr:
@@ -91,5 +95,7 @@ def premises(expr: Expr) -> tuple[Expr, ...]:
             return premises(left) + premises(right)
         case Quantified(kind="all", symbols=symbols, body=body):
             return tuple(Quantified("any", symbols, p) for p in premises(body))
+        case Let(definition=definition) if definition.stage is None and _has_implication(expr):
+            return premises(expr.body)
         case _:
             return ()

@@ -36,8 +36,6 @@ _OF_TWO = {
     "count_": "how many of two conditions hold is ite(a, 1, 0) + ite(b, 1, 0)",
     "all_": "both conditions are a & b",
     "any_": "either condition is a | b",
-    "min_": "the smaller of two values is ite(a < b, a, b)",
-    "max_": "the larger of two values is ite(a < b, b, a)",
 }
 
 
@@ -130,16 +128,14 @@ def any_(conditions: Iterable[Operand]) -> Expr:
     return _close("any", conditions, boolean)
 
 
-@_of_one_generator
-def min_(values: Iterable[Operand]) -> Expr:
-    """The least value over all elements."""
-    return _close("min", values, integer)
+def min_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
+    """The least value over all elements, or of several values: ``min_(a, b)``."""
+    return _close("min", (values, *others) if others else values, integer)
 
 
-@_of_one_generator
-def max_(values: Iterable[Operand]) -> Expr:
-    """The greatest value over all elements."""
-    return _close("max", values, integer)
+def max_(values: Iterable[Operand] | Operand, *others: Operand) -> Expr:
+    """The greatest value over all elements, or of several values."""
+    return _close("max", (values, *others) if others else values, integer)
 
 
 def first(element: S, condition: Callable[[S], Operand]) -> Expr:

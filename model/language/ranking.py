@@ -6,15 +6,14 @@ from collections.abc import Callable
 from typing import Any, TypeAlias, TypeVar
 
 from model.language import errors
+from model.language.definitions import define, shared
 from model.language.errors import SpecError
-from model.language.expressions import Const, Expr, Op, Operand, Quantified, Read, Symbol, boolean, ite, lift
-from model.language.indexing import ComputedElement, bound_symbol
-from model.language.origins import note_built
+from model.language.expressions import Const, Expr, Op, Operand, Quantified, boolean, ite, lift
+from model.language.indexing import ComputedElement, DefinedElement, bound_symbol
 from model.language.shares import Share
 from model.language.sorts import Sort, is_sort
-from model.language.tracing import OPEN, current_stage, note_use
+from model.language.tracing import OPEN
 from model.language.types import BOOL, EnumType
-from model.language.walking import substitute, walk
 
 S = TypeVar("S", bound=Sort)
 Key: TypeAlias = "Operand | Share | tuple[Operand | Share, ...]"
@@ -55,50 +54,57 @@ def argmin(
 
     Use it like the value of ``m.element``: compare it, assign it, or index with it, as in ``free[node] -= 1``.
     """
-    return _Best("argmin", sort, key, where, is_least=True)
+    return _best("argmin", sort, key, where, is_least=True)
 
 
 def argmax(
     sort: type[S], key: Callable[[S], Key], *, where: Callable[[S], Operand] | None = None
 ) -> ComputedElement[S]:
     """Like `argmin`, for the greatest ``key``."""
-    return _Best("argmax", sort, key, where, is_least=False)
+    return _best("argmax", sort, key, where, is_least=False)
 
 
-class _Best(ComputedElement[S]):
-    def __init__(self, word: str, sort: Any, key: Any, where: Any, *, is_least: bool) -> None:
-        machine = OPEN.recording.machine if OPEN.recording else None
-        if not is_sort(sort):
-            raise SpecError(
-                f"{word}() takes a sort, found {sort!r}; to test an element, use is_{word}()", errors.where()
-            )
-        if machine is not None and sort in machine.sorts and not machine.sorts[sort].ordered:
-            raise SpecError(
-                f"{word}() breaks ties by order, but {sort.__name__} is not declared ordered=True; to allow any of "
-                f"the ties, use is_{word}()",
-                errors.where(),
-            )
-        self._name, self._sort, self._may_be_none = f"{word}({sort.__name__})", sort, where is not None
-        self._symbol, self._stage = bound_symbol(sort), current_stage()
-        self._condition = _is_best(word, self._symbol, key, where, is_least=is_least, breaks_ties=True)
-        self._operands = (self._condition,)
-        self._variables = [each.variable for each in walk(self._condition) if isinstance(each, Read)]
-        if OPEN.recording is not None:
-            OPEN.recording.note_carried(self._operands, errors.where())
-        note_built(self)
-
-    def _holds(self, symbol: Symbol) -> Expr:
-        note_use(self._stage, self._variables)
-        return substitute(self._condition, {self._symbol.uid: symbol})
+def _best(word: str, sort: Any, key: Any, where: Any, *, is_least: bool) -> ComputedElement[Any]:
+    machine = OPEN.recording.machine if OPEN.recording else None
+    if not is_sort(sort):
+        raise SpecError(f"{word}() takes a sort, found {sort!r}; to test an element, use is_{word}()", errors.where())
+    if machine is not None and sort in machine.sorts and not machine.sorts[sort].ordered:
+        raise SpecError(
+            f"{word}() breaks ties by order, but {sort.__name__} is not declared ordered=True; to allow any of "
+            f"the ties, use is_{word}()",
+            errors.where(),
+        )
+    symbol = bound_symbol(sort)
+    is_best = _is_best(word, symbol, key, where, is_least=is_least, breaks_ties=True, is_shared=True)
+    return DefinedElement(f"{word}({sort.__name__})", define(word, is_best, symbol), where is not None)
 
 
-def _is_best(word: str, element: object, key: Any, where: Any, *, is_least: bool, breaks_ties: bool = False) -> Expr:
+def rank(element: Sort, key: Any, where: Any) -> Expr:
+    """Return how many elements for which ``where`` holds come before ``element``, or -1 if it is not one of them."""
+    ranked = _is_best("in_order", element, key, where, is_least=True, is_shared=True)
+    is_candidate, is_best = ranked.args
+    assert isinstance(is_best, Quantified)
+    return ite(is_candidate, Quantified("count", is_best.symbols, ~is_best.body), -1)
+
+
+def _is_best(
+    word: str,
+    element: object,
+    key: Any,
+    where: Any,
+    *,
+    is_least: bool,
+    breaks_ties: bool = False,
+    is_shared: bool = False,
+) -> Ranked:
     if not isinstance(element, Sort):
         raise SpecError(f"{word}() takes an element, such as a parameter, found {element!r}", errors.where())
     if not callable(key) or not (where is None or callable(where)):
         raise SpecError(f"{word}(): key and where are functions of an element, as in lambda j: size[j]", errors.where())
     rival = type(element)("other")
     keys = _parts(word, key(element)), _parts(word, key(rival))
+    if is_shared:
+        keys = _shared(keys[0]), _shared(keys[1])
     mine, theirs = ([ite(x, 1, 0) if isinstance(x, Expr) and x.type == BOOL else x for x in each] for each in keys)
     pairs = list(zip(mine, theirs, strict=True) if is_least else zip(theirs, mine, strict=True))
     *earlier, (left, right) = pairs + [(element, rival)] * breaks_ties
@@ -108,7 +114,13 @@ def _is_best(word: str, element: object, key: Any, where: Any, *, is_least: bool
     if where is None:
         return Ranked(Const(True), Quantified("all", (rival,), is_no_worse), element, keys, is_least)
     is_candidate, is_rival = (boolean(where(each), f"{word}()'s where") for each in (element, rival))
+    if is_shared:
+        is_rival = shared("is_candidate", is_rival)
     return Ranked(is_candidate, Quantified("all", (rival,), ~is_rival | is_no_worse), element, keys, is_least)
+
+
+def _shared(parts: list[Any]) -> list[Any]:
+    return [each.shared("key") if isinstance(each, Share) else shared("key", each) for each in parts]
 
 
 def _parts(word: str, key: object) -> list[Any]:

@@ -19,8 +19,6 @@ _NO_TRUTH = (
     "in a generator, use require(), ite(), when(), all_(), any_(), among(), implies() or & | ~"
 )
 
-_OF_TWO = {"min": "ite(a < b, a, b)", "max": "ite(a < b, b, a)"}
-
 
 def _compared_by(frame: FrameType) -> str | None:
     """``min`` or ``max`` if ``frame`` is calling it right now."""
@@ -49,7 +47,7 @@ class NoPythonValue:
         if name is not None:
             raise SpecError(
                 f"{self!r}: an expression has no truth value while the spec is read, so Python's {name}() cannot "
-                f"compare it; of two values write {_OF_TWO[name]}, over all elements {name}_(... for a in App)",
+                f"compare it; of two values write {name}_(a, b), over all elements {name}_(... for a in App)",
                 where(),
             )
         raise SpecError(f"{self!r}: {_NO_TRUTH}", where())

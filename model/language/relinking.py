@@ -7,17 +7,19 @@ from __future__ import annotations
 
 import copy
 import operator
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, TypeVar
 
 from model.language import enabling
+from model.language.definitions import Definition
 from model.language.errors import SpecError, standing_at
-from model.language.expressions import Const, Expr, Ite, Op, Read
+from model.language.expressions import Const, Expr, Let, Read
 from model.language.fairness import Each, Fairness
 from model.language.properties import AllCases, Property
+from model.language.tracing import Update
 from model.language.variables import VariableBase
-from model.language.walking import children
+from model.language.walking import children, walk, with_children
 
 if TYPE_CHECKING:
     from model.language.machine import Action, Machine
@@ -38,6 +40,8 @@ class Relinker:
         self._done: dict[str, Action] = {}
         self._open: list[str] = []
         self._rewritten: dict[int, Expr] = {}
+        self._updates: dict[int, Update] = {}
+        self._definitions: dict[Definition, Definition] = {}
 
     def action(self, name: str) -> Action:
         """Return the action ``name`` with current references."""
@@ -50,15 +54,7 @@ class Relinker:
             guards = tuple(_with(each, condition=self._expr(each.condition)) for each in old.guards)
             self._open.pop()
             self._done[name] = _with(old, guards=_same(guards, old.guards))
-            updates = tuple(
-                _with(
-                    each,
-                    variable=self._variables.get(id(each.variable), each.variable),
-                    value=self._expr(each.value),
-                    condition=self._expr(each.condition),
-                )
-                for each in old.updates
-            )
+            updates = tuple(map(self._update, old.updates))
             blocks = tuple(
                 _with(each, conditions=_same(tuple(map(self._expr, each.conditions)), each.conditions))
                 for each in old.blocks
@@ -79,6 +75,24 @@ class Relinker:
             fairness=_same(fairness, old.fairness),
         )
 
+    def _update(self, old: Update) -> Update:
+        if id(old) not in self._updates:
+            variable = self._variables.get(id(old.variable), old.variable)
+            value, condition = self._expr(old.value), self._expr(old.condition)
+            self._updates[id(old)] = _with(old, variable=variable, value=value, condition=condition)
+        return self._updates[id(old)]
+
+    def _let(self, use: Let) -> Expr:
+        old = use.definition
+        if old not in self._definitions:
+            updates = old.updates
+            for action in self._actions.values():
+                if old.stage is not None and old.stage in action.later_stages:  # a guard follows its action's writes
+                    updates = _without_extensions(action.writes_before(old.stage), old)
+            updates = _same(tuple(map(self._update, updates)), old.updates)
+            self._definitions[old] = _with(old, body=self._expr(old.body), updates=updates)
+        return use.with_definition(self._definitions[old])
+
     def _expr(self, expr: Expr) -> Expr:
         found = self._rewritten.get(id(expr))
         if found is None:
@@ -91,19 +105,11 @@ class Relinker:
                 expr = copy.copy(expr)
                 expr.variable = self._variables[id(expr.variable)]
             return expr
-        before = children(expr)
-        below = tuple(map(self._expr, before))
-        if all(map(operator.is_, before, below)):
-            return expr
-        other = copy.copy(expr)
-        if isinstance(other, AllCases):
+        if isinstance(expr, Let):
+            return self._let(expr)
+        other = with_children(expr, tuple(map(self._expr, children(expr))))
+        if other is not expr and isinstance(other, AllCases):
             other.cases = tuple(map(self._expr, other.cases))
-        if isinstance(other, Op):
-            other.args = below
-        elif isinstance(other, Ite):
-            other.condition, other.then, other.otherwise = below
-        else:
-            (other.body,) = below  # type: ignore[attr-defined]  # a quantifier or after()
         return other
 
     def _enabled(self, expr: Expr) -> Expr:
@@ -153,6 +159,34 @@ class Relinker:
                     f"{action.name} needs the parameter {each.name} for {fairness} at {fairness.at}", action.at
                 )
         return Each(action, tuple(by_name[each.name] for each in old.parameters))
+
+
+class _Inliner(Relinker):
+    def __init__(self, machine: Machine, is_inlined: Callable[[Definition], bool]) -> None:
+        super().__init__(machine, {}, frozenset(each.name for each in machine.actions))
+        self._is_inlined = is_inlined
+
+    def _enabled(self, expr: Expr) -> Expr:
+        return self._rebuilt(expr)
+
+    def _let(self, use: Let) -> Expr:
+        return self._expr(use.body) if self._is_inlined(use.definition) else super()._let(use)
+
+
+def inlined(machine: Machine, is_inlined: Callable[[Definition], bool]) -> Machine:
+    """Return a copy of ``machine`` that has the bodies of some definitions in place of their uses."""
+    inliner, other = _Inliner(machine, is_inlined), copy.copy(machine)
+    other.actions = [inliner.action(each.name) for each in machine.actions]
+    for field in ("properties", "auxiliaries", "terminals", "initial_constraints"):
+        setattr(other, field, [inliner.property(each) for each in getattr(machine, field)])
+    return other
+
+
+def _without_extensions(updates: tuple[Update, ...], guard: Definition) -> tuple[Update, ...]:
+    """An extension may use new choices, but cannot write what ``guard`` reads."""
+    read = {each.variable.name for part in guard.parts for each in walk(part) if isinstance(each, Read)}
+    lines = {each.at for each in guard.updates}
+    return tuple(each for each in updates if each.at in lines or each.variable.name in read)
 
 
 def _same(new: tuple[T, ...], old: tuple[T, ...]) -> tuple[T, ...]:

@@ -6,12 +6,26 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import TypeAlias
 
+from model.language.definitions import shared
 from model.language.errors import SpecError, where
-from model.language.expressions import Const, Expr, Ite, Lookup, Op, Operand, Quantified, Read, Symbol, integer, ite
+from model.language.expressions import (
+    Const,
+    Expr,
+    Ite,
+    Let,
+    Lookup,
+    Op,
+    Operand,
+    Quantified,
+    Read,
+    Symbol,
+    integer,
+    ite,
+    read_here,
+)
 from model.language.origins import note_built
 from model.language.quantifiers import cases_of
 from model.language.refused import NoPythonValue
-from model.language.tracing import OPEN
 from model.language.types import BOOL
 from model.language.walking import conjunction, disjunction, substitute
 
@@ -54,6 +68,10 @@ class Share(NoPythonValue):
         texts = ", ".join(f"share({each.amount!r}, {each.total!r})" for each in self.ratios)
         return texts if len(self.ratios) == 1 and not self.ratios[0].symbols else f"dominant({texts})"
 
+    def shared(self, name: str) -> Share:
+        """Return the same share, whose amounts and totals are each computed once."""
+        return Share(tuple(Ratio(shared(name, r.amount), shared(name, r.total), r.symbols) for r in self.ratios))
+
     def __truediv__(self, weight: Operand) -> Share:
         by = integer(weight, "a share's weight")
         least = _least(by)
@@ -72,8 +90,6 @@ class Share(NoPythonValue):
 
     def _compare(self, relation: str, given: Comparable) -> Expr:
         other = _as_share(given)
-        if OPEN.recording is not None:
-            OPEN.recording.note_carried((*self._operands, *other._operands), where())
         if relation in ("==", "!="):
             strict = self._is_below(other) | other._is_below(self)
         else:
@@ -117,7 +133,7 @@ def share(amount: Operand, total: Operand) -> Share:
     It compares with shares and integers, and ``/ weight`` divides it. An amount of 0 is the share 0. Any other amount
     of a total of 0 is infinite, and equals only other infinite shares.
     """
-    return Share((Ratio(integer(amount, "share()"), integer(total, "share()")),))
+    return Share((Ratio(read_here(integer(amount, "share()")), read_here(integer(total, "share()"))),))
 
 
 def dominant(shares: Iterable[Share]) -> Share:
@@ -153,6 +169,8 @@ def _least(expr: Expr) -> int | None:
             return min(table.values.values())
         case Read():  # a variation may widen the range, and a loop may leave it for a while
             return None
+        case Let(definition=definition) if definition.is_encoding:
+            return _least(definition.body)
         case Quantified(kind="count"):
             return 0
         case Quantified(body=body):

@@ -7,17 +7,18 @@ from __future__ import annotations
 
 import ast
 import enum
+import itertools
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 from types import FrameType
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
 from model.language.bytecode import line_at
 from model.language.discarded import check_statements
 from model.language.errors import ERRORS, Location, SpecError, explained, raised_at, where
-from model.language.expressions import Expr, Read, Symbol
-from model.language.origins import ORIGINS, Origins, Site, current_site
+from model.language.expressions import Expr, Symbol, read_here
+from model.language.origins import ORIGINS, STAGE, Origins, Site, current_site
 from model.language.walking import conjunction, walk
 
 if TYPE_CHECKING:
@@ -50,16 +51,42 @@ class Guard:
     """Its place among the arguments of ``require``."""
     node: ast.expr | None = field(default=None, repr=False, compare=False)
     """Its source, if it is one operand of such an argument."""
+    stage: Stage | None = field(default=None, repr=False, compare=False)
+    """Where it stands, if that is after a loop or ``then()``. In an `Action`, ``condition`` accounts for this."""
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class Pick:
+    """The element of a loop whose order depends on the state. In each ``turn``, at most one element ``has_turn``."""
+
+    turn: Symbol
+    element: Symbol
+    has_turn: Expr
 
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Stage:
-    """An ``in_order`` loop over ``symbols`` or, without any, the statements after one.
+    """Statements whose writes happen at once. ``symbols`` and ``picks`` are those of the ``in_order`` loops around.
 
     Its writes happen once for each value of the symbols, and read the state that the writes before them have made.
     """
 
     symbols: tuple[Symbol, ...]
+    at: Location
+    picks: tuple[Pick, ...] = ()
+
+    @property
+    def bound(self) -> tuple[Symbol, ...]:
+        """The symbols and the picked elements."""
+        return (*self.symbols, *(each.element for each in self.picks))
+
+
+class Alias(NamedTuple):
+    """A second Python name for ``variable`` that outlives the stage with the number ``since``."""
+
+    name: str
+    variable: VariableBase
+    since: int
     at: Location
 
 
@@ -77,6 +104,11 @@ class Update:
     at: Location
     origin: Site | None = field(default=None, repr=False, compare=False)
     stage: Stage | None = None
+
+    @property
+    def is_copy(self) -> bool:
+        """Whether it saves a variable for a later stage; see `carrying`."""
+        return self.variable.is_local and self.variable.is_generated
 
 
 @dataclass(frozen=True, slots=True)
@@ -130,23 +162,34 @@ class Recording:
     blocks: list[Block] = field(default_factory=list)
     open_blocks: list[Block] = field(default_factory=list)
     stage: Stage | None = None
+    """The open stage, or None for the first."""
+    stages: list[Stage] = field(default_factory=list)
     written_later: dict[str, Location] = field(default_factory=dict)
     """The variables that ``pending`` will write in this stage."""
-    carried: list[tuple[VariableBase, Location]] = field(default_factory=list)
-    """The variables whose values this stage takes from Python names of an earlier one."""
+    aliases: list[Alias] = field(default_factory=list)
+    _names: set[str] = field(default_factory=set)
     _first_update: int = 0
-    _first_site: int = 0
     _fixed: tuple[int, int] = (0, 0)
+
+    def unique(self, name: str) -> str:
+        """Reserve ``name`` for a local value, with a number if the body or the machine has that name already."""
+        taken = set(self._names)
+        if self.machine is not None:
+            taken |= {each.name for each in self.machine.variables} | {each.name for each in self.machine.tables}
+        numbered = (f"{name}_{number}" for number in itertools.count(2))
+        found = next(each for each in itertools.chain([name], numbered) if each not in taken)
+        self._names.add(found)
+        return found
 
     def note_read(self, read: Expr, variable: VariableBase) -> None:
         """Remember a read of a variable that this body wrote before; ``+=`` takes its own read back."""
         writes = (u.at for u in self.updates[self._first_update :] if u.variable is variable)
         written = next(writes, None) or self.written_later.get(variable.name)
-        if written is not None:
+        if written is not None and STAGE.get() not in self.stages[:-1]:
             how = "" if variable.sorts else f" (old = {variable.name}.now)"
             message = (
                 f"{variable.name} is read after it was written at line {written.line}; reads see the state before "
-                f"the step, so read it first{how}, or write it with +="
+                f"the step, so read it first{how}, or write it with +=; to read the new value, call then() before"
             )
             self.late_reads[id(read)] = (read, SpecError(message, where()))
 
@@ -184,8 +227,14 @@ class Recording:
     def begin(self, stage: Stage) -> None:
         """End the current stage, and begin ``stage``."""
         self._end_stage()
-        site = current_site()
-        self.stage, self._first_update, self._first_site = stage, len(self.updates), site.number if site else 0
+        self.conditions[:] = map(read_here, self.conditions)
+        self.blocks += [
+            replace(each, conditions=tuple(self.conditions[: len(each.conditions)]), stage=stage)
+            for each in self.open_blocks
+        ]
+        self.stage, self._first_update = stage, len(self.updates)
+        self.stages.append(stage)
+        STAGE.set(stage)
         self._fixed = len(self.guards), len(self.choices)
 
     def _end_stage(self) -> None:
@@ -196,34 +245,15 @@ class Recording:
             return
         guards, choices = self._fixed
         late = [each.at for each in self.guards[guards:]] + [each.at for each in self.choices[choices:]]
-        if late:
+        if late and self.stage.symbols:
             raise SpecError(
-                f"{self.name}: guards and choices, including those of channels and timers, come before the "
-                f"in_order loop at line {self.stage.at.line}; inside it, use when()",
+                f"{self.name}: guards and choices, including those of channels and timers, come before or after an "
+                "in_order loop; inside it, use when()",
                 late[0],
             )
-        earlier, own = self.updates[: self._first_update], self.updates[self._first_update :]
-        self._check_carried(own, {u.variable.name for u in (self.updates if self.stage.symbols else earlier)})
-        self.updates = [*earlier, *(replace(u, stage=self.stage) for u in own)]
-
-    def note_carried(self, exprs: Iterable[Expr], at: Location) -> None:
-        """Remember the reads in ``exprs`` that an earlier stage has made. A copy of them would not show that."""
-        for each in (part for expr in exprs for part in walk(expr)) if self.stage else ():
-            if isinstance(each, Read) and each.origin is not None and each.origin.number < self._first_site:
-                self.carried.append((each.variable, at))
-
-    def _check_carried(self, updates: list[Update], changed: set[str]) -> None:
-        """An expression is evaluated where it is used, so a Python name would not keep its old value."""
-        for update in updates:
-            self.note_carried((update.condition, update.value), update.at)
-        for variable, at in self.carried:
-            if variable.name in changed:
-                raise SpecError(
-                    f"{self.name}: this uses a value of {variable.name} from the other side of an in_order loop, but "
-                    f"{variable.name} changes; read it again here, or keep the value in a variable or a choice",
-                    at,
-                )
-        self.carried = []
+        self.guards[guards:] = [replace(each, stage=self.stage) for each in self.guards[guards:]]
+        own = self.updates[self._first_update :]
+        self.updates[self._first_update :] = [replace(each, stage=self.stage) for each in own]
 
     def finish(self) -> None:
         """Settle the pending writes, and raise the errors that show only at the end of the body."""
@@ -253,10 +283,10 @@ def record(
     name: str, kind: Kind, body: Any, arguments: tuple[Symbol, ...], machine: Machine | None = None
 ) -> tuple[Recording, object]:
     """Run ``body`` on ``arguments``, and return its recording and result. Any exception becomes a SpecError."""
-    recording = Recording(name, kind, arguments, machine=machine)
+    recording = Recording(name, kind, arguments, machine=machine, stages=[Stage((), where())])
     OPEN.recording = recording
     origins, errors = Origins(sys._getframe()), list[SpecError]()
-    tokens = ORIGINS.set(origins), ERRORS.set(errors)
+    tokens = ORIGINS.set(origins), ERRORS.set(errors), STAGE.set(recording.stages[0])
     try:
         result = body(*arguments)
         for each in errors:
@@ -274,20 +304,10 @@ def record(
     finally:
         ORIGINS.reset(tokens[0])
         ERRORS.reset(tokens[1])
+        STAGE.reset(tokens[2])
         OPEN.recording = None
         OPEN.quantifiers.clear()
     return recording, result
-
-
-def current_stage() -> tuple[Recording, Stage | None] | None:
-    """Return the open body and its stage, for `note_use`."""
-    return None if OPEN.recording is None else (OPEN.recording, OPEN.recording.stage)
-
-
-def note_use(made_in: tuple[Recording, Stage | None] | None, variables: Iterable[VariableBase]) -> None:
-    """Record the use of an element that was computed from ``variables`` in the stage ``made_in``."""
-    if made_in is not None and made_in[0] is OPEN.recording and made_in[1] is not made_in[0].stage:
-        made_in[0].carried += [(each, where()) for each in variables]
 
 
 def closed(use: str) -> None:

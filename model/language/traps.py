@@ -153,7 +153,7 @@ def _is_always_an_element(name: str, scopes: Collection[CodeType]) -> bool:
         found = bytecode.instructions(scope)
         for i, each in enumerate(found):
             if each.opname.startswith("STORE_") and each.argval == name:
-                value = _operand(found, _operand(found, i).start if each.opname == "STORE_ATTR" else i)
+                value = operand_before(found, operand_before(found, i).start if each.opname == "STORE_ATTR" else i)
                 is_declared = any(found[k].opname == "LOAD_ATTR" and found[k].argval == "element" for k in value)
                 verdicts.append(is_declared and all((earlier.target or 0) < i for earlier in found[:i]))
     return verdicts == [True]
@@ -177,21 +177,21 @@ class _Code:
         for i in _suspects(self.code):
             each = self.instructions[i]
             if each.opname == "IS_OP":
-                right = _operand(self.instructions, i)
-                left = _operand(self.instructions, right.start)
+                right = operand_before(self.instructions, i)
+                left = operand_before(self.instructions, right.start)
                 if any(self._is_of_the_state(a, b) or self._is_element(a) for a, b in ((left, right), (right, left))):
                     at = _location(each, self.code)
                     raise SpecError("'is' compares Python objects, not values of the state; use == or !=", at)
             elif (each.opname == "COMPARE_OP" and each.argval in ("==", "!=")) or each.opname == "CONTAINS_OP":
-                right = _operand(self.instructions, i)
-                self._check_called(_operand(self.instructions, right.start), each)
+                right = operand_before(self.instructions, i)
+                self._check_called(operand_before(self.instructions, right.start), each)
                 self._check_called(right, each)
             elif each.opname == "TEST_NONE":
-                if self._is_element(_operand(self.instructions, i)) and not self._is_in(ast.Assert, each):
+                if self._is_element(operand_before(self.instructions, i)) and not self._is_in(ast.Assert, each):
                     at = _location(each, self.code)
                     raise SpecError("'is' compares Python objects, not values of the state; use .is_none()", at)
             elif each.opname == "TEST_TRUTH":
-                self._check_called(_operand(self.instructions, i), each)
+                self._check_called(operand_before(self.instructions, i), each)
             elif each.opname == "POP_TOP":
                 self._check_statement(i)
         self._check_aliases()
@@ -200,7 +200,7 @@ class _Code:
         """Reject ``n = x[a]; n = n + 1`` if the new ``n`` is never read: it was meant as a write."""
         cells = set()
         for i in () if self.code.co_exceptiontable else _assignments(self.code):  # `is_read` ignores handlers
-            each, value = self.instructions[i], _operand(self.instructions, i)
+            each, value = self.instructions[i], operand_before(self.instructions, i)
             held, length = self._held(value)
             name = each.argval
             if name in cells and not is_read(self.code, each.offset, name) and not self._is_in(ast.Tuple, each):
@@ -214,7 +214,7 @@ class _Code:
         """Reject a bare name, annotation or generator. None builds an expression, so `discarded` cannot see it."""
         last = self.instructions[end - 1]
         if last.positions != self.instructions[end].positions:
-            operand = _operand(self.instructions, end)
+            operand = operand_before(self.instructions, end)
             held, length = self._held(operand)
             is_variable = length == len(operand) and isinstance(held, (VariableBase, Handle))
             if not (is_variable and self._is_in(ast.AnnAssign, last)):
@@ -262,7 +262,7 @@ class _Code:
         stores = [i for i in _assignments(self.code) if self.instructions[i].argval == last.argval]
         is_single = len(stores) == 1 and stores[0] < operand.start
         is_certain = is_single and all(each.target != stores[0] for each in self.instructions)
-        return is_certain and self._is_element(_operand(self.instructions, stores[0]))
+        return is_certain and self._is_element(operand_before(self.instructions, stores[0]))
 
     def _is_of_the_state(self, operand: range, other: range) -> bool:
         """Whether ``operand`` may be a value of the state or an element, and ``other`` is not None."""
@@ -304,7 +304,7 @@ class _Code:
         )
 
 
-def _operand(instructions: list[bytecode.Instruction], stop: int) -> range:
+def operand_before(instructions: list[bytecode.Instruction], stop: int) -> range:
     """The instructions that push the value on top of the stack just before ``stop``."""
     height, i = 0, stop
     while i > 0 and height < 1:

@@ -14,7 +14,7 @@ from model.language.indexing import ComputedElement, Selection
 from model.language.per_element import refuse_text
 from model.language.sorts import Sort
 from model.language.tracing import OPEN, Kind, recording
-from model.language.types import INT, Domain, SortType, check_value_domain, domain_type
+from model.language.types import BOOL, INT, LARGEST, Domain, EnumType, SortType, Type, check_value_domain, domain_type
 
 I = TypeVar("I")  # noqa: E741
 Value: TypeAlias = int | bool | enum.Enum
@@ -146,6 +146,7 @@ class VariableBase:
         self.name = name
         self.label = name
         self.is_generated = False
+        self.is_local = False
         self.sorts = sorts
         self.domain = check_value_domain(domain, name)
         self.initial = _frozen(initial)
@@ -173,6 +174,8 @@ class VariableBase:
 
     def _write(self, indices: tuple[Expr, ...], value: object) -> None:
         current = recording(f"writing {self.name}", Kind.ACTION)
+        if self.is_local and not any(each.variable is self for each in current.updates):
+            raise SpecError(f"{self.name} is local to the action that declares it at line {self.at.line}", where())
         if isinstance(value, Addition):
             current.take_back_read(value.read)
             current.unwritten.pop(id(value), None)
@@ -216,7 +219,7 @@ class Variable(_NoValue, VariableBase, Generic[I]):
 class Scalar(VariableBase, Expr):
     """A variable that is one cell: read by its name, written in an action with ``x.next = e`` or ``x.next += e``.
 
-    A Python name for it (``old = x``) is the variable, read where ``old`` is used; ``old = x.now`` reads it here.
+    A Python name for it (``old = x``) is the variable, read where ``old`` is used; ``old = let(x)`` reads it here.
     """
 
     __slots__ = ()
@@ -224,7 +227,7 @@ class Scalar(VariableBase, Expr):
     def __init__(self, name: str, domain: Domain, initial: Initial) -> None:
         VariableBase.__init__(self, name, (), domain, initial)
         self.type = domain_type(self.domain)
-        self.origin = self.stands_for = None
+        self.origin = self.stage = self.stands_for = None
 
     def operand(self) -> Expr:
         return self._read(())
@@ -254,6 +257,18 @@ class Scalar(VariableBase, Expr):
         self._write((), value)
 
 
+def local_variable(name: str, sorts: tuple[type[Sort], ...], kind: Type) -> VariableBase:
+    """Return a variable that is not part of the state. Its cells start each step with the raw value 0."""
+    domain: Domain = kind.cls if isinstance(kind, EnumType) else bool if kind == BOOL else range(-LARGEST, LARGEST)
+    body, OPEN.recording = OPEN.recording, None  # which may not set attributes
+    try:
+        variable = Variable[Any](name, sorts, domain, 0) if sorts else Scalar(name, domain, 0)
+        variable.is_local = True
+    finally:
+        OPEN.recording = body
+    return variable
+
+
 class Table(_NoValue, Generic[I]):
     """A constant integer per element, per pair or per triple of elements."""
 
@@ -264,12 +279,22 @@ class Table(_NoValue, Generic[I]):
 
     def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
         selection = Selection(index)
-        return selection.read(Lookup(self, check_indices(self.name, self.sorts, selection.indices)))
+        return selection.read(self._entry(check_indices(self.name, self.sorts, selection.indices)))
+
+    def _entry(self, indices: tuple[Expr, ...]) -> Expr:
+        return Lookup(self, indices)
 
     if not TYPE_CHECKING:
 
         def __setitem__(self, index, value):
             raise SpecError(f"{self.name} is a table of constants, it cannot be written", where())
+
+
+class BooleanTable(Table[I]):
+    """A table of booleans. Engines see 0 and 1."""
+
+    def _entry(self, indices: tuple[Expr, ...]) -> Expr:
+        return Lookup(self, indices) == 1
 
 
 def check_indices(name: str, sorts: tuple[type[Sort], ...], index: object) -> tuple[Expr, ...]:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import copy
+import operator
 from collections.abc import Iterator, Sequence
 
-from model.language.expressions import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
+from model.language.expressions import After, Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.types import BOOL
 
 
@@ -17,7 +19,32 @@ def children(expr: Expr) -> tuple[Expr, ...]:
         return expr.indices
     if isinstance(expr, Ite):
         return (expr.condition, expr.then, expr.otherwise)
+    if isinstance(expr, Let):
+        return (*expr.definition.parts, *expr.arguments)
     return (expr.body,) if isinstance(expr, (Quantified, After)) else ()
+
+
+def in_scope(expr: Expr) -> tuple[Expr, ...]:
+    """The children that can have free symbols of ``expr``. A definition has none."""
+    return expr.arguments if isinstance(expr, Let) else children(expr)
+
+
+def with_children(expr: Expr, below: Sequence[Expr], *, is_plain: bool = False) -> Expr:
+    """``expr`` with other operands. ``is_plain`` drops what a subclass of `Op` keeps about the old ones."""
+    if all(map(operator.is_, children(expr), below)):
+        return expr
+    other = copy.copy(expr)
+    if isinstance(other, Op) and is_plain:
+        other = Op(other.op, other.type, *below)
+        other.at, other.origin = expr.at, expr.origin
+    elif isinstance(other, Op):
+        other.args = tuple(below)
+    elif isinstance(other, Ite):
+        other.condition, other.then, other.otherwise = below
+    else:
+        assert isinstance(other, Quantified | After)
+        (other.body,) = below
+    return other
 
 
 def walk(expr: Expr) -> Iterator[Expr]:
@@ -45,30 +72,38 @@ def free_symbols(expr: Expr, bound: frozenset[int] = frozenset()) -> Iterator[Sy
             yield each
         if isinstance(each, Quantified):
             inside = inside | {s.uid for s in each.symbols}
-        todo.extend((child, inside) for child in reversed(children(each)))
+        todo.extend((child, inside) for child in reversed(in_scope(each)))
 
 
 def substitute(expr: Expr, by: dict[int, Expr]) -> Expr:
     """``expr`` with the symbols of these uids replaced."""
-    if not by:
-        return expr
+    return copied(expr, by) if by else expr
+
+
+def copied(expr: Expr, by: dict[int, Expr]) -> Expr:
+    """Like `substitute`, but always a copy. It reads the same state as the original."""
+    other: Expr
     match expr:
         case Symbol(uid=uid):
             return by.get(uid, expr)
         case Read(variable=variable, indices=indices):
-            return Read(variable, tuple(substitute(i, by) for i in indices))
+            other = Read(variable, tuple(copied(i, by) for i in indices))
         case Lookup(table=table, indices=indices):
-            return Lookup(table, tuple(substitute(i, by) for i in indices))
+            other = Lookup(table, tuple(copied(i, by) for i in indices))
         case Op(op=op, args=args):
-            return Op(op, expr.type, *(substitute(x, by) for x in args))
+            other = Op(op, expr.type, *(copied(x, by) for x in args))
         case Ite(condition=c, then=t, otherwise=e):
-            return type(expr)(substitute(c, by), substitute(t, by), substitute(e, by))
+            other = type(expr)(copied(c, by), copied(t, by), copied(e, by))
         case Quantified(kind=kind, symbols=symbols, body=body):
-            return Quantified(kind, symbols, substitute(body, by))
+            other = Quantified(kind, symbols, copied(body, by))
         case After(body=body):
-            return After(substitute(body, by))
+            other = After(copied(body, by))
+        case Let(definition=definition, arguments=arguments):
+            other = Let(definition, tuple(copied(x, by) for x in arguments))
         case _:
             return expr
+    other.stage = expr.stage
+    return other
 
 
 def operands(expr: Expr, op: str) -> list[Expr]:

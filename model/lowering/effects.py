@@ -3,12 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final, TypeAlias
+from typing import TYPE_CHECKING, Final, TypeAlias
 
 from model.language import Action, Update
+from model.language.definitions import Definition
+from model.language.passes import passes
 from model.language.tracing import Stage
 from model.lowering.ground import Node
-from model.lowering.grounding import Environment, Grounder
+
+if TYPE_CHECKING:
+    from model.lowering.grounding import Environment, Grounder
 
 _Write: TypeAlias = tuple[Node, bool, Node]
 """A condition, whether it adds, and a value."""
@@ -21,21 +25,27 @@ class Effect:
     grounder that reads its state and the values of the symbols.
     """
 
-    def __init__(self, grounder: Grounder, action: Action, env: Environment) -> None:
-        self._graph: Final = grounder.graph
+    def __init__(self, grounder: Grounder, action: Action | Definition, env: Environment) -> None:
+        self._graph, self._before = grounder.graph, grounder
+        self._written: Final[dict[int, Node]] = {}
         self.values: Final[dict[int, tuple[Node, Node | None]]] = {}
         self.clashes: Final[list[Node]] = []
         self.passes: Final[dict[Stage | None, list[tuple[Grounder, Environment]]]] = {}
-        for stage, updates in action.stages:
-            for turn in grounder.bindings(stage.symbols if stage else (), env):
-                now = grounder.reading({c: v for c, (v, _) in self.values.items()}) if self.values else grounder
-                self.passes.setdefault(stage, []).append((now, turn))
-                by_cell = _by_cell(now, updates, turn)
-                self._graph.at = action.at
-                for cell in sorted(by_cell):
-                    self.clashes.append(self._clash(by_cell[cell]))
-                    value, delta = self._value(now.read(cell), by_cell[cell])
+        for stage, updates, turn in passes(grounder.machine, action.updates):
+            now, inner = self.afterwards(), {**env, **turn}
+            self.passes.setdefault(stage, []).append((now, inner))
+            by_cell = _by_cell(now, updates, inner)
+            self._graph.at = action.at if isinstance(action, Action) else action.body.at
+            for cell in sorted(by_cell):
+                self.clashes.append(self._clash(by_cell[cell]))
+                value, delta = self._value(now.read(cell), by_cell[cell])
+                self._written[cell] = value
+                if cell < len(grounder.cells):  # the others are local
                     self.values[cell] = value, None if cell in self.values else delta
+
+    def afterwards(self) -> Grounder:
+        """Return a grounder that sees the writes."""
+        return self._before.reading(self._written) if self._written else self._before
 
     def _clash(self, writes: list[_Write]) -> Node:
         """The condition under which an assignment conflicts with another write to the same cell."""
@@ -65,6 +75,6 @@ def _by_cell(grounder: Grounder, updates: Iterable[Update], env: Environment) ->
         for inner in grounder.bindings(update.binders, env):
             condition = grounder.ground(update.condition, inner)
             if condition is not grounder.graph.false:
-                cell = grounder.index[update.variable.name, grounder.position(update.indices, inner)]
+                cell = grounder.numbers.of(update.variable, grounder.position(update.indices, inner))
                 found.setdefault(cell, []).append((condition, update.adds, grounder.ground(update.value, inner)))
     return found

@@ -47,7 +47,8 @@ class Node:
 class Graph:
     """Builds the ground expressions of one machine. ``at`` is the location being lowered, for error messages."""
 
-    def __init__(self) -> None:
+    def __init__(self, *, has_64_bits: bool = True) -> None:
+        self._has_64_bits = has_64_bits
         self.at: Location | None = None
         self.nodes: list[Node] = []
         self._known: dict[tuple[str, tuple[Node, ...], int, bool], Node] = {}
@@ -58,7 +59,7 @@ class Graph:
         key = (op, args, value, boolean)
         found = self._known.get(key)
         if found is None:
-            if low < LEAST or high > GREATEST:
+            if (low < LEAST or high > GREATEST) and self._has_64_bits:
                 raise SpecError(f"an expression may take values from {low} to {high}, which leaves 64 bits", self.at)
             found = Node(op, args, value, boolean, low, high, len(self.nodes))
             self.nodes.append(found)

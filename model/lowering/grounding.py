@@ -7,8 +7,11 @@ import itertools
 from collections.abc import Iterator, Mapping
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, SpecError, Symbol
+from model.language.expressions import Let
+from model.language.passes import CellNumbers
 from model.language.types import BOOL
-from model.language.walking import children, operands
+from model.language.walking import in_scope, operands
+from model.lowering.effects import Effect
 from model.lowering.ground import Graph, Node
 
 Environment = Mapping[int, int]
@@ -21,7 +24,8 @@ class Grounder:
         self.machine = machine
         self.graph = graph if graph is not None else Graph()
         self.cells = machine.cells()
-        self.index = {(c.variable.name, c.indices): i for i, c in enumerate(self.cells)}
+        self.numbers = CellNumbers(machine)
+        self.index = self.numbers.of_state
         self._values = {v.name: machine.values(v.domain) for v in machine.variables}
         # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
@@ -31,7 +35,7 @@ class Grounder:
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)
-        other._written, other._done = dict(written), {}
+        other._written, other._done = {**self._written, **written}, {}
         return other
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
@@ -48,7 +52,7 @@ class Grounder:
         known = self._free.get(id(expr))
         if known is None:
             own = {expr.uid} if isinstance(expr, Symbol) else set()
-            for child in children(expr):
+            for child in in_scope(expr):
                 own.update(self.free(child))
             if isinstance(expr, Quantified):
                 own.difference_update(s.uid for s in expr.symbols)
@@ -65,7 +69,9 @@ class Grounder:
         """The value of cell number ``cell``."""
         if cell in self._written:
             return self._written[cell]
-        variable = self.cells[cell].variable
+        variable = self.numbers.variables[cell]
+        if variable.is_local:
+            return self.graph.false if variable.domain is bool else self.graph.const(0)
         return self.graph.cell(cell, self._values[variable.name], variable.domain is bool, after)
 
     def position(self, indices: tuple[Expr, ...], env: Environment) -> tuple[int, ...]:
@@ -83,7 +89,7 @@ class Grounder:
             case Symbol(uid=uid):
                 return graph.truth(bool(env[uid])) if expr.type == BOOL else graph.const(env[uid])
             case Read(variable=variable, indices=indices):
-                return self.read(self.index[variable.name, self.position(indices, env)], after)
+                return self.read(self.numbers.of(variable, self.position(indices, env)), after)
             case Lookup(table=table, indices=indices):
                 return graph.const(table.values[self.position(indices, env)])
             case After(body=body):
@@ -93,7 +99,7 @@ class Grounder:
                 graph.at = expr.at
                 return graph.ite(*parts)
             case Op(op="&" | "|" as op):
-                parts = [self.ground(x, env, after) for x in operands(expr, op)]
+                parts = self._chain(expr, op, env, after)
                 return graph.both(parts) if op == "&" else graph.either(parts)
             case Op(op=op, args=args):
                 parts = [self.ground(x, env, after) for x in args]
@@ -103,7 +109,27 @@ class Grounder:
                 parts = [self.ground(body, inner, after) for inner in self.bindings(symbols, env)]
                 graph.at = expr.at
                 return self._fold(kind, parts)
+            case Let():
+                return self._let(expr, expr.environment(env), after)
         raise TypeError(f"not an expression: {expr!r}")
+
+    def _chain(self, expr: Expr, op: str, env: Environment, after: bool) -> list[Node]:
+        """Ground the operands of a chain of ``op``. Stored certificates need it to continue inside an encoding."""
+        parts = []
+        for each in operands(expr, op):
+            if isinstance(each, Let) and each.definition.is_encoding:
+                parts += self._chain(each.definition.body, op, each.environment(env), after)
+            else:
+                parts.append(self.ground(each, env, after))
+        return parts
+
+    def _let(self, use: Let, env: Environment, after: bool) -> Node:
+        definition = use.definition
+        if not definition.updates:
+            return self.ground(definition.body, env, after)
+        start = self.reading({cell: self.read(cell, True) for cell in range(len(self.cells))}) if after else self
+        effect = Effect(start, definition, env)
+        return self.graph.either([*effect.clashes, effect.afterwards().ground(definition.body, env)])
 
     def _apply(self, op: str, x: list[Node]) -> Node:
         graph = self.graph

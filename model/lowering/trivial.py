@@ -8,11 +8,12 @@ from dataclasses import replace
 from model.language import Lookup, Machine, Property, PropertyKind, Quantified, Read
 from model.language.data.elements import AtMostOne
 from model.language.marks import HOW_TO_MARK, is_bundled
+from model.language.types import LARGEST
 from model.language.walking import walk
-from model.lowering.ground import Node
+from model.lowering.ground import Graph, Node
 from model.lowering.grounding import Grounder
 from model.lowering.validity import is_valid
-from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict
+from model.verdict import CHECKS_NOTHING, FROM_RANGES, Outcome, PropertyVerdict
 
 
 def is_audited(claim: Property) -> bool:
@@ -23,7 +24,7 @@ def is_audited(claim: Property) -> bool:
 
 
 def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initially: bool = False) -> PropertyVerdict:
-    """Turn HOLDS into VACUOUS if the property is a goal that ``is_met_initially``, or is true for all values."""
+    """Turn HOLDS into VACUOUS if the property is a goal that ``is_met_initially``, or is true for all integers."""
     claim = next((each for each in machine.properties if each.name == verdict.name), None)
     if verdict.outcome is not Outcome.HOLDS or claim is None or not is_audited(claim):
         return verdict
@@ -32,12 +33,25 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
         return replace(verdict, outcome=Outcome.VACUOUS, how=f"{CHECKS_NOTHING}true before any step {where}")
     if claim.kind in (PropertyKind.SOMETIMES, PropertyKind.EVENTUALLY) or _reads_guards(claim):
         return verdict
-    valid = is_valid(_condition(machine, claim))
+    valid = is_valid(_condition(Grounder(machine), claim))
+    if valid and claim.kind.is_universal:
+        valid = is_valid(_condition(_WithoutRanges(machine, Graph(has_64_bits=False)), claim))
+        if valid is False:  # a step beyond a range is a violation, so this is checked
+            return replace(verdict, how=verdict.how.removesuffix(FROM_RANGES) + FROM_RANGES)
     if valid is None:
         how = f"holds, but z3 could not tell whether any values violate it {where}"
         return replace(verdict, outcome=Outcome.UNKNOWN, how=how)
     how = f"{CHECKS_NOTHING}true for all values of the variables {where}"
     return replace(verdict, outcome=Outcome.VACUOUS, how=how) if valid else verdict
+
+
+class _WithoutRanges(Grounder):
+    """Lets integer variables take values far beyond any range that a spec can declare."""
+
+    def read(self, cell: int, after: bool = False) -> Node:
+        if isinstance(self.cells[cell].variable.domain, range):
+            return self.graph.cell(cell, range(-4 * LARGEST, 4 * LARGEST), False, after)
+        return super().read(cell, after)
 
 
 def _reads_guards(claim: Property) -> bool:
@@ -46,9 +60,8 @@ def _reads_guards(claim: Property) -> bool:
     return any(each.stands_for for root in roots for each in walk(root))
 
 
-def _condition(machine: Machine, claim: Property) -> Node:
+def _condition(grounder: Grounder, claim: Property) -> Node:
     """Return what ``claim`` demands of one state or step, for all its parameters."""
-    grounder = Grounder(machine)
     graph, cases = grounder.graph, []
     for env in grounder.bindings(claim.parameters, {}):
         trigger = graph.true if claim.trigger is None else grounder.ground(claim.trigger, env)

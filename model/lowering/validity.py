@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import numpy as np
 
-from model.lowering.ground import Node, parts
+from model.lowering.ground import GREATEST, LEAST, Node, parts
 
 _SAMPLES: Final = 256
 _MAX_VALUES: Final = 1 << 23  # for all nodes together
@@ -34,7 +34,8 @@ def is_valid(condition: Node) -> bool | None:
     if condition.op == "const":
         return bool(condition.value)
     nodes = parts([condition])
-    return _holds_in_samples(nodes) and _is_proved(nodes)
+    can_sample = all(each.low >= LEAST and each.high <= GREATEST for each in nodes)
+    return False if can_sample and not _holds_in_samples(nodes) else _is_proved(nodes)
 
 
 def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping[str, Callable[..., Any]]) -> Any:

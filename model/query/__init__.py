@@ -23,7 +23,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from model.errors import QueryError
-from model.language import Const, Expr, Ite, Lookup, Machine, Quantified, Read, Sort, SpecError, Symbol, Table
+from model.language import Const, Expr, Ite, Machine, Quantified, Read, Sort, SpecError, Symbol, Table
 from model.language.data.elements import ElementValue
 from model.language.expressions import arithmetic, boolean, compare, divide, integer, ite, lift, logic
 from model.language.partial import definedness
@@ -268,7 +268,7 @@ class _Reader:
         if len(given) != len(variable.sorts):
             raise QueryError(f"{name} is indexed by {_sorts(variable.sorts)}, found {len(given)} indices")
         found = tuple(self._index(i, sort, scope) for i, sort in zip(given, variable.sorts, strict=True))
-        return Lookup(variable, found) if isinstance(variable, Table) else Read(variable, found)
+        return variable._entry(found) if isinstance(variable, Table) else Read(variable, found)
 
     def _index(self, node: ast.expr, sort: type[Sort], scope: _Scope) -> Symbol:
         index = self.value(node, scope, SortType(sort))

@@ -3,7 +3,7 @@
 A state is a tuple of integers, one per cell, in the order of ``machine.cells()``. A step reads only the state before
 it. A cell's new value is the value assigned, or its old value plus all increments. Assigning a cell twice, assigning
 and incrementing it, or leaving its domain is a fault: the step has no successor and is a violation.
-An ``in_order`` loop applies these rules to each pass in turn, and checks the domains once, after the last.
+With ``in_order`` or ``then``, these rules apply to each pass in turn, and the domains are checked once, after the last.
 
 A step that changes nothing counts for ``deadlock_free``, but not for fairness.
 """
@@ -28,6 +28,9 @@ from model.language import (
     Update,
     describe_domain,
 )
+from model.language.components import Cell
+from model.language.definitions import Definition
+from model.language.passes import Pass, passes
 from model.semantics.expressions import Environment, Meanings, State
 from model.semantics.liveness import violations
 from model.trace import NamedState, Step, Trace, named_state
@@ -72,10 +75,10 @@ class Semantics:
     def __init__(self, machine: Machine) -> None:
         self.machine = machine.finish()
         self.cells = machine.cells()
-        self.index = {(c.variable.name, c.indices): i for i, c in enumerate(self.cells)}
-        self._meanings = Meanings(machine)
+        self._meanings = Meanings(machine, self.state_of)
+        self.index = self._meanings.numbers.of_state
         self._domains = [machine.values(c.variable.domain) for c in self.cells]
-        self._stages = {each: each.stages for each in machine.actions}
+        self._passes: dict[Action | Definition, list[Pass]] = {}
         self.instances = [
             Instance(action, values)
             for action in machine.actions
@@ -116,17 +119,33 @@ class Semantics:
     def fire(self, instance: Instance, state: State) -> State | Fault:
         """The state after the step, or the fault. The instance must be enabled."""
         written: dict[int, Location] = {}
-        for stage, updates in self._stages.get(instance.action) or instance.action.stages:
-            for turn in self._meanings.bindings(stage.symbols if stage else ()):
-                result = self._write(updates, instance._environment | turn, state, written)
-                if isinstance(result, Fault):
-                    return result
-                state = result
+        result = self._run(instance.action, instance._environment, state, written)
+        if isinstance(result, Fault):
+            return result
+        state = result[: len(self.cells)]
         for cell in sorted(written):
-            if state[cell] not in self._domains[cell]:
+            if cell < len(state) and state[cell] not in self._domains[cell]:
                 name, domain = self.machine.show_cell(self.cells[cell]), self.cells[cell].variable.domain
                 message = f"{name} becomes {state[cell]}, outside {describe_domain(domain)}"
                 return Fault(FaultKind.RANGE, message, written[cell])
+        return state
+
+    def state_of(self, definition: Definition, state: State, env: Environment) -> State | None:
+        """The state in which the body of ``definition`` is read, or None if the writes before it clash."""
+        result = self._run(definition, env, state, {})
+        return None if isinstance(result, Fault) else result
+
+    def _run(
+        self, owner: Action | Definition, env: Environment, state: State, written: dict[int, Location]
+    ) -> State | Fault:
+        """Make the writes of ``owner`` pass by pass. The result also has the local cells."""
+        if owner not in self._passes:
+            self._passes[owner] = passes(self.machine, owner.updates)
+        for _, updates, turn in self._passes[owner]:
+            result = self._write(updates, env | turn, state, written)
+            if isinstance(result, Fault):
+                return result
+            state = result
         return state
 
     def _write(
@@ -136,15 +155,18 @@ class Semantics:
         assigned: dict[int, tuple[int, Location]] = {}
         added: dict[int, int] = {}
         touched: dict[int, Location] = {}
+        numbers = self._meanings.numbers
         for update in updates:
+            holds = self._meanings.of(update.condition)
             for inner in self._meanings.bindings(update.binders):
                 env = {**values, **inner}
-                if not self.evaluate(update.condition, state, env):
+                if not holds(state, env, None):
                     continue
                 position = tuple(self.evaluate(i, state, env) for i in update.indices)
-                cell = self.index[update.variable.name, position]
+                cell = numbers.of(update.variable, position)
                 if cell in assigned or (cell in touched and not update.adds):
-                    name, lines = self.machine.show_cell(self.cells[cell]), sorted((touched[cell].line, update.at.line))
+                    name = self.machine.show_cell(Cell(update.variable, position))
+                    lines = sorted((touched[cell].line, update.at.line))
                     message = f"{name} is written at line {lines[0]} and line {lines[1]}"
                     return Fault(FaultKind.WRITE, message, update.at)
                 touched[cell] = update.at
@@ -153,7 +175,7 @@ class Semantics:
                     added[cell] = added.get(cell, 0) + value
                 else:
                     assigned[cell] = (value, update.at)
-        new = list(state)
+        new = list(state) + [0] * (len(numbers.variables) - len(state))
         for cell, (value, _) in assigned.items():
             new[cell] = value
         for cell, amount in added.items():

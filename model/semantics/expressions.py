@@ -11,6 +11,9 @@ from collections.abc import Callable, Mapping
 from typing import Final, TypeAlias
 
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, Symbol
+from model.language.definitions import Definition
+from model.language.expressions import Let
+from model.language.passes import CellNumbers
 
 State: TypeAlias = tuple[int, ...]
 Environment: TypeAlias = dict[int, int]
@@ -20,13 +23,18 @@ Meaning: TypeAlias = Callable[[State, Environment, State | None], int]
 
 
 class Meanings:
-    """The meanings of the expressions of one machine."""
+    """The meanings of the expressions of one machine.
 
-    def __init__(self, machine: Machine) -> None:
-        self._machine = machine
+    ``state_of`` returns the state in which a definition is read, or None if the writes before it clash.
+    """
+
+    def __init__(self, machine: Machine, state_of: Callable[[Definition, State, Environment], State | None]) -> None:
+        self._machine, self._state_of = machine, state_of
+        self.numbers = CellNumbers(machine)
+        self._definitions: dict[Definition, Callable[[State, tuple[int, ...]], int]] = {}
         self._cells: dict[str, dict[tuple[int, ...], int]] = {}
-        for number, cell in enumerate(machine.cells()):
-            self._cells.setdefault(cell.variable.name, {})[cell.indices] = number
+        for (name, position), number in self.numbers.of_state.items():
+            self._cells.setdefault(name, {})[position] = number
         # By identity. Holding the expression keeps its identity unique.
         self._known: dict[int, tuple[Expr, Meaning]] = {}
         self._bindings: dict[tuple[Symbol, ...], list[Environment]] = {}
@@ -44,6 +52,11 @@ class Meanings:
                 return lambda state, env, after: raw
             case Symbol(uid=uid):
                 return lambda state, env, after: env[uid]
+            case Read(variable=variable) if variable.is_local:
+                return self._local(expr)
+            case Let(definition=definition, arguments=arguments):
+                value, position = self._definition(definition), self._position(arguments)
+                return lambda state, env, after: value(state, position(state, env, after))
             case Read(variable=variable, indices=indices):
                 cells = self._cells[variable.name]
                 if not indices:
@@ -71,12 +84,48 @@ class Meanings:
                 return _quantified(kind, self.of(body), self.bindings(symbols))
         raise TypeError(f"not an expression: {expr!r}")
 
+    def _local(self, read: Read) -> Meaning:
+        """During a step, the state also has the local cells that were written."""
+        position = self._position(read.indices)
+
+        def meaning(state: State, env: Environment, after: State | None) -> int:
+            cell = self.numbers.of(read.variable, position(state, env, after))
+            return state[cell] if cell < len(state) else 0
+
+        return meaning
+
+    def _definition(self, definition: Definition) -> Callable[[State, tuple[int, ...]], int]:
+        """Return a function of a state and the arguments, which remembers its results for the latest state."""
+        if definition in self._definitions:
+            return self._definitions[definition]
+        body, uids = self.of(definition.body), [each.uid for each in definition.parameters]
+        latest: tuple[State | None, dict[tuple[int, ...], int]] = None, {}
+
+        def value(state: State, arguments: tuple[int, ...]) -> int:
+            nonlocal latest
+            known_in, known = latest
+            if known_in is not state:
+                known = {}
+                latest = state, known
+            if arguments not in known:
+                env = dict(zip(uids, arguments, strict=True))
+                now = self._state_of(definition, state, env) if definition.updates else state
+                known[arguments] = 1 if now is None else body(now, env, None)
+            return known[arguments]
+
+        self._definitions[definition] = value
+        return value
+
     def _position(self, indices: tuple[Expr, ...]) -> Callable[[State, Environment, State | None], tuple[int, ...]]:
         """The raw values of ``indices``, together."""
         uids = [each.uid for each in indices if isinstance(each, Symbol)]
         if len(uids) == len(indices) > 1:
             select = operator.itemgetter(*uids)
             return lambda state, env, after: select(env)
+        if not indices:
+            return lambda state, env, after: ()
+        if len(uids) == len(indices):
+            return lambda state, env, after: (env[uids[0]],)
         parts = [self.of(each) for each in indices]
         return lambda state, env, after: tuple([part(state, env, after) for part in parts])
 

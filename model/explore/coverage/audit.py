@@ -15,7 +15,9 @@ from model.explore.codegen.native import Predicates
 from model.explore.search.budget import Budget, OutOfTime
 from model.explore.search.search import Search
 from model.language import Action, Location, Property, PropertyKind
+from model.language.definitions import stage_of
 from model.language.marks import HOW_TO_MARK
+from model.language.tracing import Block, Guard
 from model.lowering.effects import Effect
 from model.lowering.ground import Node
 from model.lowering.grounding import Grounder
@@ -45,7 +47,7 @@ def passes_audit(search: Search) -> bool:
     holding = (PropertyVerdict(each.name, each.kind.value, Outcome.HOLDS, "") for each in machine.properties)
     return (
         search.complete_depth >= 0
-        and all(_unless_trivial(search, each) is each for each in holding)
+        and all(_unless_trivial(search, each).outcome is Outcome.HOLDS for each in holding)
         and not _never_entered(search, Budget(search), machine.actions)
     )
 
@@ -100,15 +102,25 @@ def _conditions(search: Search, lines: set[Location]) -> dict[Location, Node]:
         passes = Effect(grounder, action, env).passes if action.is_staged else {}
         passes[None] = [(grounder, env)]
         for block in action.blocks:
-            if block.at in lines:
+            if block.at in lines and block.stage in passes:
+                picks = block.stage.picks if block.stage else ()
+                conditions = (*(each.has_turn for each in picks), *block.conditions)
                 entered = [
-                    graph.both([now.ground(each, inner) for each in block.conditions])
-                    for now, turn in passes.get(block.stage, ())
-                    for inner in now.bindings(block.binders, turn)
+                    graph.both([now.ground(each, inner) for each in conditions])
+                    for now, turn in passes[block.stage]
+                    for inner in now.bindings((*(each.element for each in picks), *block.binders), turn)
                 ]
-                # A stage without writes has no passes, and its blocks lose nothing.
-                cases[block.at].append(graph.both([*lowered.conjuncts, graph.either(entered or [graph.true])]))
-    return {at: graph.either(each) for at, each in cases.items()}
+                guards = [grounder.ground(each.condition, env) for each in _guards_before(action, block)]
+                cases[block.at].append(graph.both([*guards, graph.either(entered)]))
+    # A stage without writes has no passes, and its blocks lose nothing.
+    return {at: graph.either(each or [graph.true]) for at, each in cases.items()}
+
+
+def _guards_before(action: Action, block: Block) -> list[Guard]:
+    """A guard that reads the result of ``block`` does not count: the block may be what makes it false."""
+    order = [None, *action.later_stages]
+    later = order[order.index(block.stage) + 1 :] if block.stage in order else []
+    return [each for each in action.guards if stage_of(each.condition) not in later]
 
 
 def _never_true(search: Search, conditions: dict[Location, Node], budget: Budget) -> Iterator[Location]:

@@ -202,8 +202,18 @@ def available_memory() -> int:
         except OSError:
             continue
         if most.isdigit() and now.isdigit():
-            free = min(free, max(0, int(most) - int(now)))
+            free = min(free, max(0, int(most) - max(0, int(now) - _page_cache(Path(used).parent))))
     return min(free, _below_ulimit())
+
+
+def _page_cache(cgroup: Path) -> int:
+    """Bytes of cached files, which count as used although the kernel frees them on demand. tmpfs is not among them."""
+    try:
+        counters = dict(re.findall(r"^(\w+) (\d+)$", (cgroup / "memory.stat").read_text(), re.MULTILINE))
+    except OSError:
+        return 0
+    # In cgroup v1, only the totals include the groups below this one.
+    return sum(int(counters.get(f"total_{name}", counters.get(name, 0))) for name in ("active_file", "inactive_file"))
 
 
 def addresses_are_free() -> bool:

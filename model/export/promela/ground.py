@@ -13,14 +13,23 @@ from collections.abc import Iterator, Mapping
 from model.export.after import without_after
 from model.export.promela import terms
 from model.export.promela.terms import Term
+from model.export.promela.writes import Scratch, effect
 from model.language import After, Const, Expr, Ite, Lookup, Machine, Op, Quantified, Read, SpecError, Symbol
+from model.language.expressions import Let
+from model.language.passes import CellNumbers
 from model.language.types import BOOL, EnumType, domain_type
-from model.language.walking import children, operands, walk
+from model.language.walking import in_scope, operands, walk
 
 Environment = Mapping[int, int]
 MOST = 2**31 - 1
 """Spin's integers have 32 bits."""
 _LONGEST = 1_000_000
+_LONGEST_REPEATED = 2_000
+_SHORT = 30
+
+
+class NeedsStatements(Exception):
+    """A guard or property cannot be one expression: it follows writes, or would repeat a long named value."""
 
 
 class Grounder:
@@ -30,13 +39,15 @@ class Grounder:
     def __init__(self, machine: Machine, cells: list[str], members: Mapping[type, list[str]]) -> None:
         self.machine = machine
         self.members = members
-        self.index = {(c.variable.name, c.indices): i for i, c in enumerate(machine.cells())}
+        self.numbers = CellNumbers(machine)
+        self._written: dict[int, Term] = {}
+        self._scratch: Scratch | None = None
         self.cells = [self._cell(n, text) for n, text in enumerate(cells)]
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._known: dict[tuple[int, tuple[int, ...]], Term] = {}
 
     def _cell(self, number: int, text: str) -> Term:
-        values = self.machine.values(self.machine.cells()[number].variable.domain)
+        values = self.machine.values(self.numbers.variables[number].domain)
         return terms.cell(text, number, values.start, values.stop - 1)
 
     def bindings(self, symbols: tuple[Symbol, ...], env: Environment) -> Iterator[Environment]:
@@ -71,7 +82,7 @@ class Grounder:
         """The uids of the symbols that ``expr`` depends on."""
         known = self._free.get(id(expr))
         if known is None:
-            own = {expr.uid} if isinstance(expr, Symbol) else {u for c in children(expr) for u in self.free(c)}
+            own = {expr.uid} if isinstance(expr, Symbol) else {u for c in in_scope(expr) for u in self.free(c)}
             if isinstance(expr, Quantified):
                 own -= {s.uid for s in expr.symbols}
             known = self._free[id(expr)] = (expr, tuple(sorted(own)))
@@ -91,7 +102,7 @@ class Grounder:
             case Symbol(uid=uid):
                 return self.value(expr.type, env[uid])
             case Read(variable=variable, indices=indices):
-                return self.cells[self.index[variable.name, self.position(indices, env)]]
+                return self.read(self.numbers.of(variable, self.position(indices, env)))
             case Lookup(table=table, indices=indices):
                 return terms.number(table.values[self.position(indices, env)])
             case After(body=body):
@@ -105,7 +116,35 @@ class Grounder:
                 return _chain(op, [part(each) for each in operands(expr, op)])
             case Op(op=op, args=args):
                 return _apply(op, [part(each) for each in args])
+            case Let():
+                return self._let(expr, expr.environment(env))
         raise TypeError(f"not an expression: {type(expr).__name__}")
+
+    def _let(self, use: Let, env: Environment) -> Term:
+        definition, scratch = use.definition, self._scratch
+        if scratch is None:
+            if definition.updates or len((value := self.ground(definition.body, env)).text) > _LONGEST_REPEATED:
+                raise NeedsStatements
+            return value
+        if definition.updates:
+            values, clash = effect(self, scratch, definition.updates, env)
+            afterwards = self.reading({cell: scratch.keep(each) for cell, each in values.items()})
+            value = terms.either([clash, afterwards.ground(definition.body, env)])
+        else:
+            value = self.ground(definition.body, env)
+        return scratch.keep(value) if len(value.text) > _SHORT else value
+
+    def read(self, cell: int) -> Term:
+        """The value of a cell. A local one starts as 0."""
+        if cell in self._written:
+            return self._written[cell]
+        return self.cells[cell] if cell < len(self.cells) else self.value_in(cell, 0)
+
+    def using(self, scratch: Scratch) -> Grounder:
+        """A grounder that keeps named values in ``scratch``."""
+        other = self.reading({})
+        other._scratch = scratch
+        return other
 
     def _read_after(self, expr: Expr, env: Environment, new: Mapping[int, Term]) -> Term:
         """All of ``expr`` in the state after the step."""
@@ -114,7 +153,7 @@ class Grounder:
     def reading(self, new: Mapping[int, Term]) -> Grounder:
         """A grounder in which these cells have new values."""
         other = copy.copy(self)
-        other.cells, other._known = [new.get(n, each) for n, each in enumerate(self.cells)], {}
+        other._written, other._known = {**self._written, **new}, {}
         return other
 
     def value(self, kind: object, raw: int) -> Term:
@@ -125,7 +164,7 @@ class Grounder:
 
     def value_in(self, cell: int, raw: int) -> Term:
         """``raw`` as a value of a cell."""
-        return self.value(domain_type(self.machine.cells()[cell].variable.domain), raw)
+        return self.value(domain_type(self.numbers.variables[cell].domain), raw)
 
 
 def _chain(op: str, parts: list[Term]) -> Term:

@@ -14,9 +14,9 @@ from dataclasses import dataclass
 
 from model.export.enums import enums_of
 from model.export.promela import terms
-from model.export.promela.ground import MOST, Environment, Grounder
+from model.export.promela.ground import MOST, Environment, Grounder, NeedsStatements
 from model.export.promela.steps import Flags, Steps
-from model.language import Action, Machine, Property, PropertyKind, SpecError, VariableBase
+from model.language import Action, Expr, Machine, Property, PropertyKind, SpecError, VariableBase
 from model.language.properties import BUILT_IN
 from model.language.types import EnumType, domain_type
 from model.semantics import Semantics
@@ -35,6 +35,8 @@ _WORDS = """
 _RESERVED = frozenset(_WORDS.split())
 """Names reserved by Promela, C and Spin's verifier. No variable has an upper-case name."""
 _MAX_STARTS = 5_000
+_MAX_STATEMENTS = 1_000
+"""Spin allows 2,047 in one ``d_step``."""
 _WIDTH = 100
 _NOT_SAID = {
     PropertyKind.POSSIBLE: "Spin cannot express that a state stays reachable",
@@ -60,11 +62,14 @@ class Model:
 def promela(machine: Machine, claims: Collection[str] | None = None) -> Model:
     """``machine`` in Promela. ``claims`` selects properties; a selected ``sometimes`` fails when it is reached. Raises
     SpecError if the machine is too large."""
-    return _Model(machine.finish(), claims).model()
+    try:
+        return _Model(machine.finish(), claims, tests_inside=False).model()
+    except NeedsStatements:
+        return _Model(machine, claims, tests_inside=True).model()
 
 
 class _Model:
-    def __init__(self, machine: Machine, claims: Collection[str] | None) -> None:
+    def __init__(self, machine: Machine, claims: Collection[str] | None, *, tests_inside: bool) -> None:
         self.machine = machine
         self.claims = claims
         self._taken: set[str] = set(_RESERVED)
@@ -86,7 +91,7 @@ class _Model:
         self.flags = flags | {name: self.fresh(f"holds_{name}") for name in BUILT_IN}
         step_claims = [(p, flags[p.name]) for p in machine.properties if self._looked_at(p, PropertyKind.STEP)]
         flags_of_steps = Flags(self.flags[_WRITE], self.flags[_RANGE], step_claims)
-        self.steps = Steps(machine, self.grounder, flags_of_steps, self.fresh("new_"))
+        self.steps = Steps(machine, self.grounder, flags_of_steps, self.fresh("new_"), tests_inside)
 
     def fresh(self, name: str) -> str:
         """Reserve ``name``, or a similar one if it is taken or invalid in Promela."""
@@ -226,36 +231,38 @@ class _Model:
                     first = False
                     yield f"  /* {self._call(action, env)} */"
                     yield from _statements(statements)
-        if self.machine.terminals:
+        if self.steps.tests_inside:
+            yield "  /* some action is enabled, or the state is terminal */"
+            yield from _statements(self.steps.deadlock(self.flags[_DEADLOCK]))
+        elif self.machine.terminals:
             ends = terms.either([self.grounder.ground(t.condition, {}) for t in self.machine.terminals])
             yield "  /* a terminal state is not a deadlock */"
             yield from _statements([ends.text, "skip"])
         for p in self.machine.properties:
             if self._looked_at(p, PropertyKind.ALWAYS):
                 yield from comment(f"{p.name}: {p.doc}" if p.doc else p.name)
-                yield from self._never(p, terms.negation(self.grounder.ground(p.condition, {})))
+                yield from self._never(p, ~p.condition)
             elif p.kind is PropertyKind.SOMETIMES:
-                holds = self.grounder.ground(p.condition, {})
                 yield from comment(f"{p.name}: {p.doc} Uncomment the next option to get a witness.")
                 if self.claims is None or p.name not in self.claims:
-                    lines = list(self._never(p, holds, count=False))
+                    lines = list(self._never(p, p.condition, count=False))
                     yield from (f"  /*{line[2:]}" + (" */" if line is lines[-1] else "") for line in lines[:1])
                     yield from (line + (" */" if line is lines[-1] else "") for line in lines[1:])
                 else:
-                    yield from self._never(p, holds)
+                    yield from self._never(p, p.condition)
 
     def _call(self, action: Action, env: Environment) -> str:
         shown = (self.machine.show(s.domain, env[s.uid]) for s in action.symbols)
         return f"{action.name}({', '.join(shown)})".replace("*/", "* /")
 
-    def _never(self, p: Property, condition: terms.Term, count: bool = True) -> Iterator[str]:
+    def _never(self, p: Property, condition: Expr, count: bool = True) -> Iterator[str]:
         """An option that fails where ``condition`` holds."""
-        if condition.constant == 0:
-            return
         flag = self.flags[p.name]
+        if (statements := self.steps.failure(condition, flag)) is None:
+            return
         if count:
             self.steps.used.add(flag)
-        yield from _statements([condition.text, f"{flag} = false", f"assert({flag})"])
+        yield from _statements(statements)
 
 
 def _statements(parts: list[str]) -> list[str]:
@@ -264,8 +271,17 @@ def _statements(parts: list[str]) -> list[str]:
     if len(flat) <= _WIDTH:
         return [flat]
     first, *rest = parts
+    if len(rest) > _MAX_STATEMENTS:
+        lines = _lines(f":: atomic {{ {first} ->", "  ", "       ")
+        for start in range(0, len(rest), _MAX_STATEMENTS):
+            lines += ["     d_step {", *_sequence(rest[start : start + _MAX_STATEMENTS]), "     };"]
+        return [*lines, "     skip }"]
     lines = _lines(f":: d_step {{ {first} ->", "  ", "       ")
-    return [*lines, *(line for part in rest for line in _lines(f"{part};", "       ", "         ")), "     }"]
+    return [*lines, *_sequence(rest), "     }"]
+
+
+def _sequence(statements: list[str]) -> list[str]:
+    return [line for each in statements for line in _lines(f"{each};", "       ", "         ")]
 
 
 def _lines(text: str, first: str, others: str) -> list[str]:

@@ -2,36 +2,15 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from model.export.promela import terms
 from model.export.promela.ground import Environment, Grounder
 from model.export.promela.terms import Term
-from model.language import Action, Machine, Property, Update
-
-
-@dataclass(slots=True)
-class Written:
-    """The conditional assignments and additions to one cell."""
-
-    assigned: list[tuple[Term, Term]] = field(default_factory=list)
-    added: list[tuple[Term, Term]] = field(default_factory=list)
-
-    def value(self, before: Term) -> Term:
-        """The cell's new value. An assignment combined with another write is a fault."""
-        value = before
-        for condition, amount in self.added:
-            value = terms.add(value, terms.choice(condition, amount, terms.number(0)))
-        for condition, each in reversed(self.assigned):
-            value = terms.choice(condition, each, value)
-        return value
-
-    def clashes(self) -> Term:
-        """Whether it is assigned twice, or assigned and added to."""
-        pairs = [*itertools.combinations(self.assigned, 2), *itertools.product(self.assigned, self.added)]
-        return terms.either([terms.both([one[0], other[0]]) for one, other in pairs])
+from model.export.promela.writes import Scratch, effect
+from model.language import Action, Expr, Machine, Property
+from model.language.definitions import uses_in
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,42 +23,74 @@ class Flags:
 
 
 class Steps:
-    """Writes action instances. ``temporary`` is the prefix of the hidden variables for new values."""
+    """Writes the options of the loop. ``temporary`` is the prefix of the helper variables.
 
-    def __init__(self, machine: Machine, grounder: Grounder, flags: Flags, temporary: str) -> None:
+    With ``tests_inside``, an option computes its named conditions in statements, and does nothing if one is false.
+    Spin then sees no deadlock, so `deadlock` asserts that there is none.
+    """
+
+    def __init__(self, machine: Machine, grounder: Grounder, flags: Flags, temporary: str, tests_inside: bool) -> None:
+        self.tests_inside = tests_inside
         self.machine = machine
         self.grounder = grounder
         self.flags = flags
         self.temporary = temporary
+        self._with_names = [claim for claim, _ in flags.steps if uses_in([claim.condition])]
         self.most = 0
         self.used: set[str] = set()
 
     def step(self, action: Action, env: Environment) -> list[str] | None:
         """The statements of an instance, the guard first; None if it can never fire."""
-        guard = terms.both([self.grounder.ground(g.condition, env) for g in action.guards])
-        if guard.constant == 0:
+        scratch = Scratch(self.temporary)
+        grounder = self.grounder.using(scratch)
+        guard, test = self._conditions(grounder, [each.condition for each in action.guards], env)
+        if 0 in (guard.constant, test.constant):
             return None
-        lines, values, named = [guard.text], dict[int, Term](), 0
-        for stage, updates in action.stages:
-            for turn in self.grounder.bindings(stage.symbols if stage else (), env):
-                # A later pass reads the earlier results from hidden variables, which keeps the terms small.
-                for cell, value in values.items():
-                    if value.constant is None and not value.text.removeprefix(self.temporary).isdigit():
-                        lines.append(f"{self.temporary}{named} = {value.text}")
-                        values[cell] = terms.variable(f"{self.temporary}{named}", value.low, value.high)
-                        named += 1
-                grounder = self.grounder.reading(values) if values else self.grounder
-                written = _written(grounder, updates, turn)
-                clash = terms.either([w.clashes() for w in written.values()])
-                if clash.constant != 0:
-                    lines += self._assert(self.flags.write, terms.negation(clash))
-                values |= {n: w.value(grounder.cells[n]) for n, w in written.items()}
-        self.most = max(self.most, named)
-        lines += self._changes({n: v for n, v in values.items() if v.text != self.grounder.cells[n].text}, named)
-        return lines
+        values, clash = effect(grounder, scratch, action.updates, env)
+        lines = self._assert(self.flags.write, terms.negation(clash)) if clash.constant != 0 else []
+        cells = grounder.cells
+        changed = {n: value for n, value in values.items() if n < len(cells) and value.text != cells[n].text}
+        return self._option(guard, test, [*lines, *self._changes(grounder, scratch, changed)], scratch)
 
-    def _changes(self, values: Mapping[int, Term], named: int) -> Iterator[str]:
-        """Compute new values into hidden variables, from number ``named`` on, if they cannot be stored at once."""
+    def failure(self, condition: Expr, flag: str) -> list[str] | None:
+        """The statements of an option that fails where ``condition`` holds; None if it never does."""
+        scratch = Scratch(self.temporary)
+        guard, test = self._conditions(self.grounder.using(scratch), [condition], {})
+        if 0 in (guard.constant, test.constant):
+            return None
+        return self._option(guard, test, [f"{flag} = false", f"assert({flag})"], scratch)
+
+    def deadlock(self, flag: str) -> list[str]:
+        """The statements of an option that fails where no action is enabled, unless the state is terminal."""
+        scratch = Scratch(self.temporary)
+        grounder = self.grounder.using(scratch)
+        ways = [grounder.ground(each.condition, {}) for each in self.machine.terminals]
+        for action in self.machine.actions:
+            for env in grounder.bindings(action.symbols, {}):
+                ways.append(terms.both([grounder.ground(each.condition, env) for each in action.guards]))
+        always = terms.truth(True)
+        return self._option(always, always, self._assert(flag, terms.either(ways)), scratch)
+
+    def _conditions(self, grounder: Grounder, conditions: list[Expr], env: Environment) -> tuple[Term, Term]:
+        """Divide ``conditions`` into the guard of an option and the test inside it."""
+        outside, inside = [], []
+        for each in conditions:
+            if self.tests_inside and uses_in([each]):
+                inside.append(grounder.ground(each, env))
+            else:
+                outside.append(self.grounder.ground(each, env))
+        return terms.both(outside), terms.both(inside)
+
+    def _option(self, guard: Term, test: Term, statements: list[str], scratch: Scratch) -> list[str]:
+        self.most = max(self.most, len(scratch.names))
+        if test.constant is None:
+            statements = [f"if :: {test.text} -> {'; '.join(statements)} :: else -> skip fi", "skip"]
+        # Spin rejects an option that begins with the constant true and returns to the loop.
+        first = "0 == 0" if self.tests_inside and guard.constant == 1 else guard.text
+        return [first, *scratch.around(statements)]
+
+    def _changes(self, grounder: Grounder, scratch: Scratch, values: Mapping[int, Term]) -> Iterator[str]:
+        """Check and store the new values. Those that cannot be stored at once go through ``scratch``."""
         new: dict[int, Term] = {}
         checks: list[str] = []
         claimed = list(self._claims(values))
@@ -91,11 +102,7 @@ class Steps:
             if value.constant is not None:
                 new[cell] = self.grounder.value_in(cell, value.low) if inside else value
             elif not inside or (needs_names and (claimed or value.cells & (values.keys() - {cell}))):
-                name = f"{self.temporary}{named}"
-                named += 1
-                self.most = max(self.most, named)
-                yield f"{name} = {value.text}"
-                new[cell] = terms.variable(name, value.low, value.high)
+                new[cell] = scratch.keep(value)
             else:
                 new[cell] = value
             if not inside:
@@ -104,37 +111,27 @@ class Steps:
                 checks += self._assert(self.flags.range, holds)
         yield from checks
         for claim, flag in self.flags.steps:
-            holds = self.grounder.after(claim.condition, {}, new)
+            holds = self._after(claim, grounder, new)
             if holds.constant != 1:
                 yield from self._assert(flag, holds)
         for cell, value in new.items():
             yield f"{self.grounder.cells[cell].text} = {value.text}"
-        yield from (f"{self.temporary}{i} = 0" for i in range(named))
         if not values:
             yield "skip"
 
     def _claims(self, values: Mapping[int, Term]) -> Iterator[str]:
         """The step properties that are not trivially true of this step."""
         for claim, flag in self.flags.steps:
-            if self.grounder.after(claim.condition, {}, values).constant != 1:
+            if self._after(claim, self.grounder.using(Scratch("unused_")), values).constant != 1:
                 yield flag
+
+    def _after(self, claim: Property, grounder: Grounder, values: Mapping[int, Term]) -> Term:
+        # Without named values, all instances can share the terms of the state before the step.
+        return (grounder if claim in self._with_names else self.grounder).after(claim.condition, {}, values)
 
     def _assert(self, flag: str, holds: Term) -> list[str]:
         self.used.add(flag)
         return [f"{flag} = {holds.text}", f"assert({flag})"]
-
-
-def _written(grounder: Grounder, updates: Sequence[Update], env: Environment) -> dict[int, Written]:
-    found: dict[int, Written] = {}
-    for update in updates:
-        for inner in grounder.bindings(update.binders, env):
-            condition = grounder.ground(update.condition, inner)
-            if condition.constant != 0:
-                position = grounder.position(update.indices, inner)
-                cell = found.setdefault(grounder.index[update.variable.name, position], Written())
-                value = grounder.ground(update.value, inner)
-                (cell.added if update.adds else cell.assigned).append((condition, value))
-    return dict(sorted(found.items()))
 
 
 __all__ = ["Flags", "Steps"]

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from model.export.tla.expressions import WIDTH, Writer, comment, hanging, indented
 from model.export.tla.names import Names
+from model.export.tla.stages import condition_lines
 from model.language import Expr, Fairness, Machine, Property, PropertyKind, Read
 from model.language.properties import BUILT_IN
 from model.language.walking import walk
@@ -164,7 +165,7 @@ class Claims:
         return math.prod(len(self.machine.values(s.domain)) for s in fairness.apart)
 
     def _block(self, p: Property) -> list[str]:
-        return self.writer.block(p.condition, {}, WIDTH - 2)
+        return condition_lines(self.writer, p.condition, {}, WIDTH - 2)
 
     def _definition(self, doc: str, name: str, lines: list[str]) -> list[str]:
         if len(lines) == 1 and len(name) + 4 + len(lines[0]) <= WIDTH:

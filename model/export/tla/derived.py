@@ -15,6 +15,9 @@ from typing import Any, TypeAlias
 
 from model.export.tla.names import Naming
 from model.language import After, Const, Expr, Ite, Location, Lookup, Machine, Op, Quantified, Read, Symbol
+from model.language.components import Action
+from model.language.definitions import expressions_of, uses_in
+from model.language.expressions import Let
 from model.language.types import INT
 from model.language.walking import children, operands, walk
 
@@ -41,12 +44,16 @@ class Derived:
         self._found: dict[Key, Definition] = {}
         counts: dict[Key, int] = {}
         examples: dict[Key, Expr] = {}
-        for expr in expressions(machine):
+        roots = list(expressions(machine, with_passes=False))
+        named = uses_in(roots)
+        for expr in roots:
             self._count(expr, counts, examples)
         own = {a.name for a in machine.actions} | {p.name for p in _claims(machine)}
         worth = [k for k, n in counts.items() if self._is_worth_a_name(examples[k], n, own)]
         largest_first = sorted(worth, key=lambda k: -_size(examples[k]))
         names = {key: naming.fresh(_name(examples[key], own)) for key in largest_first}
+        self.named = {each: naming.fresh(each.name) for each in named}
+        """The operator for each value that the spec names. Its body is written out, so they can all come first."""
         for key in reversed(largest_first):
             self._found[key] = Definition(names[key], self._key(examples[key])[1], examples[key])
 
@@ -95,12 +102,17 @@ class Derived:
         return known[1], known[2]
 
 
-def expressions(machine: Machine) -> Iterator[Expr]:
+def needs_passes(action: Action) -> bool:
+    """Whether the writes of ``action`` are written by `Passes`."""
+    return bool(action.later_stages or action.is_staged or uses_in(expressions_of(action.updates)))
+
+
+def expressions(machine: Machine, *, with_passes: bool = True) -> Iterator[Expr]:
     """Every expression of ``machine``, in the order in which they are written."""
     for action in machine.actions:
         yield from (g.condition for g in action.guards)
-        for update in action.updates:
-            yield from (update.condition, update.value)
+        if with_passes or not needs_passes(action):
+            yield from expressions_of(action.updates)
     for claim in _claims(machine):
         yield from ((claim.condition,) if claim.trigger is None else (claim.trigger, claim.condition))
 
@@ -129,6 +141,8 @@ def _key(expr: Expr, bound: dict[int, int], free: dict[int, Symbol]) -> Key:
             return ("read", id(variable), *(_key(i, bound, free) for i in indices))
         case Lookup(table=table, indices=indices):
             return ("lookup", id(table), *(_key(i, bound, free) for i in indices))
+        case Let(definition=definition, arguments=arguments):
+            return ("let", id(definition), *(_key(each, bound, free) for each in arguments))
         case Quantified(kind=kind, symbols=symbols, body=body):
             inner = bound | {s.uid: len(bound) + i for i, s in enumerate(symbols)}
             domains = tuple(s.domain for s in symbols)
@@ -157,7 +171,7 @@ def _tree(expr: Expr) -> Iterator[Expr]:
     while todo:
         each = todo.pop()
         yield each
-        if not isinstance(each, (Read, Lookup)):
+        if not isinstance(each, (Read, Lookup, Let)):
             todo += children(each)
 
 

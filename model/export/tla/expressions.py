@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import copy
 import textwrap
 
 from model.export.after import without_after
 from model.export.tla.derived import Derived, same
 from model.export.tla.names import Names, Naming, integer, quoted, sort_of
 from model.language import After, Const, Expr, Ite, Lookup, Op, Quantified, Read, Symbol
+from model.language.definitions import Definition
+from model.language.expressions import Let
 from model.language.types import INT, EnumType
 from model.language.walking import operands
 
@@ -34,6 +37,16 @@ class Writer:
         self.helpers = {name: naming.fresh(name) for name in ("Sum", "Min", "Max")}
         self.positions: dict[type, str] = {}
         self.needed: set[str] = set()
+        self.called: set[Definition] = set()
+        self.functions: dict[Definition, tuple[str, list[int]]] = {}
+        """Inside a pass: the function for each definition, and the places of the arguments that it takes."""
+
+    def written_out(self) -> Writer:
+        """Return a writer that does not use the definitions of repeated subexpressions."""
+        other = copy.copy(self)
+        other.derived = copy.copy(self.derived)
+        other.derived._found = {}
+        return other
 
     # ---- on one line
 
@@ -62,6 +75,12 @@ class Writer:
             case Ite(condition=c, then=t, otherwise=e):
                 parts = [self.flat(x, names) for x in (c, t, e)]
                 return "IF {} THEN {} ELSE {}".format(*parts), _OPEN
+            case Let(arguments=arguments) if expr.definition not in self.functions:
+                self.called.add(expr.definition)
+                return self.call(self.derived.named[expr.definition], [self.flat(x, names) for x in arguments]), _ATOM
+            case Let(arguments=arguments):
+                name, places = self.functions[expr.definition]
+                return self.cell(name, [self.flat(arguments[i], names) for i in places]), _ATOM
             case Quantified():
                 return self._quantified(expr, names)
             case Op(op="~", args=(Op(op="~", args=(arg,)),)):

@@ -11,10 +11,10 @@ from typing import Any
 
 from model.export.enums import enums_of
 from model.export.tla.claims import Claims
-from model.export.tla.derived import Derived, expressions
+from model.export.tla.derived import Derived, expressions, needs_passes
 from model.export.tla.expressions import MOST, WIDTH, Writer, comment, hanging, indented
 from model.export.tla.names import Names, Naming, integer, is_identifier, quoted
-from model.export.tla.stages import Passes
+from model.export.tla.stages import Passes, body_of, condition_lines
 from model.export.tla.updates import Updates
 from model.language import Action, Const, Machine, Sort, SpecError, Table, VariableBase
 from model.language.walking import operands, walk
@@ -55,9 +55,10 @@ class _Module:
 
     def module(self) -> Module:
         """The whole."""
-        self.passes = {id(a): Passes(self.writer, a, self._names(a)) for a in self.machine.actions if a.is_staged}
+        staged = filter(needs_passes, self.machine.actions)
+        self.passes = {id(a): Passes(self.writer, a.updates, self._names(a)) for a in staged}
         clashes = {
-            id(a): self.passes[id(a)].clashes if a.is_staged else Updates(self.writer, a, self._names(a)).clashes()
+            id(a): self.passes[id(a)].clashes if id(a) in self.passes else self._updates(a).clashes()
             for a in self.machine.actions
         }
         self.tells_faults = any(clashes.values())
@@ -66,6 +67,7 @@ class _Module:
         said = list(claims.lines(self.faulty if self.tells_faults else None))
         definitions = list(self.definitions())
         beginning = [*claims.initial(), *self.initially()]
+        definitions[:0] = self.named_values()
         head = [
             f"{'-' * 20} MODULE {self.naming.module} {'-' * 20}",
             *comment(self.about()),
@@ -156,6 +158,16 @@ class _Module:
                 least = f"CHOOSE {x} \\in {whole} : \\A {y} \\in {whole} : {x} {sign} {y}"
                 yield f"{self.writer.helpers[kind]}({whole}) == {least}"
 
+    def named_values(self) -> list[str]:
+        """The operators for the named values that have been used, each after those that it uses."""
+        lines: list[str] = []
+        for named, name in reversed(self.derived.named.items()):
+            if named in self.writer.called:
+                names = self.naming.bind(named.parameters, {})
+                head = f"{self.writer.call(name, list(names.values()))} =="
+                lines[:0] = ["", *_joined(head, body_of(self.writer.written_out(), named, names), WIDTH)]
+        return lines
+
     def definitions(self) -> Iterator[str]:
         """The definitions of repeated subexpressions."""
         for each in self.derived.definitions:
@@ -199,19 +211,26 @@ class _Module:
     def _names(self, action: Action) -> Names:
         return self.naming.bind(action.symbols, {})
 
+    def _updates(self, action: Action) -> Updates:
+        return Updates(self.writer, action.updates, action.guards, self._names(action))
+
     def action(self, action: Action, clashes: list[str]) -> list[str]:
         """The operator of an action: guards in the spec's order, then the writes."""
         names = self._names(action)
         name, parameters = self.naming.actions[id(action)], [names[p.uid] for p in action.parameters]
         self.calls[id(action)] = (name, parameters)
-        updates = Updates(self.writer, action, names)
+        updates = self._updates(action)
         room = WIDTH - 7
-        parts = [self.writer.block(each, names, room) for g in action.guards for each in operands(g.condition, "&")]
+        parts = [
+            condition_lines(self.writer, each, names, room)
+            for g in action.guards
+            for each in operands(g.condition, "&")
+        ]
         guards, passes = len(parts), self.passes.get(id(action))
         if passes is None:
             parts += [updates.lines(v) for v in updates.variables]
         else:
-            parts += [[f"{self.naming.of(v)}' = {last}"] for v, last in passes.final.items()]
+            parts += [[f"{self.naming.of(v)}' = {last}"] for v, last in passes.final.items() if not v.is_local]
         written = {id(v) for v in updates.variables}
         rest = [self.naming.of(v) for v in self.machine.variables if id(v) not in written]
         if clashes:

@@ -1,15 +1,19 @@
-"""An action with an ``in_order`` loop in TLA+: each pass binds names to the new values of the variables."""
+"""An action with stages or named values in TLA+: each pass binds names to the new values of the variables."""
 
 from __future__ import annotations
 
 import copy
-import itertools
-from dataclasses import replace
+from collections.abc import Iterable
 
-from model.export.tla.expressions import Writer, hanging
+from model.export.tla.expressions import WIDTH, Writer, hanging, indented
 from model.export.tla.names import Names
 from model.export.tla.updates import Updates
-from model.language import Action, VariableBase
+from model.language import After, Expr, Quantified, Update, VariableBase
+from model.language.definitions import Definition, expressions_of, uses_in
+from model.language.passes import passes
+from model.language.walking import walk
+
+_MAX_OPERATORS = 4
 
 
 class Passes:
@@ -19,30 +23,77 @@ class Passes:
     The names are bound by a quantifier, which TLC evaluates once. It may evaluate a ``LET`` at each use.
     """
 
-    def __init__(self, writer: Writer, action: Action, names: Names) -> None:
+    def __init__(self, writer: Writer, updates: tuple[Update, ...], names: Names) -> None:
         self.bindings: list[str] = []
         self.final: dict[VariableBase, str] = {}
         self.clashes: list[str] = []
-        naming, taken = writer.naming, dict(names)
-        for stage, updates in action.stages:
-            symbols = stage.symbols if stage else ()
-            for values in itertools.product(*(naming.machine.values(each.domain) for each in symbols)):
-                taken |= {s.uid: naming.value(s.domain, raw) for s, raw in zip(symbols, values, strict=True)}
-                # The guards say nothing about the state in the middle of the step.
-                one = Updates(self._reading(writer), replace(action, guards=(), updates=updates), dict(taken))
-                self.clashes += one.clashes()
-                for variable in one.variables:
-                    lines, name = (
-                        one.value(variable),
-                        naming.local(f"{naming.of(variable)}_{len(self.bindings)}", taken),
-                    )
-                    taken[-10 - len(taken)] = self.final[variable] = name
-                    self.bindings += hanging(f"\\E {name} \\in {{", [*lines[:-1], lines[-1] + "} :"])
+        self.names, self._writer = dict(names), writer
+        naming = writer.naming
+        for variable in dict.fromkeys(each.variable for each in updates if each.variable.is_local):
+            self.final[variable] = self._bind(variable.name, [self._start(variable)])
+        for stage, own, turn in passes(naming.machine, updates):
+            self.names |= {s.uid: naming.value(s.domain, turn[s.uid]) for s in (stage.symbols if stage else ())}
+            now = self.reading(expressions_of(own))
+            # The guards say nothing about the state in the middle of the step.
+            one = Updates(now, own, (), dict(self.names))
+            self.clashes += one.clashes()
+            for variable in one.variables:
+                self.final[variable] = self._bind(variable.name, one.value(variable))
 
-    def _reading(self, writer: Writer) -> Writer:
-        """Return a writer that reads the latest names, and uses no definitions, which read the variables."""
-        other = copy.copy(writer)
-        other.naming, other.derived = copy.copy(writer.naming), copy.copy(writer.derived)
-        other.naming.variables = writer.naming.variables | {id(each): name for each, name in self.final.items()}
-        other.derived._found = {}
-        return other
+    def _start(self, local: VariableBase) -> str:
+        naming = self._writer.naming
+        zero = naming.value(local.domain, 0)
+        if not local.sorts:
+            return zero
+        return f"[{naming.local('cell', self.names)} \\in {self._writer.product(local.sorts)} |-> {zero}]"
+
+    def _bind(self, stem: str, lines: list[str]) -> str:
+        # The suffix sets it apart from the names that quantifiers inside the expressions get.
+        name = self._writer.naming.local(f"{stem}_v{len(self.names)}", self.names)
+        self.names[-10 - len(self.names)] = name
+        self.bindings += hanging(f"\\E {name} \\in {{", [*lines[:-1], lines[-1] + "} :"])
+        return name
+
+    def reading(self, expressions: Iterable[Expr]) -> Writer:
+        """Return a writer that reads the latest names. Each definition in ``expressions`` is bound as a function."""
+        writer, roots = self._writer.written_out(), list(expressions)  # the module's definitions read the variables
+        writer.naming, writer.functions = copy.copy(writer.naming), {}
+        writer.naming.variables = writer.naming.variables | {id(each): name for each, name in self.final.items()}
+        uses = uses_in(roots)
+        varying = {s.uid for root in roots for each in walk(root) if isinstance(each, Quantified) for s in each.symbols}
+        for definition, own in uses.items():
+            pairs = (pair for each in own for pair in zip(definition.parameters, each.arguments, strict=True))
+            varying.update(parameter.uid for parameter, argument in pairs if parameter is not argument)
+        for definition in uses:
+            fixed = self.names.keys() - varying
+            places = [i for i, each in enumerate(definition.parameters) if each.uid not in fixed]
+            symbols = tuple(definition.parameters[i] for i in places)
+            names = writer.naming.bind(symbols, self.names)
+            lines = body_of(writer, definition, names)
+            if symbols:
+                lines = [f"[{writer.bounds(symbols, names)} |->", *indented([*lines[:-1], lines[-1] + "]"])]
+            else:  # {x \in S : p} and {e : x \in S} would be other sets
+                lines = hanging("(", [*lines[:-1], lines[-1] + ")"])
+            writer.functions[definition] = self._bind(definition.name, lines), places
+        return writer
+
+
+def condition_lines(writer: Writer, condition: Expr, names: Names, room: int = WIDTH) -> list[str]:
+    """Return a guard or a property. A long chain of named values is bound, as TLC evaluates an operator at each use."""
+    named = [each for each in uses_in([condition]) if not each.is_encoding]
+    if len(named) <= _MAX_OPERATORS or any(isinstance(each, After) for each in walk(condition)):
+        return writer.block(condition, names, room)
+    values = Passes(writer, (), names)
+    lines = values.reading([condition]).block(condition, values.names, room)
+    return [*values.bindings, *indented(lines)]
+
+
+def body_of(writer: Writer, definition: Definition, names: Names) -> list[str]:
+    """Return the value of ``definition``, after the writes that it follows."""
+    if definition.stage is None:
+        return writer.block(definition.body, names)
+    writes = Passes(writer, definition.updates, names)
+    body = writes.reading([definition.body]).block(definition.body, writes.names)
+    if writes.clashes:
+        body = [*(f"\\/ {each}" for each in writes.clashes), *hanging("\\/ ", body)]
+    return [*writes.bindings, *indented(body)]

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from model.export.tla.derived import same
 from model.export.tla.expressions import WIDTH, Writer, hanging, indented
 from model.export.tla.names import Names
-from model.language import Action, Const, Expr, Op, Symbol, Update, VariableBase
+from model.language import Const, Expr, Guard, Op, Symbol, Update, VariableBase
 from model.language.types import BOOL
 from model.language.walking import conjunction, operands, substitute
 
@@ -37,11 +37,11 @@ class Place:
 class Updates:
     """Writes the updates of one action."""
 
-    def __init__(self, writer: Writer, action: Action, names: Names) -> None:
+    def __init__(self, writer: Writer, updates: Sequence[Update], guards: Sequence[Guard], names: Names) -> None:
         self.writer = writer
-        self.action = action
+        self.updates, self.guards = updates, guards
         self.names = names
-        self.variables = list(dict.fromkeys(u.variable for u in action.updates))
+        self.variables = list(dict.fromkeys(u.variable for u in updates))
 
     def lines(self, variable: VariableBase) -> list[str]:
         """``variable' = ...``."""
@@ -52,7 +52,7 @@ class Updates:
 
     def value(self, variable: VariableBase) -> list[str]:
         """The new value of ``variable``."""
-        updates = [u for u in self.action.updates if u.variable is variable]
+        updates = [u for u in self.updates if u.variable is variable]
         name = self.writer.naming.of(variable)
         room = WIDTH - len(name) - 5
         if not variable.sorts:
@@ -147,7 +147,7 @@ class Updates:
         holds = self._flat_condition(replace(place, names=inner))
         found = writer.naming.local("chosen", inner)
         sources = {s.uid: found if len(place.left) == 1 else f"{found}[{i}]" for i, s in enumerate(place.left, 1)}
-        value = writer.flat(update.value, {**place.names, **sources})
+        value = writer.flat(update.value, {**place.names, **sources, -5: found})
         exists = f"\\E {writer.bounds(place.left, inner)} : {holds}"
         chosen = f"LET {found} == CHOOSE {writer.member(place.left, inner)} : {holds} IN {value}"
         return _if([exists], [chosen], otherwise, room)
@@ -200,10 +200,10 @@ class Updates:
     def clashes(self) -> list[str]:
         """The conditions under which a cell is written twice, except those that are evidently false."""
         found = []
-        for number, update in enumerate(self.action.updates):
+        for number, update in enumerate(self.updates):
             if not update.adds and not all(any(i is b for i in update.indices) for b in update.binders):
                 found += self._clash(update, update)
-            for other in self.action.updates[number + 1 :]:
+            for other in self.updates[number + 1 :]:
                 if other.variable is update.variable and not (update.adds and other.adds):
                     found += self._clash(update, other)
         return found
@@ -214,7 +214,7 @@ class Updates:
         equal = [(left, substitute(right, by)) for left, right in zip(one.indices, other.indices, strict=True)]
         pairs: list[Expr] = [Op("==", BOOL, left, right) for left, right in equal if left is not right]
         conditions = [one.condition, substitute(other.condition, by)]
-        guards = [each for g in self.action.guards for each in operands(g.condition, "&")]
+        guards = [each for g in self.guards for each in operands(g.condition, "&")]
         if _contradict([*guards, *conditions, *pairs], equal):
             return []
         if one is other:

@@ -15,6 +15,7 @@ from model.language import walking
 from model.language.errors import Location, SpecError, is_language, where
 from model.language.expressions import Const, Expr, Op, Quantified, Read, Symbol, arithmetic, boolean, ite
 from model.language.indexing import bound_symbol, element_of
+from model.language.origins import Site
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import OPEN, Kind, Recording, Update, recording
 from model.language.types import BOOL, Domain
@@ -197,9 +198,10 @@ def write(
     adds: bool = False,
     binders: Indices = (),
     condition: Expr = TRUE,
+    origin: Site | None = None,
 ) -> None:
     """Record an update, ignoring the enclosing loops and when blocks."""
-    current.updates.append(Update(variable, indices, adds, value, binders, condition, where()))
+    current.updates.append(Update(variable, indices, adds, value, binders, condition, where(), origin))
 
 
 def in_action(use: str) -> Recording:

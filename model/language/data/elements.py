@@ -34,8 +34,8 @@ from model.language.data.base import (
 from model.language.errors import SpecError, where
 from model.language.expressions import Const, Expr, Op, Symbol, compare
 from model.language.indexing import ComputedElement, Selection, element_of
+from model.language.origins import STAGE, reading_in
 from model.language.sorts import Sort
-from model.language.tracing import current_stage, note_use
 from model.language.types import BOOL
 from model.language.variables import Initial, OneOf, VariableBase
 from model.language.walking import conjunction
@@ -62,7 +62,7 @@ class ElementValue(ComputedElement[S], ReadOnly):
         self._over = over
         self._sort = variable.sorts[-1]
         self._selection = selection or Selection(over)
-        self._stage = current_stage()
+        self._stage = STAGE.get()
 
     def is_(self, element: S) -> Expr:
         """Whether it is ``element``."""
@@ -74,8 +74,8 @@ class ElementValue(ComputedElement[S], ReadOnly):
         return AtMostOne("<=", BOOL, quantified("count", (symbol,), self._holds(symbol)), Const(1))
 
     def _holds(self, symbol: Symbol) -> Expr:
-        note_use(self._stage, [self._variable])
-        return self._selection.read(before(self._variable, (*self._over, symbol)))
+        with reading_in(self._stage):
+            return self._selection.read(before(self._variable, (*self._over, symbol)))
 
     def _assign(self, value: object) -> None:
         current, (symbol,) = in_action(f"writing {self._name}"), fresh((self._sort,))

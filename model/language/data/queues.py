@@ -36,8 +36,9 @@ from model.language.data.shown import QueueText
 from model.language.errors import Location, SpecError, standing_at, where
 from model.language.expressions import Expr, Quantified, Symbol, ite
 from model.language.indexing import ComputedElement, Selection
+from model.language.origins import STAGE, reading_in
 from model.language.sorts import Sort
-from model.language.tracing import Recording, current_stage, note_use
+from model.language.tracing import Recording, Stage
 from model.language.variables import VariableBase
 
 if TYPE_CHECKING:
@@ -53,10 +54,11 @@ class ElementQueue(Derived, Generic[S]):
     _hint = "; use its methods, such as append(), head() and position()"
 
     def __init__(self, machine: Machine, name: str, variable: VariableBase, over: tuple[object, ...] = ()) -> None:
-        vars(self).update(machine=machine, name=name, at=where(), _variable=variable, _over=over)
+        vars(self).update(machine=machine, name=name, at=where(), _variable=variable, _over=over, _stage=STAGE.get())
 
     _variable: VariableBase
     _over: tuple[object, ...]
+    _stage: Stage | None
 
     def append(self, element: S | ComputedElement[S]) -> None:
         """Put ``element`` at the back. If it is queued already, it moves there."""
@@ -92,7 +94,8 @@ class ElementQueue(Derived, Generic[S]):
         return self.length() == 0
 
     def _select(self, method: str, *element: object) -> tuple[Selection, Indices]:
-        selection, sorts = Selection((*self._over, *element)), self._variable.sorts
+        over = (_Earlier(each, self._stage) if isinstance(each, ComputedElement) else each for each in self._over)
+        selection, sorts = Selection((*over, *element)), self._variable.sorts
         wanted = sorts[: len(sorts) - 2 + len(element)]
         return selection, elements_of(f"{self.name}.{method}()", wanted, selection.indices)
 
@@ -128,16 +131,28 @@ class QueueFamily(Derived, Generic[I, S]):
         return ElementQueue(self.machine, f"{self.name}[{index!r}]", self._variable, (index,))
 
 
+class _Earlier(ComputedElement[Any]):
+    """The index of ``lines[holder]``, as it was in the stage that selected the queue."""
+
+    def __init__(self, element: ComputedElement[Any], stage: Stage | None) -> None:
+        self._name, self._sort, self._may_be_none = element._name, element._sort, element._may_be_none
+        self._element, self._stage = element, stage
+
+    def _holds(self, symbol: Symbol) -> Expr:
+        with reading_in(self._stage):
+            return self._element._holds(symbol)
+
+
 class _Head(ComputedElement[Any]):
     def __init__(self, name: str, variable: VariableBase, selection: Selection, over: Indices) -> None:
         self._name, self._variable, self._selection, self._over = name, variable, selection, over
-        self._sort, self._stage = variable.sorts[-1], current_stage()
+        self._sort, self._stage = variable.sorts[-1], STAGE.get()
 
     def _holds(self, symbol: Symbol) -> Expr:
-        note_use(self._stage, [self._variable])
         (other,), cell, over = fresh((self._sort,)), self._variable, self._over
-        leads = ~before(cell, (*over, other, other)) | before(cell, (*over, symbol, other))
-        return self._selection.read(before(cell, (*over, symbol, symbol)) & Quantified("all", (other,), leads))
+        with reading_in(self._stage):
+            leads = ~before(cell, (*over, other, other)) | before(cell, (*over, symbol, other))
+            return self._selection.read(before(cell, (*over, symbol, symbol)) & Quantified("all", (other,), leads))
 
 
 @dataclass(frozen=True, slots=True, eq=False)

@@ -35,16 +35,15 @@ from model.language.data.base import (
 )
 from model.language.data.shown import SetText
 from model.language.errors import SpecError, where
-from model.language.expressions import Const, Expr, Op, Read, logic
+from model.language.expressions import Const, Expr, Op, logic
 from model.language.indexing import ComputedElement, Selection
-from model.language.origins import note_built
+from model.language.origins import STAGE, note_built, reading_in
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
 from model.language.sorts import Sort
-from model.language.tracing import current_stage, note_use
 from model.language.types import BOOL
 from model.language.variables import VariableBase
-from model.language.walking import conjunction, walk
+from model.language.walking import conjunction
 
 if TYPE_CHECKING:
     from model.language.machine import Machine
@@ -61,12 +60,11 @@ class SetValue(NoPythonValue, Generic[T]):
     def __init__(self, name: str, sorts: tuple[type[Sort], ...], holds: Callable[[Indices], Expr]) -> None:
         self._name = name
         self._sorts = sorts
-        self._stage, self._is_member = current_stage(), holds
+        self._stage, self._is_member = STAGE.get(), holds
 
     def _holds(self, indices: Indices) -> Expr:
-        found = self._is_member(indices)
-        note_use(self._stage, (each.variable for each in walk(found) if isinstance(each, Read)))
-        return found
+        with reading_in(self._stage):
+            return self._is_member(indices)
 
     def __repr__(self) -> str:
         refuse_text(self._name)
@@ -163,6 +161,7 @@ class BoundedSet(SetValue[T], Handle):
         )
         self._variable = variable
         self._over = over
+        self._stage = None  # like a variable, it is read where it is used
 
     @property
     def now(self) -> SetValue[T]:

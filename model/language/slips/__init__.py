@@ -2,6 +2,7 @@
 
 - `lost`: every expression that is built must reach the machine.
 - `dead_code` and `undeclared`: code that no parameter excludes must run.
+- `aliases`: a second name for a variable must not be kept while the variable changes.
 - `misread`: Python must mean what the code seems to say.
 - `trivial`: a property must depend on the state, and a step property on the step.
 
@@ -40,12 +41,15 @@ class Audit:
     """The lines of bodies and helpers that have used the language."""
     failed: dict[str, tuple[Location, str]] = field(default_factory=dict)
     """The declarations that ended with an error, by name."""
+    aliases: dict[str, list[tuple[Location, str]]] = field(default_factory=dict)
+    """The findings of `aliases`, by the name of their action."""
     _found: tuple[str, ...] | None = None
     _defined: set[FunctionType] = field(default_factory=set)
 
     def copy(self) -> Audit:
         """Return an audit that later declarations extend separately."""
-        return Audit(dict(self.scopes), dict(self.functions), list(self.lost), set(self.reached), dict(self.failed))
+        scopes, functions = dict(self.scopes), dict(self.functions)
+        return Audit(scopes, functions, list(self.lost), set(self.reached), dict(self.failed), dict(self.aliases))
 
     def note_scope(self, frame: FrameType) -> None:
         """Record that ``frame`` declares a part of the machine."""
@@ -114,6 +118,8 @@ class Audit:
             if not code.co_filename.startswith(BUNDLED) and (source := source_of(code)) is not None:
                 names.add(source, code, values)
         yield from self.failed.values()
+        for action in machine.actions:
+            yield from self.aliases.get(action.name, ())
         yield from undeclared.findings(self, machine)
         for file in names.files.values():
             for node in file.nodes():

@@ -90,8 +90,8 @@ class Step:
 
 def step_of(action: Action, sums: Sums) -> Step:
     """``action`` as a step. Unreadable for writes that are not one cell for each element."""
-    if action.is_staged:
-        raise Unreadable(f"{action.name} has an in_order loop, whose length depends on the size ({action.at})")
+    if action.later_stages:
+        raise Unreadable(f"{action.name} uses in_order, then() or local(), which need a fixed size ({action.at})")
     effects: dict[str, list[_Write]] = {}
     for update in action.updates:
         effects.setdefault(update.variable.name, []).append(_Write(update, sums))

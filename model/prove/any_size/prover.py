@@ -14,6 +14,7 @@ from model.language import Expr, Machine, PropertyKind, Quantified, SpecError
 from model.language.errors import standing_at
 from model.language.partial import with_definedness
 from model.language.properties import BUILT_IN, Property
+from model.language.relinking import inlined
 from model.proof import AnySize, Blocked, Claimed, Lemma, Method, Proof
 from model.prove.any_size.candidates import Samples, Vocabulary, candidates, ordered_sums, variables_in
 from model.prove.any_size.effects import Goal, Step, parts_of, range_goals, start_of, staying, step_of, write_goals
@@ -58,7 +59,7 @@ def prove_any_size(
 
     @functools.wraps(build)
     def with_auxiliary(**values: Any) -> Machine:
-        return build(**values).with_auxiliary()
+        return inlined(build(**values).with_auxiliary(), lambda each: each.stage is None)
 
     return _Prover(with_auxiliary, parameters, properties, deadline, progress or (lambda _: None)).prove(samples)
 

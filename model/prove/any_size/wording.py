@@ -7,6 +7,7 @@ from typing import Final
 import z3
 
 from model.language import Const, Expr, Ite, Machine, Op, Quantified, Read, Sort
+from model.language.expressions import Let
 from model.language.types import BOOL, EnumType
 from model.language.walking import children
 from model.prove.any_size.ground import Ground
@@ -56,6 +57,8 @@ def expression_text(expr: Expr) -> str:
 
 def atoms_in(expr: Expr) -> int:
     """How many comparisons, and boolean cells, a condition has."""
+    if isinstance(expr, Let):
+        return atoms_in(expr.definition.body)
     if isinstance(expr, Op) and expr.op in ("&", "|", "=>", "~"):
         return sum(map(atoms_in, expr.args))
     if isinstance(expr, Quantified) and expr.type == BOOL:

@@ -73,9 +73,9 @@ def claim(decorator, body, mark="", parameters=""):
 TRIVIAL = [
     ("@m.always", "count_(held[j] > 0 for j in Job) <= 3", ""),
     ("@m.always", "all_((held[j] > 0) | (held[j] < 2) for j in Job)", ""),
-    ("@m.always", "max_(held[j] for j in Job) <= sum_(held[j] for j in Job)", ""),
+    ("@m.always", "3 * max_(held[j] for j in Job) >= sum_(held[j] for j in Job)", ""),
     ("@m.always", "all_(implies((last == j) & (last == k), j == k) for j in Job for k in Job)", ""),
-    ("@m.step", "all_(after(held[j]) - held[j] <= 2 for j in Job)", ""),
+    ("@m.step", "all_(after(held[j]) * after(held[j]) >= 0 for j in Job)", ""),
     ("@m.possible", "any_(held[j] <= held[k] for j in Job for k in Job)", ""),
     ("@m.sometimes", "sum_(held[j] for j in Job) <= 2", ""),
     (FAIR, "held[j] == 0", "j: Job"),
@@ -88,6 +88,22 @@ def test_a_trivial_property_is_vacuous_unless_it_is_marked(spec, decorator, body
     found = gangproof.check(spec(claim(decorator, body, "", parameters)))
     assert (found.outcome, found["claim"].outcome) == (Outcome.VACUOUS, Outcome.VACUOUS)
     assert gangproof.check(spec(claim(decorator, body, "  # intended", parameters))).outcome is Outcome.HOLDS
+
+
+@pytest.mark.parametrize(
+    ("decorator", "body"),
+    [
+        ("@m.always", "all_(held[j] * held[j] <= 4 for j in Job)"),
+        ("@m.always", "max_(held[j] for j in Job) <= sum_(held[j] for j in Job)"),
+        ("@m.step", "all_(after(held[j]) - held[j] <= 2 for j in Job)"),
+    ],
+)
+def test_a_bound_that_a_range_gives_is_checked_through_the_range(spec, decorator, body):
+    path = spec(claim(decorator, body))
+    found = gangproof.check(path, vacuity=True)
+    assert found.outcome is Outcome.HOLDS
+    assert "values_in_range" in found["claim"].how
+    assert gangproof.prove(path)["claim"].verdict.outcome is Outcome.HOLDS
 
 
 @pytest.mark.parametrize(
@@ -195,7 +211,7 @@ def test_vacuity_needs_no_mutant_for_built_in_and_intended_properties():
 
 @pytest.mark.parametrize(("quota", "verdict", "reused"), [(2, "holds", 1), (6, "vacuous", 0)])
 def test_a_sweep_from_before_the_audit_is_reused_only_if_it_is_right(spec, tmp_path, quota, verdict, reused):
-    path = spec(claim("@m.always", "sum_(held[j] for j in Job) <= quota")).removesuffix(":spec")
+    path = spec(claim("@m.always", "count_(held[j] > 0 for j in Job) <= quota")).removesuffix(":spec")
     function, results = runpy.run_path(path)["spec"], tmp_path / "results.jsonl"
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(points, "_audited", lambda machine: "")

@@ -65,7 +65,7 @@ CHAPTERS: Final = (
         Machine,
         "m.",
     ),
-    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset", "in_order")),
+    Chapter("Inside an action", "", ("require", "when", "choose", "choose_subset", "in_order", "then", "let", "local")),
     Chapter(
         "Expressions",
         "`+ - *`, `//` and `%` by a positive constant, `== != < <= > >=`, `& | ~`; and these.",
@@ -74,7 +74,7 @@ CHAPTERS: Final = (
     Chapter(
         "Quantifiers",
         "Over all elements of one or more sorts: `sum_(held[j] for j in Job)`. A generator may also take up to 1,000\n"
-        "values of a range, an enum or a list. A list of expressions works too: `max_([a, b])`.",
+        "values of a range, an enum or a list. A list of expressions works too.",
         ("all_", "any_", "sum_", "count_", "min_", "max_"),
     ),
     Chapter(

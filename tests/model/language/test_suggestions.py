@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from mistakes import App, Mistakes, State, check_mistake, small
 
-from model.language import Expr, all_, count_, max_, min_, require, sum_
+from model.language import Expr, all_, count_, require, sum_
 from specs._support.loading import SpecLoadError, load_spec
 
 mistakes = Mistakes()
@@ -33,7 +33,7 @@ def a_misspelt_member_in_a_property() -> None:
         return all_(s.state[a] != State.DUN for a in App)  # type: ignore[attr-defined]  # ERR
 
 
-@mistakes("Python's min() cannot compare it", "ite(a < b, a, b)", "min_(... for a in App)")
+@mistakes("Python's min() cannot compare it", "min_(a, b)", "min_(... for a in App)")
 def the_smaller_of_two_in_python() -> None:
     s = small()
 
@@ -42,7 +42,7 @@ def the_smaller_of_two_in_python() -> None:
         s.tasks[a] = min(s.tasks[a], s.clock)  # ERR
 
 
-@mistakes("Python's max() cannot compare it", "ite(a < b, b, a)")
+@mistakes("Python's max() cannot compare it", "max_(a, b)")
 def the_larger_in_a_longer_line() -> None:
     s = small()
 
@@ -67,8 +67,6 @@ def two_values(name: str, quantifier: Any, instead: str) -> Any:
 
 
 mistakes += [
-    two_values("min_", min_, "the smaller of two values is ite(a < b, a, b)"),
-    two_values("max_", max_, "the larger of two values is ite(a < b, b, a)"),
     two_values("sum_", sum_, "a + b"),
     two_values("count_", count_, "ite(a, 1, 0) + ite(b, 1, 0)"),
 ]

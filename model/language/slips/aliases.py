@@ -1,0 +1,188 @@
+"""Finds a second Python name for a variable that is kept while the variable changes: ``before = free``.
+
+Python does not report the assignment, so the name is read where it is used, but its author may mean the earlier value.
+A name through which the variable is written clearly means the variable. This reads bytecode, so it needs no source.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections import deque
+from collections.abc import Iterable, Iterator
+from types import CodeType, FrameType, FunctionType, MethodType, ModuleType
+
+from model.language import bytecode
+from model.language.blocks import is_read
+from model.language.data.base import Handle
+from model.language.errors import Location, definition, is_language, line_of
+from model.language.expressions import Expr, Read
+from model.language.indexing import Selection
+from model.language.refused import NoPythonValue
+from model.language.tracing import Alias, Recording, record
+from model.language.traps import operand_before, static_attribute
+from model.language.variables import VariableBase
+from model.language.walking import walk
+
+_WRITING = {"add", "append", "assign", "clear", "discard", "expire", "receive", "remove", "send", "start", "stop"}
+_ENDS_OF_STATEMENTS = ("STORE_", "POP_TOP", "FOR_ITER", "TEST_", "JUMP")
+
+
+def note_aliases(recording: Recording, frame: FrameType) -> None:
+    """Record the second names that outlive the open stage, which ``frame`` is ending."""
+    frames = list(_running(frame))
+    finder = _Finder(recording, frames)
+    for each in frames:
+        code = each.f_code
+        for name, value in each.f_locals.items():
+            if name in code.co_freevars or finder.is_declared_as(name, value):
+                continue
+            found = list(finder.variables(value))
+            # A helper may take a variable under the variable's own name, unless it also reads it as an attribute.
+            others = [variable for variable in found if variable.name != name or name in code.co_names]
+            if others and is_read(code, each.f_lasti, name) and not _is_written_through(code, name, value):
+                _note(recording, name, others, _assignment(each, name))
+        for value in _waiting_operands(each):
+            if isinstance(value, Expr | Handle):
+                _note(recording, "an operand", finder.variables(value), line_of(each))
+
+
+def note_handed_out(recording: Recording, values: Iterable[tuple[str, object]], at: Location) -> None:
+    """Record the variables that a finished action has stored in Python objects outside it."""
+    finder = _Finder(recording, [])
+    for name, value in values:
+        recording.aliases += [Alias(name, each, 0, at) for each in finder.variables(value)]
+
+
+def findings(recording: Recording) -> Iterator[tuple[Location, str]]:
+    """Yield the line of each second name whose variable changes, with the problem."""
+    for name, variable, since, at in recording.aliases:
+        stages = recording.stages[since:-1]  # nothing reads the writes of the last stage
+        if any(u.variable is variable and (u.stage or recording.stages[0]) in stages for u in recording.updates):
+            problem = f"{name} refers to {variable.label} itself, so it changes with each later write"
+            yield at, f"{problem}; to keep the value that it has here, use let()"
+
+
+def _note(recording: Recording, name: str, variables: Iterable[VariableBase], at: Location) -> None:
+    recording.aliases += [Alias(name, each, len(recording.stages) - 1, at) for each in variables]
+
+
+class _Finder:
+    """Finds the variables that a Python value would read later."""
+
+    def __init__(self, recording: Recording, frames: list[FrameType]) -> None:
+        assert recording.machine is not None
+        self._scopes = [values for _, values in recording.machine._audit.scopes.values()]
+        self._locals = [each.f_locals for each in frames]
+        outside = [*(each for scope in self._scopes for each in scope.values()), *recording.machine._attached.values()]
+        outside += [each.f_locals.get(name) for each in frames[-1:] for name in each.f_code.co_freevars]
+        outside += [each.__self__ for each in outside if isinstance(each, MethodType)]
+        parts = [part for each in outside if not isinstance(each, type | ModuleType) for part in _attributes(each)]
+        self._older = set(map(id, (*outside, *parts)))
+        """The objects in which the spec keeps its variables."""
+
+    def is_declared_as(self, name: str, value: object) -> bool:
+        return any(name in scope and scope[name] is value for scope in self._scopes)
+
+    def variables(self, value: object) -> Iterator[VariableBase]:
+        todo, seen = [value], set[int]()
+        while todo:
+            each = todo.pop()
+            if id(each) in seen:
+                continue
+            seen.add(id(each))
+            if isinstance(each, VariableBase):
+                yield each
+            else:
+                todo += self._inside(each)
+
+    def _inside(self, value: object) -> Iterable[object]:
+        if isinstance(value, Expr):  # one that was built outside all actions is read where it is used
+            return [each.variable for each in walk(value) if isinstance(each, Read)] if value.stage is None else ()
+        if isinstance(value, Handle):
+            return _parts_of_handle(value)
+        if isinstance(value, NoPythonValue | Selection):  # the same holds for an element, a set or a share
+            return vars(value).values() if vars(value).get("_stage") is None else ()
+        if id(value) in self._older or isinstance(value, type | ModuleType):
+            return ()
+        if isinstance(value, dict):
+            return value.values()
+        if isinstance(value, list | tuple | deque):
+            return value
+        if isinstance(value, functools.partial):
+            return (*value.args, *value.keywords.values())
+        if isinstance(value, FunctionType):
+            return (*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values(), *self._captured(value))
+        return _attributes(value)
+
+    def _captured(self, function: FunctionType) -> Iterator[object]:
+        """Yield what a function keeps from a helper that has returned."""
+        for name, cell in zip(function.__code__.co_freevars, function.__closure__ or (), strict=True):
+            try:
+                value = cell.cell_contents
+            except ValueError:  # the name has no value yet
+                continue
+            if not self.is_declared_as(name, value) and all(each.get(name) is not value for each in self._locals):
+                yield value
+
+
+def _attributes(value: object) -> list[object]:
+    if type(value).__module__.startswith("model."):
+        return []
+    slots = (getattr(value, name, None) for name in getattr(type(value), "__slots__", ()))
+    return [*getattr(value, "__dict__", {}).values(), *slots]
+
+
+def _parts_of_handle(handle: Handle) -> list[object]:
+    own = vars(handle)
+    if "_store" in own:  # every change of a channel writes its length
+        return [own["_store"].length]
+    return [each for each in own.values() if isinstance(each, VariableBase | Handle | dict)]
+
+
+def _running(frame: FrameType | None) -> Iterator[FrameType]:
+    """Yield the frames of the action and its helpers, innermost first."""
+    while frame is not None and frame.f_code is not record.__code__:
+        if not is_language(frame.f_code):
+            yield frame
+        frame = frame.f_back
+
+
+def _is_written_through(code: CodeType, name: str, value: object) -> bool:
+    """Return whether ``name`` starts the target of a write, as in ``pool.next = 1`` and ``pools[0].add(a)``."""
+    found = bytecode.instructions(code)
+    starts = {each.positions[::2] for each in found if each.opname == "LOAD_LOCAL" and each.argval == name}
+    targets = [each for each in found if each.positions[::2] in starts]
+    # saved[0] = free and saved.append(free) change a Python container, so a write needs one more step after it.
+    steps = {each.positions[::2] for each in targets if each.opname == "BINARY_SUBSCR"}
+    for each in targets:
+        if each.opname == "STORE_ATTR" and each.argval == "next":
+            return True
+        if each.opname == "STORE_SUBSCR" or (each.opname == "LOAD_ATTR" and each.argval in _WRITING):
+            if not isinstance(value, list | dict | deque) or each.positions[::2] in steps:
+                return True
+    nested = (each for each in code.co_consts if isinstance(each, CodeType) and name in each.co_freevars)
+    return any(_is_written_through(each, name, value) for each in nested)
+
+
+def _assignment(frame: FrameType, name: str) -> Location:
+    """Return the line that has set ``name``."""
+    found, i = bytecode.executing(frame)
+    stores = [each for each in found if each.opname == "STORE_LOCAL" and each.argval == name]
+    earlier = [each for each in stores if each.offset < found[i].offset]
+    for each in earlier[-1:] or stores[:1]:
+        return Location(frame.f_code.co_filename, bytecode.line_at(frame.f_code, each.offset))
+    return definition(frame.f_code)
+
+
+def _waiting_operands(frame: FrameType) -> Iterator[object]:
+    """Yield the named values that wait for the result of the running call, like ``free`` in ``free - place_all()``."""
+    found, i = bytecode.executing(frame)
+    stop = operand_before(found, i + 1).start if found[i].opname == "CALL" else 0
+    while stop > 0 and not found[stop - 1].opname.startswith(_ENDS_OF_STATEMENTS):
+        start = operand_before(found, stop).start
+        first, *rest = found[start:stop]
+        is_path = first.opname in ("LOAD_LOCAL", "LOAD_GLOBAL") and all(each.opname == "LOAD_ATTR" for each in rest)
+        if is_path and found[stop].opname != "COPY":  # which begins x.next += ...
+            value = frame.f_locals.get(first.argval, frame.f_globals.get(first.argval))
+            yield functools.reduce(static_attribute, (each.argval for each in rest), value)
+        stop = start

@@ -1,0 +1,296 @@
+"""Named values, local variables and guards after writes, in variations, proofs, explanations and exports."""
+
+import runpy
+import textwrap
+
+import pytest
+from peers_agreement import disagreement_of_bounded, expected
+from test_peers import PEERS
+
+import gangproof
+from model import semantics
+from model.explore import explore
+from model.export.promela import promela
+from model.export.tla import tla
+from model.language import Machine, Sort, Variation, all_, choose, let, require
+from model.language.digest import digest
+from model.language.generic_mutants import generic_mutants
+from model.prove.any_size.prover import prove_any_size
+from model.verdict import Outcome
+
+TEMPLATE = """
+import types
+from model.language import *
+class Job(Sort): pass
+class Team(Sort): pass
+def spec(jobs: int = 3):
+  m = Machine("cycle")
+  m.sort(Job, jobs, ordered=True)
+  m.sort(Team, 2)
+  team_of = m.mapping("team_of", Job, Team, [0, *[1] * (jobs - 1)])
+  is_spot = m.constant("is_spot", Job, [False, *[True] * (jobs - 1)])
+  free, charged = m.scalar("free", range(3), init=2), m.scalar("charged", range(9), init=0)
+  running, line = m.variable("running", Job, bool, init=False), m.queue("line", Job)
+  s = types.SimpleNamespace(pool=free, kept=None)  # intended
+  front, fullness = team_of[line.head()], share(free, 2)  # intended
+  twice = free + free  # intended
+  def _used(t):
+    return count_(running[k] & (team_of[k] == t) for k in Job)
+  def _place(pool=free):
+    for j in in_order(line):
+      with when(pool > 0):
+        pool.next -= 1
+        running[j] = True
+        line.remove(j)
+    return 0
+  @m.action
+  def submit(j: Job):
+    require(~line.contains(j), ~running[j])
+    line.append(j)
+  @m.action
+  def finish(j: Job):
+    require(running[j])
+    running[j] = False
+    free.next += 1
+  @m.action
+  def cycle():
+{body}
+{more}
+  return m
+"""
+GANG = "before = let(free)\n_place()\nrequire((before - free >= 2) & (charged < 9))\ncharged.next = before - free"
+CLAIMS = """
+@m.always
+def pairs_start():
+  return m.enabled(cycle) == ((free == 2) & (line.length() >= 2))
+@m.step
+def one_cycle_is_enough():
+  return implies(after(let(free + 0)) < free, ~after(m.enabled(cycle)))
+"""
+FAIR_SHARE = """
+require(~line.is_empty(), free > 0)
+for _ in in_order(range(2)):
+  j = argmin(Job, lambda i: (share(_used(team_of[i]), 2), line.position(i)), where=line.contains)
+  with when(~j.is_none() & (free > 0)):
+    running[j] = True
+    free.next -= 1
+    line.remove(j)
+"""
+CHAIN = """
+left = let(free)
+for _ in range(30):
+  left = let(ite(left > charged, left - 1, left))
+require(left >= 0)
+charged.next = 1 - min_(left, 1)
+"""
+MARKS = """
+victim = local(False, over=Job)
+for j in in_order(Job, where=lambda i: is_spot[i]):
+  victim[j] = ~any_(victim[i] for i in Job) & line.contains(j)
+v = choose(Job)
+require(victim[v])
+line.remove(v)
+"""
+
+
+class Job(Sort):
+    pass
+
+
+@pytest.fixture
+def spec(tmp_path):
+    def load(body, more=""):
+        path = tmp_path / f"spec{len(list(tmp_path.iterdir()))}.py"
+        path.write_text(TEMPLATE.format(body=textwrap.indent(body, "    "), more=textwrap.indent(more, "  ")))
+        return runpy.run_path(str(path))["spec"]
+
+    return load
+
+
+def after_submitting(machine, *jobs):
+    run = gangproof.run(machine)
+    for each in jobs:
+        run = run.do("submit", each)
+    return run
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        "old = free\n_place()\ncharged.next = old - free",
+        "old, _ = s.pool, 0\n_place()\ncharged.next = old - free",
+        "old = {}\nold['free'] = free\n_place()\ncharged.next = old['free'] - free",
+        "old = []\nold.append(free)\n_place()\ncharged.next = old[0] - free",
+        "old = types.SimpleNamespace(value=free)\n_place()\ncharged.next = old.value - free",
+        "s.kept = free\n_place()\ncharged.next = s.kept - free",
+        "old = twice\n_place()\ncharged.next = old - twice",
+        "old = running\n_place()\ncharged.next = count_(running[j] & ~old[j] for j in Job)",
+        "old = front\n_place()\ncharged.next = _used(old)",
+        "old = fullness\n_place()\ncharged.next = ite(old > fullness, 1, 0)",
+        "old = line\n_place()\ncharged.next = old.length() - line.length()",
+        "def charge(old):\n  _place()\n  charged.next = old - free\ncharge(free)",
+        "def since(old):\n  return lambda: old - free\ntaken = since(free)\n_place()\ncharged.next = taken()",
+        "charged.next = free - _place()",
+        "for old in [free]:\n  _place()\n  charged.next = old - free",
+        "for _ in in_order(range(1)):\n  old = free\n  free.next = 0\ncharged.next = old",
+    ],
+)
+def test_a_second_name_for_a_changing_variable_is_a_slip(spec, body):
+    (warning,) = spec(body)().warnings
+    assert "use let()" in warning
+
+
+@pytest.mark.parametrize(
+    "body",
+    [
+        GANG,
+        "old = free + 0\n_place()\ncharged.next = old - free",
+        "old = let(twice)\n_place()\ncharged.next = (old - twice) // 2",
+        "old = share(twice, 4)\n_place()\ncharged.next = ite(old == 1, 2, 0)",
+        "old = dominant(share(ite(running[j], 0, 1), 1) for j in Job)\n_place()\ncharged.next = ite(old > 0, 2, 0)",
+        "old = let(running)\n_place()\ncharged.next = count_(running[j] & ~old[j] for j in Job)",
+        "old = team_of[line.head()]\n_place()\ncharged.next = 1 + _used(old)",
+        "with when(twice == 4):\n  _place()\n  charged.next = 2",
+        "def charge(state):\n  _place(state.pool)\n  charged.next = 2 - state.pool\ncharge(s)",
+        "charged.next += 2 - _place()",
+        "pool = free  # intended\n_place()\ncharged.next = 2 - pool",
+    ],
+)
+def test_other_names_keep_their_value(spec, body):
+    machine = spec(body)(2)
+    assert machine.warnings == ()
+    assert after_submitting(machine, "job2", "job1").do("cycle").state["charged"] == 2
+
+
+def test_a_quota_that_is_charged_after_a_loop_is_not_proved(spec):
+    claim = "@m.always\ndef quota():\n  return charged <= 1"
+    for value, outcome in (("let(free)", Outcome.VIOLATED), ("free", Outcome.UNKNOWN)):
+        machine = spec(f"old = {value}\n_place()\ncharged.next = old - free", claim)(2)
+        assert explore(machine)["quota"].outcome is outcome
+        assert gangproof.prove(machine, properties=["quota"])["quota"].verdict.outcome is outcome
+
+
+def test_a_guard_after_a_loop_is_part_of_enabled(spec):
+    machine = spec(GANG, CLAIMS)()
+    assert explore(machine).outcome is Outcome.HOLDS
+    assert semantics.explore(machine).violated == {}
+    assert disagreement_of_bounded(machine, ["pairs_start", "deadlock_free"], expected(machine), 3) is None
+    assert "1 >= 2" in repr(after_submitting(machine, "job1").why_not("cycle"))
+
+
+def test_a_false_guard_does_not_hide_a_fault_before_it(spec):
+    for start in ("", "then()\n"):
+        found = explore(spec(f"{start}running[line.head()] = False\nthen()\nrequire(~line.is_empty())")())
+        assert found["cycle_is_well_defined"].outcome is Outcome.VIOLATED
+    found = explore(spec("with when(free > 0):\n  charged.next = 1\ncharged.next = 2\nthen()\nrequire(charged > 5)")())
+    assert found["one_write_per_cell"].outcome is Outcome.VIOLATED
+
+
+def test_a_guard_after_a_loop_follows_a_variation(spec):
+    base = spec(GANG, CLAIMS)()
+    free = base.variables[0]
+
+    def starts(machine):
+        return [
+            bool(not after_submitting(machine, *jobs).why_not("cycle").failing)
+            for jobs in ([], ["job1"], ["job1", "job2"])
+        ]
+
+    assert starts(Variation(base).change_variable("free", domain=range(5))) == [False, False, True]
+    assert starts(Variation(base).drop_guard("cycle", "before")) == [True, True, True]
+    assert starts(Variation(base).drop_guard("cycle", "charged")) == [False, False, True]
+    assert starts(Variation(base).replace_guard("cycle", "before", lambda old: old | (free == 1))) == [
+        False,
+        True,
+        True,
+    ]
+    dropped = Variation(base).drop_write("cycle", "free")
+    assert starts(dropped) == [False, False, False]
+    assert explore(dropped)["pairs_start"].outcome is Outcome.VIOLATED
+    new = Variation(base)
+    coin = new.scalar("coin", bool, init=False)
+
+    @new.extend("cycle")
+    def toss():
+        require(free > 0)
+        coin.next = choose(bool)
+
+    assert explore(new).outcome is Outcome.HOLDS
+
+
+def test_the_digest_sees_every_change(spec):
+    base = spec(GANG)(2)
+    edits = [each.edit for each in generic_mutants(base) if each.edit.action == "cycle"][::7]
+    assert digest(base) == digest(spec(GANG)(2))
+    assert digest(base) not in {digest(Variation(base).apply(each)) for each in edits[:1] + edits[2:]}
+    nested = "for _ in in_order(range(2)):\n  free.next = 0\n{}\n  charged.next = 1"
+    assert digest(spec(nested.format("  then()"))()) != digest(spec(nested.format("for _ in in_order(range(2)):"))())
+
+
+@pytest.mark.parametrize("body", [FAIR_SHARE, CHAIN])
+def test_a_named_value_is_written_once(spec, body):
+    machine = spec(body)(4)
+    assert len(tla(machine).text) < 100_000
+    assert len(promela(machine).text) < 200_000
+    assert len(str(gangproof.show(machine))) < 10_000
+    assert explore(machine).coverage.distinct_states == len(semantics.explore(machine).distance)
+    assert gangproof.diff(machine, spec(body.replace("- 1", "- 2").replace("2)", "1)"))(4)).edits
+
+
+@pytest.mark.peers
+@pytest.mark.parametrize("peer", PEERS)
+@pytest.mark.parametrize(
+    ("body", "more"),
+    [(GANG, CLAIMS), (GANG.replace(">= 2", ">= 3"), ""), (FAIR_SHARE, ""), (MARKS, ""), (CHAIN, "")],
+    ids=["gang", "deadlock", "fair_share", "marks", "chain"],
+)
+def test_spin_and_tlc_agree(spec, body, more, peer, tmp_path):
+    machine = spec(body, more)()
+    assert PEERS[peer](machine, expected(machine, idle_steps=peer == "spin"), tmp_path) is None
+
+
+def test_let_is_proved_for_any_size():
+    def counting(jobs: int = 2):
+        m = Machine("counting")
+        m.sort(Job, jobs)
+        held = m.variable("held", Job, range(9), init=0)
+
+        @m.action
+        def take(j: Job):
+            more = let(held[j] + 1)
+            require(more <= 3)
+            held[j] = more
+
+        @m.always
+        def small():
+            return all_(let(held[j] + 1) <= 4 for j in Job)
+
+        return m
+
+    assert prove_any_size(counting, {"jobs": 2})["small"].verdict.outcome is Outcome.HOLDS
+
+
+@pytest.mark.parametrize(
+    ("helper", "call", "shown", "wrong"),
+    [
+        ("pass", "_used(team_of[j])", "_used(team_of[job2]) = 2", "_used(job"),
+        ("def load(i):\n    return _used(team_of[i])", "load(j)", "load(job2) = 2", "_used(job"),
+        ("def load(i):\n    i = team_of[i]\n    return _used(i)", "load(j)", "= 2", "load(team"),
+        ("def load(i, n):\n    n += 1\n    return _used(team_of[i]) * n", "load(j, 0)", "= 2", "load(job2, 1"),
+        ("def load(pair):\n    return _used(team_of[pair[0]])", "load((j, 0))", "load(...)[j=job2]", "load(job"),
+        ("def load(x):\n    return 2 - x", "load(free) * ite(is_spot[j], 1, 0)", "load(free)", "load()"),
+    ],
+)
+def test_an_explanation_shows_only_the_arguments_of_a_call(spec, helper, call, shown, wrong):
+    claim = f"@m.always\ndef quota():\n  {helper}\n  return all_({call} <= 1 for j in Job)"
+    text = gangproof.check(spec(GANG, claim))["quota"].trace.explained()
+    assert shown in text
+    assert wrong not in text
+
+
+def test_why_not_explains_the_first_failing_guard_and_lists_the_others(spec):
+    machine = spec("require(free == 2, free < 1, (charged > 0) | (free == 0))\ncharged.next = 1")()
+    found = gangproof.run(machine).why_not("cycle")
+    assert found.summary[0] == (0, "free < 1 is false: 2 < 1")
+    assert found.summary[2:] == ((1, "charged > 0 or free == 0"),)
+    assert len(found.reasons) == 4
