@@ -36,12 +36,14 @@ from reference.framework.registry import is_external
 from reference.manifests import LoadResult
 from reference.parsing.files import find_files
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
+from reference.simulation.caveats import run_caveats
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
 from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler
 from reference.simulation.settings_file import SettingsFile
 from reference.simulation.snapshot import SnapshotRun, from_snapshot
+from reference.simulation.templates import Templates, WorkloadKind, split_kind
 from reference.simulation.traces import generate
 
 OPTIMAL: Final = "optimal"
@@ -169,7 +171,8 @@ def run_policy(read: SimulationInput, choice: Choice, seed: int, is_live: bool |
     with monitored(start.scheduler, choice.options, start.cluster) as checked:
         run = simulate(start.cluster, start.workload, checked.scheduler, settings, autoscaler)
     seconds, violations = time.monotonic() - started, tuple(str(f) for f in checked.findings if f.is_violation)
-    caveats = (*start.caveats, *as_caveats([each for each in checked.findings if not each.is_violation]))
+    own = run_caveats(start.cluster, start.workload, start.scheduler)
+    caveats = (*start.caveats, *own, *as_caveats([each for each in checked.findings if not each.is_violation]))
     flags = policy, choice.order, choice.strict, seed
     return Simulated(run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound, violations)
 
@@ -184,11 +187,12 @@ def starts_from_snapshot(read: SimulationInput, choice: Choice, *, may_replay: b
     if knows_durations(choice.policy):
         return _has_live_work(read.cluster, replays=read.replays)
     chosen = get_policy(default_policy(read.cluster) if choice.policy is None else choice.policy)
-    if _with_flags(chosen, choice.options, choice.order, strict=choice.strict) is None:
+    _, options = split_kind(chosen.name, choice.options)
+    if _with_flags(chosen, options, choice.order, strict=choice.strict) is None:
         return False
     is_own = bool(read.cluster.system) and chosen.name == default_policy(read.cluster)
-    rules = features(read.cluster) & RULES & chosen.supported(choice.options) - {Feature.COMPOSITE}
-    lacks_rules = not rules <= simulated_features(chosen, choice.options)
+    rules = features(read.cluster) & RULES & chosen.supported(options) - {Feature.COMPOSITE}
+    lacks_rules = not rules <= simulated_features(chosen, options)
     return _has_live_work(read.cluster, replays=read.replays) or (is_own and read.replays and may_replay) or lacks_rules
 
 
@@ -220,7 +224,8 @@ def _refuse_for_optimum(cluster: Cluster, choice: Choice) -> None:
 def _start_policy(
     read: SimulationInput, choice: Choice, chosen: Policy, settings: Settings, *, is_live: bool
 ) -> _Start:
-    policy, options, given = chosen.name if choice.policy is None else choice.policy, choice.options, read.given
+    policy, given = chosen.name if choice.policy is None else choice.policy, read.given
+    kind, options = split_kind(chosen.name, choice.options)
     in_model = _with_flags(chosen, options, choice.order, strict=choice.strict)
     if is_live and in_model is None:
         raise InputError(f"with these flags, {policy} cannot start from the snapshot as the other policies do", "")
@@ -233,15 +238,22 @@ def _start_policy(
         workload = Workload(()) if is_live and read.replays else generate(reduced, given.generator, settings.seed)
     else:
         workload = read.trace if Feature.DEVICES in known else _with_whole_cards(read.trace, read.cluster)
-    if not in_model or not (is_live or _adapter_differs(reduced, chosen, options, workload)):
-        flags = {"strict": choice.strict, "release_ms": given.release_ms, "options": options}
+    templates = _templates(reduced, policy, kind, is_live=is_live)
+    if not in_model or not (
+        is_live
+        or _adapter_differs(reduced, chosen, options, workload)
+        or _controllers_differ(templates, chosen, options, workload, settings)
+    ):
+        flags = {"strict": choice.strict, "release_ms": given.release_ms, "options": choice.options}
         scheduler = make(policy, reduced, choice.order, **flags)  # type: ignore[arg-type]
         return _Start(reduced, reduced, workload, scheduler, [*caveats, *_adapter_caveats(reduced, policy)], dropped)
     analysis = Analysis(reduced if is_live else _without_waiting(reduced), *in_model)
     if policy == default_policy(reduced) and not options:
         caveats += analysis.contradictions(Budget(_PRESENT_SECONDS, sys.maxsize))
     may_evict = _may_lose_services(analysis, workload, settings)
-    start = from_snapshot(analysis.model, given.generator.duration_ms, settings.seed, may_evict=may_evict)
+    start = from_snapshot(
+        analysis.model, given.generator.duration_ms, settings.seed, may_evict=may_evict, templates=templates
+    )
     if not start.jobs and not workload.jobs and read.trace is None:
         others = [*start.held, *(f"{name} never ends" for name in start.staying)]
         what = f"no gang that can start and finish ({sample(others, 3)})" if others else "no gang"
@@ -318,6 +330,29 @@ def _adapter_differs(
     if not is_outranked and (policy.name == "kubernetes" or not cluster.running):
         return False
     rules = Analysis(cluster, policy.name, options).rules
+    return rules is None or rules.evicts()
+
+
+def _templates(cluster: Cluster, policy: str, kind: WorkloadKind, *, is_live: bool) -> Templates:
+    """Jobs follow their controllers under the cluster's own scheduler. To any other policy they are plain gangs."""
+    if policy != "volcano":
+        kind = WorkloadKind.PLAIN
+    elif kind is WorkloadKind.VOLCANO_JOB and is_live and cluster.settings.volcano is None:
+        raise InputError("workload=volcano-job cannot start from the running work of a cluster without Volcano", "")
+    is_own = bool(cluster.system) and policy == default_policy(cluster)
+    return Templates(cluster if is_own else replace(cluster, applications=(), statuses=()), kind)
+
+
+def _controllers_differ(
+    templates: Templates, policy: Policy, options: Mapping[str, object], workload: Workload, settings: Settings
+) -> bool:
+    """Return whether a job's controller may do something that only the model has, such as react to a lost pod."""
+    copies = [job for job in workload.jobs if templates.workload(job)]
+    if not copies:
+        return False
+    if settings.node_mtbf_ms or any(map(templates.needs_model, copies)):
+        return True
+    rules = Analysis(templates.cluster, policy.name, options).rules
     return rules is None or rules.evicts()
 
 

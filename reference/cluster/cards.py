@@ -28,6 +28,8 @@ _REMEMBERED: Final = 256
 
 Share = tuple[Hashable, int]
 """A pod and the size of its share."""
+Layout = tuple[tuple[int, int], ...]
+"""The size and the card of each running share."""
 
 
 class GaveUp(Exception):
@@ -73,12 +75,14 @@ class Cards:
     """The cards of one resource of one node. A share goes to the fullest card with room, and stays there.
 
     Shares that are added without a query in between, such as those of a snapshot, are arranged together. A share that
-    is removed and added again, as in a trial eviction, returns to its card.
+    is removed and added again, as in a trial eviction, returns to its card. The first shares of each size take the
+    places of a ``layout``.
     """
 
-    __slots__ = ("_card_of", "_count", "_left", "_loads", "_new")
+    __slots__ = ("_card_of", "_count", "_left", "_loads", "_new", "_places")
 
-    def __init__(self, thousandths: int) -> None:
+    def __init__(self, thousandths: int, layout: Layout = ()) -> None:
+        self._places = layout
         self._count = thousandths // DEVICE
         """The cards that no pod holds whole."""
         self._loads: dict[int, int] = {}
@@ -109,6 +113,9 @@ class Cards:
         if not size:
             return
         card = self._left.pop(share := (pod, size), None)
+        if place := next((each for each in self._places if each[0] == size), None):
+            i, card = self._places.index(place), place[1]
+            self._places = self._places[:i] + self._places[i + 1 :]
         if free is not None:
             card = next(c for c in self._cards(1) if DEVICE - self._loads.get(c, 0) == free)
         elif card is not None and not self._has_room(card, size):
@@ -144,6 +151,19 @@ class Cards:
         other._loads, other._card_of = dict(self._loads), dict(self._card_of)
         other._left, other._new = dict(self._left), list(self._new)
         return other
+
+    def layout(self) -> Layout:
+        """Return where the shares are."""
+        self._settle()
+        return tuple((size, card) for (_, size), cards in self._card_of.items() for card in cards)
+
+    def with_pods(self, pods: Iterable[tuple[int, Hashable]]) -> Cards | None:
+        """Return a copy to which these amounts and pods are added, or None if a present share would have to move."""
+        other = self.copy()
+        other._left.clear()
+        for amount, pod in pods:
+            other.add(amount, pod)
+        return other if len(other._loads) <= other._count and other._arrange() else None
 
     def _has_room(self, card: int, size: int) -> bool:
         return self._loads[card] + size <= DEVICE if card in self._loads else len(self._loads) < self._count
@@ -187,6 +207,18 @@ class _WithShares(Node):
     """A node whose ``occupied`` includes these shares, by resource. Their sum would hide their cards."""
 
     shares: tuple[tuple[str, int], ...] = ()
+    layouts: tuple[tuple[str, Layout], ...] = ()
+    """By resource, the cards of its running shares if they are known, whether or not ``occupied`` includes those."""
+
+
+def _extended(node: Node) -> _WithShares:
+    return _WithShares(**{each.name: getattr(node, each.name) for each in fields(node)})
+
+
+def with_layout(node: Node, cards: Mapping[str, Cards]) -> Node:
+    """Return a node on which ``cards_of`` puts the running shares where ``cards`` have them."""
+    layouts = tuple((name, layout) for name, own in cards.items() if (layout := own.layout()))
+    return replace(_extended(node), layouts=layouts) if layouts else node
 
 
 def occupied_by(node: Node, pods: Sequence[RunningPod]) -> Node:
@@ -194,9 +226,7 @@ def occupied_by(node: Node, pods: Sequence[RunningPod]) -> Node:
     if pods:
         node = replace(node, occupied=node.occupied + node.counted(total(pod.resources for pod in pods)))
     shares = tuple((name, size) for name in node.devices for p in pods if (size := p.resources.amount(name) % DEVICE))
-    return (
-        _WithShares(**{each.name: getattr(node, each.name) for each in fields(Node)}, shares=shares) if shares else node
-    )
+    return replace(_extended(node), shares=shares) if shares else node
 
 
 def cards_of(node: Node) -> dict[str, Cards]:
@@ -204,7 +234,8 @@ def cards_of(node: Node) -> dict[str, Cards]:
     found = {}
     for name in node.devices:
         held = [size for own, size in node.shares if own == name] if isinstance(node, _WithShares) else []
-        found[name] = Cards(node.available.amount(name) + sum(held))
+        layout = dict(node.layouts).get(name, ()) if isinstance(node, _WithShares) else ()
+        found[name] = Cards(node.available.amount(name) + sum(held), layout)
         for size in held:
             found[name].add(size)
     return found

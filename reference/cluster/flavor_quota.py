@@ -167,6 +167,9 @@ def infer_assignment(
     chosen: dict[str, str] = {}
     for group in queue.spec.resource_groups:
         resources = usage.keys() & group.resources
+        if len(group.flavors) == 1:
+            chosen |= dict.fromkeys(resources, group.flavors[0].flavor)
+            continue
         ranks = {
             quota.flavor: (
                 all(labels.get(key) == value for labels in nodes for key, value in flavors[quota.flavor].node_labels),

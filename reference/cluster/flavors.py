@@ -29,12 +29,13 @@ class Flavors:
         self.queues = {each.name: each for each in settings.queues}
         self.workloads = {each.name: each for each in settings.workloads}
         self._flavors = {each.name: each for each in settings.flavors}
+        self.have_topology = any(each.levels for each in settings.flavors)
         self._settings = settings
         self._charged: dict[Hashable, dict[str, int]] = {}
         self._options: dict[Hashable, tuple[QueueSpec, dict[ResourceGroup, list[ResourceFlavor]]]] = {}
 
     def __getitem__(self, name: str) -> ResourceFlavor:
-        return self._flavors.get(name) or ResourceFlavor(name)
+        return self._flavors.get(name) or self._flavors.setdefault(name, ResourceFlavor(name))
 
     def workload(self, app: Application) -> Workload:
         """Return the Workload of a gang. Until it is admitted, the task groups decide its size and its requests."""

@@ -37,6 +37,13 @@ class Admission:
             self._charges[name][gang, group] = size
         return bool(found)
 
+    def charge_copy(self, original: str, gang: str) -> bool:
+        """Let a new gang count as one of the snapshot does. Return whether a quota covers it."""
+        found = [(name, each) for name, q in self._quotas.items() for each in q.charges if each.gang == original]
+        for name, each in found:
+            self._charges[name][gang, each.task_group] = each.amounts
+        return bool(found)
+
     def room(self, state: State) -> dict[str, Resources]:
         """Return what each quota has left."""
         return {name: q.hard - self._fixed[name] - self._usage(q, state) for name, q in self._quotas.items()}

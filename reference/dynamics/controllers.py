@@ -72,6 +72,11 @@ class Controllers:
         for each in (each for each in workloads.values() if each.job):
             self._jobs.setdefault(each.job, []).append(each.name)
 
+    def adopt(self, workload: Workload) -> None:
+        """Add a workload that is not in the snapshot."""
+        self._workloads[workload.name] = workload
+        self._has_stages = self._has_stages or workload.has_stages
+
     # Finishing
 
     def has(self, state: State, workload: Workload, needs: Needs) -> bool:

@@ -11,6 +11,7 @@ from reference.cluster import Application, Assignment, Cluster, GangState, GangS
 from reference.cluster.features import Feature
 from reference.cluster.status import Lifetime, remainder, required_pods, without_groups
 from reference.framework import Policy
+from reference.framework.card_ledger import CardLedger
 from reference.framework.online import Bound, Change, Released
 from reference.framework.serial_numbers import serial_numbers
 
@@ -26,6 +27,7 @@ class PolicyScheduler:
         self._pods: dict[str, dict[int, RunningPod]] = {}
         self._views: dict[str, tuple[Application | None, GangStatus | None]] = {}
         """What waits of each gang, and its status. An entry is dropped when the gang changes."""
+        self.cards = CardLedger()
         self._submissions = serial_numbers()
         self._numbers, self._lost = serial_numbers(1), list[Change]()
 
@@ -77,7 +79,7 @@ class PolicyScheduler:
             running=tuple(pod for pods in self._pods.values() for pod in pods.values()),
             statuses=tuple(status for _, status in views if status),
         )
-        placement = self._policy.run(cluster, self._options).placement
+        placement = self.cards.accepted(cluster, self._policy.run(self.cards.shown(cluster), self._options).placement)
         victims = {*(each.victim for each in placement.evictions), *(each.pod for each in placement.moves)}
         bound = (pod for each in (*placement.assignments, *placement.partial) for pod in self._bind(each))
         return [*self._release(victims, "evicted"), *bound]

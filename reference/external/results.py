@@ -122,7 +122,8 @@ def from_counts(cluster: Cluster, counts: Mapping[tuple[str, str, str], int]) ->
             quotas.charge(admitted[each.application].queue, request * each.count)
     # The minimum of a composite gang is less than the sum of its groups.
     reasons = {app.name: None if app.composites else quotas.why_not(app) for app in waiting}
-    pending = {name: reason or Reason("the policy did not place it") for name, reason in reasons.items()}
+    unplaced = Reason("the policy did not place it")
+    pending = {name: reason or unplaced for name, reason in reasons.items()}
     return Placement(assignments, tuple(sorted(admitted)), pending)
 
 

@@ -28,6 +28,13 @@ class Bound:
     placeholder: bool = False
 
 
+@dataclass(slots=True, unsafe_hash=True)
+class BoundTogether(Bound):
+    """``count`` pods with consecutive numbers were bound. From now on, the first number stands for all of them."""
+
+    count: int = 1
+
+
 @dataclass(frozen=True, slots=True)
 class Released:
     """A pod was released or lost with its node. Unless it is a placeholder, its gang fails."""

@@ -69,6 +69,8 @@ class Quotas:
 
     def why_not(self, app: Application) -> Reason | None:
         """Return the limit that has no room for the gang's minimum, or None."""
+        if not self.limits(app.queue):
+            return None
         return self.why_no_room(app.queue, app.placeholder_ask) or self.why_no_slot(app)
 
     def why_no_slot(self, app: Application) -> Reason | None:

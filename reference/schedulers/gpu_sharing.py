@@ -40,7 +40,7 @@ from reference.cluster import (
     Resources,
     total,
 )
-from reference.cluster.cards import Cards, device_resources, rounded_up
+from reference.cluster.cards import cards_of, device_resources, rounded_up
 from reference.cluster.features import Feature
 from reference.framework.fragmentation import DEVICE, Devices, PodClass, gpu_resource, pod_classes, unusable
 from reference.framework.options import check_names
@@ -139,7 +139,7 @@ class Fleet:
         free = node.available - node.counted(total(pods))
         amounts = (_UNLIMITED if t == PODS and t not in node.capacity else max(free.amount(t), 0) for t in self.types)
         if self.gpu in node.devices:
-            cards = Cards(node.available.amount(self.gpu))
+            cards = cards_of(node)[self.gpu]
             for pod in pods:
                 cards.add(pod.amount(self.gpu))
             return NodeClass(kind, tuple(amounts), cards.free())

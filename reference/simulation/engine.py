@@ -6,6 +6,7 @@ gang's work starts when its minimum is bound. If a pod fails or is lost with its
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
@@ -22,7 +23,7 @@ from reference.simulation.gangs import Gangs, OfAttempt
 from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.log import Entry
 from reference.simulation.metrics import Metrics
-from reference.simulation.scheduler import KnowsFeatures, OnlineScheduler, SchedulerError
+from reference.simulation.scheduler import FollowsControllers, KnowsFeatures, OnlineScheduler, SchedulerError
 from reference.simulation.settings import Settings
 from reference.simulation.summary import summarise
 from reference.simulation.workload import NodeChange, Workload
@@ -54,9 +55,20 @@ def simulate(
     workload or an unsupported rule, and SchedulerError if the scheduler breaks the protocol.
     """
     check_workload(cluster, workload, scheduler)
+    if isinstance(scheduler, FollowsControllers):
+        workload = replace(workload, jobs=tuple(map(scheduler.follow_controller, workload.jobs)))
+    settings = settings or Settings()
+    if isinstance(scheduler, HeuristicScheduler) and _is_bundled(scheduler):
+        have_own_fates = workload.pod_failures or settings.pod_mtbf_ms or any(j.has_controller for j in workload.jobs)
+        scheduler.binds_together = not have_own_fates
     # A heuristic makes no reference cycles, and collections would scan all jobs again and again.
     with collector_paused() if isinstance(scheduler, HeuristicScheduler) and not autoscaler else nullcontext():
-        return _Simulation(cluster, workload, scheduler, settings or Settings(), autoscaler).run()
+        return _Simulation(cluster, workload, scheduler, settings, autoscaler).run()
+
+
+def _is_bundled(scheduler: OnlineScheduler) -> bool:
+    """A user's subclass may rely on one change and one call for each pod."""
+    return type(scheduler).__module__.startswith("reference.")
 
 
 def check_workload(cluster: Cluster, workload: Workload, scheduler: OnlineScheduler) -> None:
@@ -102,8 +114,8 @@ class _Simulation(Gangs):
         self.own = {node.name: (node, free[node.name]) for node in cluster.nodes}
         for node in cluster.nodes:
             self._add_node(node, settings.node_type(node))
-        self._coming = iter(sorted(workload.jobs, key=lambda job: job.arrival))
-        self._queue_arrival()
+        self._coming = deque(sorted(self.jobs.values(), key=lambda each: each.job.arrival))
+        """Arrivals are in order already, so they need not pass through the queue of events."""
         for change in workload.node_changes:
             rank = Rank.NODE_COMES if change.node else Rank.NODE_GOES
             self.queue.put(Event(change.time, rank, change.name, change))
@@ -117,22 +129,26 @@ class _Simulation(Gangs):
         while self.left and (now := self._next_time()) is not None:
             self.now = now
             while (event := self.queue.take(now)) is not None:
+                if event.rank > Rank.SUBMIT:
+                    self._arrive()
                 self._handle(event)
+            self._arrive()
             self._cycle()
         jobs = tuple(self.jobs.values())
         metrics = summarise(jobs, self.meter, (self.start, max(self.now, self.start)))
         return Run(self.scheduler.name, metrics, jobs, self.log)
 
-    def _queue_arrival(self) -> None:
-        """Only the next arrival is queued, which keeps the queue short."""
-        if (job := next(self._coming, None)) is not None:
-            self.queue.put(Event(job.arrival, Rank.SUBMIT, job.name))
+    def _arrive(self) -> None:
+        while self._coming and self._coming[0].job.arrival <= self.now:
+            self._submit(self._coming.popleft())
 
     def _next_time(self) -> int | None:
         """Return the next event time, or None if only background events remain and the patience has run out."""
         timer, event = self.scheduler.next_timer(), self.queue.next_time()
+        if self._coming and (timer is None or self._coming[0].job.arrival < timer):
+            timer = self._coming[0].job.arrival
         if timer is not None:
-            return max(timer if event is None else min(timer, event), self.now)
+            return max(timer if event is None or timer < event else event, self.now)
         if event is None or (not self.queue.foreground and event > self.progress + self.settings.patience_ms):
             return None
         return max(event, self.now)
@@ -140,9 +156,6 @@ class _Simulation(Gangs):
     def _handle(self, event: Event) -> None:
         subject, detail = event.subject, event.detail
         match event.rank:
-            case Rank.SUBMIT:
-                self._submit(self.jobs[str(subject)])
-                self._queue_arrival()
             case Rank.GROUP_ENDS:
                 job = self.jobs[str(subject)]
                 if isinstance(detail, OfAttempt) and job.state is JobState.RUNNING and job.epoch == detail.attempt:

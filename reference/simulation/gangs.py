@@ -6,11 +6,12 @@ import itertools
 import operator
 from collections import defaultdict
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from reference.cluster import Cluster, Node, TaskGroup
 from reference.framework.fragmentation import pod_classes
+from reference.framework.online import BoundTogether
 from reference.simulation.autoscaler import Autoscaler, Fleet
 from reference.simulation.clock import Event, EventQueue, Rank
 from reference.simulation.faults import Faults
@@ -26,6 +27,7 @@ from reference.simulation.scheduler import (
     Released,
     SchedulerError,
     SchedulerEvent,
+    SeesEstimates,
     SupportsElasticGroups,
     UsesDurations,
 )
@@ -43,6 +45,7 @@ class OfAttempt:
 
 
 _name: Callable[[TaskGroup], str] = operator.attrgetter("name")
+_count: Callable[[Pod], int] = operator.attrgetter("count")
 
 _MAX_LOSSES_PER_POD = 100
 """Timeouts can evict a workload without end. Past this, each loss costs it an attempt, so that the run ends."""
@@ -67,6 +70,7 @@ class Gangs:
         self.cluster, self.scheduler, self.settings = cluster, scheduler, settings
         self._elastic_scheduler = scheduler if isinstance(scheduler, SupportsElasticGroups) else None
         self._planning_scheduler = scheduler if isinstance(scheduler, UsesDurations) else None
+        self._shows_estimates = isinstance(scheduler, SeesEstimates) and scheduler.sees_estimates
         self.jobs = {job.name: TrackedJob(job) for job in workload.jobs}
         self.start = min((job.arrival for job in workload.jobs), default=0)
         self.now = 0
@@ -127,7 +131,7 @@ class Gangs:
         needed = max(group.min_member - job.bound.get(group.name, 0), 1) if not joins else 1
         for step in [alike] if len(alike) <= needed else [alike[:needed], *([each] for each in alike[needed:])]:
             pods = self._allocate(job, group, step)
-            count = job.bound[group.name] = job.bound.get(group.name, 0) + len(pods)
+            count = job.bound[group.name] = job.bound.get(group.name, 0) + sum(map(_count, pods))
             if count > group.max_pods:
                 raise SchedulerError(f"{self.scheduler.name} bound too many pods of a gang at {self.now} ms: {step[0]}")
             if joins:
@@ -140,8 +144,9 @@ class Gangs:
         for bound in bounds:
             if bound.pod in job.pods or bound.node not in self.nodes:
                 raise self._invalid(bound)
-            pod = job.pods[bound.pod] = Pod(bound.pod, group.name, bound.node, request, bound.placeholder)
-            self.held[bound.node] += 1
+            count = bound.count if type(bound) is BoundTogether else 1
+            pod = job.pods[bound.pod] = Pod(bound.pod, group.name, bound.node, request, bound.placeholder, count)
+            self.held[bound.node] += count
             pods.append(pod)
         try:
             self.meter.change(pods, job.job.application.queue, 1, self.now)
@@ -150,7 +155,7 @@ class Gangs:
         self.progress = self.now
         for pod in pods if self.fleet else ():
             self._touch(pod.node)
-        self.log.add_each(self.now, "allocate", _allocation, job.job, pods)
+        self.log.add_pods(self.now, "allocate", _allocation, job.job, pods)
         return pods
 
     def _invalid(self, bound: Bound) -> SchedulerError:
@@ -161,6 +166,9 @@ class Gangs:
         pod = job.pods.get(number)
         if pod is None:
             raise SchedulerError(f"{self.scheduler.name} releases pod {number} of {job.name!r}, which has no such pod")
+        if pod.count > 1:  # the others stop with the gang
+            job.pods[number + 1] = replace(pod, number=number + 1, count=pod.count - 1)
+            job.pods, pod = dict(sorted(job.pods.items())), replace(pod, count=1)
         self._drop(job, [pod])
         self._say("release", application=job.name, pod=number, reason=reason)
         if pod.placeholder or job.state.is_over:
@@ -221,7 +229,8 @@ class Gangs:
         if self.fleet:
             self.fleet.submitted()
         if self._planning_scheduler:
-            self._planning_scheduler.expect(job.name, job.job.arrival, job.rest.durations)
+            durations = job.rest.estimates if self._shows_estimates else job.rest.durations
+            self._planning_scheduler.expect(application.name, job.job.arrival, durations)
         self.scheduler.submit(application, self.now)
 
     def _start(self, job: TrackedJob) -> None:
@@ -236,7 +245,7 @@ class Gangs:
             end = job.ends[name] = self.now + duration
             self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
             if members := job.members(name):
-                self.meter.run(members[0].resources, len(members), self.now)
+                self.meter.run(members[0].resources, sum(map(_count, members)), self.now)
         failure = self.faults.first_failure(job, self.now)
         if failure is not None:
             time, number = failure
@@ -253,7 +262,7 @@ class Gangs:
         name = job.job.application.name
         if pods := job.members(group):
             self._drop(job, pods)
-            self.log.add_each(self.now, "finish_pod", _of_pod, job.job, pods)
+            self.log.add_pods(self.now, "finish_pod", _of_pod, job.job, pods)
         for pod in pods:
             self.scheduler.pod_ended(name, pod.number, self.now)
         if self._elastic_scheduler:
@@ -261,7 +270,7 @@ class Gangs:
         job.open_groups.discard(group)
         self.progress = self.now
         if not job.open_groups:
-            self.log.add(self.now, SIMULATION, "finish", {"application": name})
+            self.log.add_each(self.now, "finish", _of_job, job.job, (None,))
             self._over(job, JobState.FINISHED, "")
 
     def _fail_pod(self, job: TrackedJob, detail: object) -> None:
@@ -282,7 +291,7 @@ class Gangs:
     def _withdraw(self, job: TrackedJob) -> None:
         for pod in list(job.pods.values()):
             self._drop(job, [pod])
-            self.log.add_each(self.now, "stop_pod", _of_pod, job.job, (pod,))
+            self.log.add_pods(self.now, "stop_pod", _of_pod, job.job, (pod,))
         self.scheduler.withdraw(job.name, self.now)
         self._ended.add(job.name)
 
@@ -310,10 +319,10 @@ class Gangs:
         """Free the resources of equal pods."""
         for pod in pods:
             del job.pods[pod.number]
-            self.held[pod.node] -= 1
+            self.held[pod.node] -= pod.count
         self.meter.change(pods, job.job.application.queue, -1, self.now)
         if job.state is JobState.RUNNING and not pods[0].placeholder:
-            self.meter.run(pods[0].resources, -len(pods), self.now)
+            self.meter.run(pods[0].resources, -sum(map(_count, pods)), self.now)
         for pod in pods if self.fleet else ():
             self._touch(pod.node)
 
@@ -340,6 +349,10 @@ def _allocation(job: Job, pod: Pod) -> dict[str, Any]:
         "node": pod.node,
         "placeholder": pod.placeholder,
     }
+
+
+def _of_job(job: Job, _: None) -> dict[str, Any]:
+    return {"application": job.name}
 
 
 def _of_pod(job: Job, pod: Pod) -> dict[str, Any]:

@@ -30,13 +30,14 @@ class JobState(enum.Enum):
 
 @dataclass(slots=True)
 class Pod:
-    """A pod on a node."""
+    """A pod on a node, or ``count`` equal ones with consecutive numbers."""
 
     number: int
     task_group: str
     node: str
     resources: Resources
     placeholder: bool
+    count: int = 1
 
 
 @dataclass(slots=True, eq=False)

@@ -12,6 +12,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any, overload
 
+from reference.simulation.jobs import Pod
+
 FORMAT = "log/v1"
 SIMULATION = "simulation"
 
@@ -55,6 +57,12 @@ class Log(Sequence[Entry]):
         self._rows.append((time, SIMULATION, event, describe, job, items))
         self._count += len(items)
 
+    def add_pods(self, time: int, event: str, describe: Describe, job: object, pods: Sequence[Pod]) -> None:
+        """Like ``add_each``, with an entry for each pod that one of ``pods`` stands for."""
+        self._rows.append((time, SIMULATION, event, describe, job, pods))
+        for pod in pods:
+            self._count += pod.count
+
     @property
     def entries(self) -> list[Entry]:
         """A copy of all entries so far."""
@@ -67,7 +75,9 @@ class Log(Sequence[Entry]):
         numbers = itertools.count(1)
         for time, by, event, describe, job, items in self._rows:
             for item in items:
-                yield Entry(next(numbers), time, by, event, describe(job, item))
+                yield Entry(next(numbers), time, by, event, fields := describe(job, item))
+                for pod in range(item.number + 1, item.number + item.count) if isinstance(item, Pod) else ():
+                    yield Entry(next(numbers), time, by, event, {**fields, "pod": pod})
 
     @overload
     def __getitem__(self, index: int) -> Entry: ...

@@ -144,18 +144,19 @@ class Meter:
             held.amounts = [each for each in asked if each[0] != PODS], asked
         counts: dict[str, int] = {}
         for pod in pods:
-            counts[pod.node] = counts.get(pod.node, 0) + sign
+            counts[pod.node] = counts.get(pod.node, 0) + sign * pod.count
         for node, count in counts.items():
             usage = self._touched[node] = self._nodes[node]
+            held.count += count
+            held.area -= count * now
             free = usage.free
             for name, amount in held.amounts[usage.limits_pods]:
                 left = free[name] = free.get(name, 0) - amount * count
                 if left < 0 < count:
                     raise _no_room(pods, node, f"{name} {amount} > {left + amount}")
         for pod in pods if self._shared_gpu else ():
-            self._nodes[pod.node].assign(pod.number, sign * request.amount(self._shared_gpu))
-        held.count += sign * len(pods)
-        held.area -= sign * len(pods) * now
+            for number in range(pod.number, pod.number + pod.count):
+                self._nodes[pod.node].assign(number, sign * request.amount(self._shared_gpu))
 
     def allocate(self, pod: int, queue: str, node: str, resources: Resources, now: int) -> None:
         """Add one pod to ``node``."""

@@ -1,6 +1,6 @@
 """The protocol between a simulation and a scheduler, which ``reference.framework.online`` defines."""
 
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol, runtime_checkable
 
 from gangproof._aliases import moved_names
 from reference.framework.online import (
@@ -16,11 +16,28 @@ from reference.framework.online import (
     SupportsElasticGroups,
     UsesDurations,
 )
+from reference.simulation.workload import Job
 
 __all__ = [
     "Bound", "Change", "Closed", "Ending", "KnowsFeatures", "OnlineScheduler", "Released", "SchedulerError",
     "SchedulerEvent", "SupportsElasticGroups", "UsesDurations",
 ]  # fmt: skip
+
+
+@runtime_checkable
+class FollowsControllers(Protocol):
+    """Implemented by a scheduler that also does the part of the jobs' controllers."""
+
+    def follow_controller(self, job: Job) -> Job:
+        """Learn of a job before the run, and return it as it is to be simulated."""
+        ...
+
+
+@runtime_checkable
+class SeesEstimates(Protocol):
+    """Implemented by a scheduler that ``UsesDurations``, and can be told the users' estimates instead."""
+
+    sees_estimates: bool
 
 
 if not TYPE_CHECKING:

@@ -24,11 +24,18 @@ class Job:
     """Whether the scheduler's model decides what follows an eviction. Otherwise the whole gang restarts."""
     requested_ms: int | None = field(default=None, kw_only=True)
     """How long its user expected it to run, if the trace says so."""
+    template: str = field(default="", kw_only=True)
+    """The gang of the cluster that it is a copy of, and whose controller it follows."""
 
     @property
     def name(self) -> str:
         """The application's name."""
         return self.application.name
+
+    @property
+    def estimates(self) -> tuple[int, ...]:
+        """The durations that its user expects. No job is killed at its estimate, so none is below the real one."""
+        return tuple([max(each, self.requested_ms or 0) for each in self.durations])
 
 
 @dataclass(frozen=True, slots=True)

@@ -58,6 +58,7 @@ class World:
                 groups = {group["name"]: group for group in line["task_groups"]}
                 job = self.jobs.setdefault(line["application"], JobSeen(now, line["queue"], line["weight"], groups))
                 job.attempt, job.running_since = line["attempt"], None
+                job.groups = groups
             case "allocate":
                 assert line["pod"] not in self.pods
                 job = self.jobs[line["application"]]

@@ -153,7 +153,8 @@ def starts(policy: str, cluster: Cluster, *jobs: tuple[int, int, int]) -> list[i
 def test_over_time_a_share_waits_for_a_card(policy: str) -> None:
     assert sorted(starts(policy, waiting(), *[(0, 100, 600)] * 3)) == [0, 0, 100]
     assert starts(policy, waiting(), *[(0, 100, 500)] * 4) == [0, 0, 0, 0]
-    assert starts(policy, waiting(held=(600, 600, 600), cards=4), (0, 9, 1000), (1, 9, 1000), (2, 9, 400)) == [0, 9, 2]
+    found = starts(policy, waiting(held=(600, 600, 600), cards=4), (0, 9, 1000), (1, 9, 1000), (2, 9, 400))
+    assert found == [0, 9, 9 if policy == "kueue" else 2]  # the second job holds Kueue's quota while it waits
 
 
 @pytest.mark.parametrize("policy", [name for name in BUNDLED if get_policy(name).simulator])
@@ -174,7 +175,8 @@ def test_no_policy_overfills_a_card_in_an_openb_trace(policy: str, tmp_path: Pat
     nodes.write_text("sn,cpu_milli,memory_mib,gpu\na,96000,786432,2\nb,96000,786432,2\n")
     pods.write_text("name,cpu_milli,memory_mib,num_gpu,gpu_milli,creation_time,deletion_time\n" + "".join(rows))
     found = gangproof.simulate_cluster(nodes, policy, trace=pods)
-    assert (found.run.metrics.finished, found.caveats) == (count, ())
+    assert found.run.metrics.finished == count
+    assert [each.subject for each in found.caveats] == (["kueue"] if policy == "kueue" else [])
     most = 0
     for _, world in instants([entry.to_json() for entry in found.run.log]):
         for name in "ab":

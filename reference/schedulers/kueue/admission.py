@@ -20,6 +20,7 @@ from reference.schedulers.kueue.state import State, WorkloadState
 
 MAX_EVICTIONS: Final = 12
 """Once a Workload is evicted more often, the run looks for a repeated state of its cohort: a preemption loop."""
+_BY_AGE: Final = PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,14 +57,18 @@ class Admission:
         self._sticky: dict[QuotaNode, WorkloadState] = {}
         self._failures: dict[WorkloadState, object] = {}
         self._nominations: dict[tuple[object, ...], Nomination] = {}
-        """A preemptor whose victims are taken tries again in every cycle, with the same result until usage changes."""
+        """By shape. Equal Workloads, and a preemptor that tries again, get the same result until usage changes."""
         self._preemptions: list[tuple[WorkloadState, WorkloadState]] = []
         self._evictions: Counter[WorkloadState] = Counter()
         self._visited: dict[Hashable, int] = {}
         """For states of cohorts, the length of ``_preemptions`` at the first visit."""
+        self._shapes: dict[Hashable, int] = {}
         for spec in waiting:
-            self.workloads[spec.name] = state.track(spec)
-            self._enqueue(self.workloads[spec.name])
+            workload = self.workloads[spec.name] = state.track(spec)
+            if self._prepare(workload):
+                self.lines[workload.queue].append(workload)
+        for line in self.lines.values():
+            line.sort(key=lambda each: each.rank)
         self._nominated = {each.queue: each for each in self.workloads.values() if each.spec.is_nominated}
 
     def run(self) -> None:
@@ -83,7 +88,9 @@ class Admission:
     def smallest_attempt(self, workload: WorkloadState) -> Nomination:
         """Evaluate a waiting Workload at its smallest size, from the first flavor on."""
         pod_sets, fresh = workload.spec.pod_sets, replace(workload, next_flavor={})
-        if (known := self._nominations.get((workload,))) and all(each.min_count == each.count for each in pod_sets):
+        if (known := self._nominations.get((workload.shape,))) and all(
+            each.min_count == each.count for each in pod_sets
+        ):
             return known
         return Nominator(self.state, fresh).attempt({each.name: each.min_count for each in pod_sets})
 
@@ -107,8 +114,16 @@ class Admission:
         }
         return Changes(admitted, workloads, bool(self.loops))
 
+    def _prepare(self, workload: WorkloadState) -> bool:
+        """Give a waiting Workload its shape, and return whether it is in a queue."""
+        spec = workload.queue.spec
+        is_by_age = _BY_AGE in (spec.within_cluster_queue, spec.reclaim_within_cohort)
+        key = workload.queue, workload.priority, is_by_age and workload.created, workload.spec.pod_sets
+        workload.shape = self._shapes.setdefault(key, len(self._shapes))
+        return spec.active and workload.spec.is_queued
+
     def _enqueue(self, workload: WorkloadState) -> None:
-        if workload.queue.spec.active and workload.spec.is_queued:
+        if self._prepare(workload):
             bisect.insort(self.lines[workload.queue], workload, key=lambda each: each.rank)
 
     def _release(self) -> list[QuotaNode]:
@@ -152,11 +167,27 @@ class Admission:
         while heads := [self._head(queue) for queue, line in self.lines.items() if line and queue not in stopped]:
             if self.blocked:
                 return
+            if self._set_all_aside(heads):
+                continue
             progress = (len(self.log), *((h, self._failures.get(h), *h.next_flavor.items()) for h in heads))
             if progress in seen:
                 return
             seen.add(progress)
             self._cycle(heads)
+
+    def _set_all_aside(self, heads: list[WorkloadState]) -> bool:
+        """Do a cycle whose heads all fail and leave their lines, as most of a backlog does. Return False for others."""
+        failed = []
+        for head in heads:
+            if head.queue.spec.strict_fifo or not head.spec.namespace_matches:
+                return False
+            found = self._nomination(head)
+            if found.is_viable or found.next_flavor or any(each.domains for each in found.admission):
+                return False
+            failed.append((head, found))
+        for head, found in failed:
+            self._fail(head, found)
+        return True
 
     def _head(self, queue: QuotaNode) -> WorkloadState:
         """A BestEffortFIFO queue keeps a preemptor in front until it is admitted."""
@@ -208,7 +239,7 @@ class Admission:
         self._commit(admitted, victims)
 
     def _nomination(self, head: WorkloadState) -> Nomination:
-        if (key := (head, *head.next_flavor.items())) not in self._nominations:
+        if (key := (head.shape, *head.next_flavor.items())) not in self._nominations:
             self._nominations[key] = Nominator(self.state, head).nominate()
         return self._nominations[key]
 

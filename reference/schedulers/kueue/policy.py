@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
 from reference.cluster import (
@@ -55,10 +56,15 @@ def place(cluster: Cluster) -> Placement:
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Admit and place the gangs of ``cluster``. Raises InputError for bad options and unsupported rules."""
+    return resume(Kept(), cluster, **options)
+
+
+def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
+    """Like ``schedule``, with the tables of earlier runs."""
     check_names("kueue", options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
-    return admit_and_bind(cluster)[0]
+    return admit_and_bind(cluster, kept=kept)[0]
 
 
 def admit(cluster: Cluster) -> tuple[Placement, Admission]:
@@ -86,7 +92,7 @@ def admit_and_bind(
     names, kept = {app.name for app in cluster.applications}, kept or Kept()
     left_out = {w.name: why_backing_off(w) for w in settings.workloads if w.backoff and w.name in names} | {**withheld}
     while True:
-        run = _admit(cluster, left_out, limit)
+        run = _admit(cluster, left_out, limit, kept)
         evictions = tuple(_evictions(cluster, run))
         bound = bind(cluster, run, {each.victim for each in evictions}, kept)
         placed = bound.placement
@@ -126,11 +132,14 @@ def _required_topology(cluster: Cluster) -> set[str]:
     return {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
 
 
-def _admit(cluster: Cluster, withdrawn: Collection[str], limit: int | None) -> Admission:
-    state = State(cluster)
+def _admit(cluster: Cluster, withdrawn: Collection[str], limit: int | None, kept: Kept | None = None) -> Admission:
+    state, kept = State(cluster), kept or Kept()
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
     managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
-    waiting = list(map(flavors.workload, managed))
+    waiting = [
+        kept.get(("workload", app.name), (app, flavors.workloads.get(app.name)), partial(flavors.workload, app))
+        for app in managed
+    ]
     # Kueue finds a wrong namespace only in the Workload's turn.
     for name, hold in cluster.on_hold().items():
         if (held := flavors.workloads.get(name)) and (is_queued_despite(hold) or not held.namespace_matches):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -36,6 +36,8 @@ class WorkloadState:
     is_evicted: bool = False
     next_flavor: dict[tuple[str, ResourceGroup], int] = field(default_factory=dict)
     """Where the next attempt resumes its search, by pod set and resource group."""
+    shape: Hashable = None
+    """Once it has waited: equal for the Workloads that get the same nomination."""
 
     @property
     def name(self) -> str:

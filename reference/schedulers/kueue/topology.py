@@ -100,12 +100,15 @@ class Topologies:
 
     def __init__(self, cluster: Cluster, flavors: Flavors) -> None:
         self._cluster, self._flavors = cluster, flavors
-        self._pods = cluster.pods_by_gang()
+        self._has_levels = flavors.have_topology
+        self._pods = cluster.pods_by_gang() if self._has_levels else {}
         self._leaves: dict[str, _Leaves] = {}
         self._usages: dict[str, tuple[Admission, list[_Usage]]] = {}
         """The last admission of each Workload. A search for victims removes and adds it many times."""
 
     def _of(self, assignment: PodSetAssignment) -> list[_Leaves]:
+        if not self._has_levels:
+            return []
         names = sorted({name for _, name in assignment.flavors if self._flavors[name].levels})
         for name in set(names) - self._leaves.keys():
             self._leaves[name] = _Leaves(self._flavors[name], self._cluster)

@@ -27,7 +27,7 @@ from typing import ClassVar
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, Resources
 from reference.cluster.features import Feature
 from reference.cluster.resources import dominant_share
-from reference.framework.online import Bound, Change, Closed, Ending, Released
+from reference.framework.online import Bound, BoundTogether, Change, Closed, Ending, Released
 from reference.framework.quotas import Quotas
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.packing.room import Cell, NodeRule, Room, Shape, why_no_room
@@ -74,13 +74,15 @@ class HeuristicScheduler:
 
     def __init__(self, cluster: Cluster, rule: NodeRule, order: Order = Order.FIFO, *, strict: bool = False) -> None:
         self._rule, self._order, self._strict = rule, order, strict
+        self.binds_together = False
+        """Whether to report the pods of a task group on one node as ``BoundTogether``."""
         self._room = Room(cluster, keeps_topology=Feature.TOPOLOGY in self.knows)
         self._quotas = Quotas(cluster)
         self._running_applications = {pod.application for pod in cluster.running}
         self._gangs: dict[str, Gang] = {}
         self._lines: dict[object, Line] = {}
         self._changes: list[Change] = []
-        self._arrivals, self._numbers = serial_numbers(), serial_numbers(1)
+        self._arrivals, self._next_pod = serial_numbers(), 1
         self._ended: list[tuple[Gang, Cell]] = []
         """The pods whose room has not been freed yet. Freeing those of one cell together is faster."""
         self._no_room: dict[Shape, int] = {}
@@ -197,7 +199,12 @@ class HeuristicScheduler:
             self._quotas.count(application)
         for cell in cells:
             group, node = application.task_groups[cell.group].name, self._room.nodes[cell.node].name
-            for number in itertools.islice(self._numbers, cell.pods):
+            first, self._next_pod = self._next_pod, self._next_pod + cell.pods
+            if self.binds_together:
+                gang.pods[first] = cell
+                self._changes.append(BoundTogether(application.name, group, first, node, False, cell.pods))
+                continue
+            for number in range(first, self._next_pod):
                 gang.pods[number] = cell
                 self._changes.append(Bound(application.name, group, number, node))
 
@@ -213,7 +220,8 @@ class HeuristicScheduler:
 
     def _free_ended(self) -> None:
         for (gang, cell), pods in itertools.groupby(self._ended):
-            self._room.release(cell, count := len(list(pods)))
+            count = cell.pods if self.binds_together else len(list(pods))
+            self._room.release(cell, count)
             if gang.has_quota:
                 app = gang.application
                 self._quotas.charge(app.queue, app.task_groups[cell.group].pod_resource, -count)

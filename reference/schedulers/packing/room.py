@@ -6,7 +6,6 @@ being multiplied by a million, so nothing overflows.
 
 from __future__ import annotations
 
-import copy
 import enum
 import itertools
 from collections.abc import Iterable, Iterator, Sequence
@@ -113,6 +112,9 @@ class Room:
         self._domains: dict[tuple[TopologyConstraint, ...], Row] = {}
         self._scales: tuple[Row, Row] | None = None
         self._shapes: dict[object, Shape] = {}
+        self._last_shapes: dict[int, tuple[Application, Shape]] = {}
+        """By the identity of the task groups, which the jobs of a trace share."""
+        self._pools: dict[Shape, bool] = {}
         self._singles: dict[tuple[str, TaskGroup], Cell] = {}
 
     # --- nodes ---
@@ -156,7 +158,8 @@ class Room:
 
     def copy(self) -> Room:
         """Return a room with the same nodes, in which pods come and go. It is valid until this one changes."""
-        other = copy.copy(self)
+        other = object.__new__(type(self))  # copy.copy takes five times as long
+        other.__dict__.update(self.__dict__)
         other._free, other._pooled, other._cards = self._free.copy(), self._pooled.copy(), self._cards.copy()
         other._borrowed = set(self._cards)
         return other
@@ -166,6 +169,7 @@ class Room:
             self._pooled[row] += sign * max(free, 0)
         self._allowed.clear()
         self._domains.clear()
+        self._pools.clear()
         self._scales = None
 
     def _row(self, name: str) -> int:
@@ -182,11 +186,15 @@ class Room:
 
     def shape(self, app: Application) -> Shape:
         """Return the same object for gangs that need the same."""
+        known = self._last_shapes.get(id(app.task_groups))
+        if known and known[0].task_groups is app.task_groups and known[0].topology == app.topology:
+            return known[1]
         key = app.topology, *[(g.min_member, g.min_resource, g.constraints, g.topology) for g in app.task_groups]
         shape = self._shapes.get(key)
         if shape is None:
             asks = tuple(map(self._ask, app.task_groups))
             shape = self._shapes[key] = Shape(asks, self._required(app.topology), self._rows(app.placeholder_ask))
+        self._last_shapes[id(app.task_groups)] = app, shape
         return shape
 
     def _ask(self, group: TaskGroup) -> Ask:
@@ -206,11 +214,28 @@ class Room:
                 return False
         return True
 
+    def pooled(self) -> list[int]:
+        """Return the free amounts of all nodes together, by row."""
+        return self._pooled.copy()
+
+    def is_pool(self, shape: Shape) -> bool:
+        """Return whether ``may_fit`` is exact, because there is one node and only its amounts matter."""
+        if (known := self._pools.get(shape)) is None:
+            is_plain = len(self.nodes) == 1 and not self._cards and not shape.topology
+            known = is_plain and all(not a.topology and self._admits(a.constraints) is None for a in shape.asks)
+            self._pools[shape] = known
+        return known
+
     def place(self, rule: NodeRule, shape: Shape) -> list[Cell] | int:
         """Take a node for each member. If one finds none, change nothing and return how many did."""
+        if self.is_pool(shape) and self.may_fit(shape):
+            cells = [Cell(group, ask, 0, ask.count) for group, ask in enumerate(shape.asks) if ask.count]
+            for cell in cells:
+                self.release(cell, -cell.pods)
+            return cells
         most = 0
         for domain in self._within(shape.topology, shape.asks, None):
-            cells: list[Cell] = []
+            cells = []
             for group, ask in enumerate(shape.asks):
                 if ask.count and not self._place_group(rule, group, ask, domain, cells):
                     break
@@ -222,7 +247,12 @@ class Room:
 
     def fits(self, rule: NodeRule, shape: Shape) -> bool:
         """Return whether ``place`` would succeed."""
-        if not self.may_fit(shape) or isinstance(cells := self.place(rule, shape), int):
+        if not self.may_fit(shape):
+            return False
+        if len(shape.asks) == 1 and not (self._cards or shape.topology or shape.asks[0].topology):
+            ask = shape.asks[0]  # equal pods fit under every rule or under none
+            return int(np.minimum(np.maximum(self._counts(ask, None), 0), ask.count).sum()) >= ask.count
+        if isinstance(cells := self.place(rule, shape), int):
             return False
         self.release_all(cells)
         return True

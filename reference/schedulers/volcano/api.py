@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import enum
 import functools
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import Final
@@ -227,6 +228,10 @@ class Failure:
     """A node that fits the task, but is in the predicate error cache."""
 
 
+Minimum = tuple[tuple[Resources, int], ...]
+"""Requests, each with a number of pods."""
+
+
 class Job:
     """A job in the scheduler. It keeps counts by status and role, so that plugins need not scan its tasks."""
 
@@ -255,6 +260,17 @@ class Job:
         """By task, why no node fitted in this session."""
         self.reason = ""
         self.failure: Failure | None = None
+        self._minimum: tuple[tuple[int, int], Minimum] = (0, 0), ()
+
+    def minimum(self) -> Minimum:
+        """Return pods without which it cannot become ready, or none if any of its pods has a node."""
+        if self._minimum[0] != (version := (self.changes, self.min_available)):
+            counts = Counter[Resources]()
+            if self.counts[TaskStatus.PENDING] == len(self.tasks) and not self.best_effort_pending:
+                counts.update(task.resreq for task in self.tasks.values())
+            spare = max(len(self.tasks) - self.min_available, 0)
+            self._minimum = version, tuple((request, n - spare) for request, n in counts.items() if n > spare)
+        return self._minimum[1]
 
     def add(self, task: Task) -> None:
         """Add a task with the status that it has."""

@@ -180,7 +180,13 @@ def _tasks(app: Application) -> Iterator[TaskSpec]:
     for group, i in (*least, *more):
         name = pod_name(app.name, group.name, i)
         yield TaskSpec(
-            name, group.min_resource, group.name, group.constraints, neighbours=group.neighbours, sub_job=group.name
+            name,
+            group.min_resource,
+            group.name,
+            group.constraints,
+            preempts=app.can_preempt,
+            neighbours=group.neighbours,
+            sub_job=group.name,
         )
 
 

@@ -119,6 +119,8 @@ class Configuration:
     """Whether backfill keeps a maximum of pods. Volcano's does not, but the queues of other systems require it."""
     rounds_shares: bool = field(default=False, kw_only=True)
     """Whether proportion's shares have Volcano's rounding errors. The specs use exact shares."""
+    explains: bool = field(default=True, kw_only=True)
+    """Whether each waiting job gets a reason. Otherwise a session skips those that are sure to be refused."""
 
     def __post_init__(self) -> None:
         for action in self.actions:

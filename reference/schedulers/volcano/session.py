@@ -199,9 +199,12 @@ class Session:
         for task, node in self.nominations.values() if self.configuration.updates_status else ():
             task.nominated = node
         started, running = PodGroupPhase.RUNNING, TaskStatus.RUNNING
+        waiting, pending = (PodGroupPhase.PENDING, PodGroupPhase.INQUEUE), TaskStatus.PENDING
         for job in self.jobs.values():
             if job.phase is started and job.counts[running] >= (job.min_available or 1):
                 continue  # most jobs
+            if job.phase in waiting and job.min_available and job.counts[pending] == len(job.tasks):
+                continue  # the backlog
             if (phase := job.next_phase()) is PodGroupPhase.RUNNING or self.configuration.updates_status:
                 job.phase = phase
         for task in self.bound:

@@ -118,13 +118,10 @@ class Snapshot:
         kept.put("volcano", self._frame, self)
 
     def create_pods(self, *, of_all: bool = False) -> None:
-        """Do the job controller's part: it creates a job's pods once its PodGroup is enqueued.
-
-        KubeRay creates a submitter once all other pods are bound.
-        """
+        """Create the pods that are due."""
         for name in list(self._uncreated):
             job = self.scheduler.jobs[name]
-            if of_all or not (job.phase is PodGroupPhase.PENDING or any(job.in_status(TaskStatus.PENDING))):
+            if of_all or are_pods_due(job):
                 tasks, unready = self._uncreated.pop(name)
                 if unready != job.spec.unready:
                     job.spec = replace(job.spec, unready=unready)
@@ -212,7 +209,9 @@ class Snapshot:
         for i, name in enumerate(succeeded):
             task = TaskSpec(pod_name(gang.name, name, -1 - i), role=roles[name])
             self.scheduler.restore_task(job, task, TaskStatus.SUCCEEDED)
-        self._add_pending(gang, job, list(self._pending(rest, stored, roles, placed)) if rest else [])
+        tasks = list(_pending(whole, rest, stored, roles, placed)) if rest else []
+        self.groups.update((task.name, task.sub_job) for task in tasks)
+        self._add_pending(gang, job, tasks)
 
     def _add_pending(self, gang: GangStatus, job: Job, tasks: list[TaskSpec]) -> None:
         """Add the pods that exist, and keep back those that a controller creates later."""
@@ -262,42 +261,6 @@ class Snapshot:
             self.scheduler.restore_task(job, task, status, pod.node)
         return job
 
-    def _pending(
-        self, rest: Application, stored: PodGroupStatus | None, roles: Mapping[str, str], placed: Mapping[str, int]
-    ) -> Iterator[TaskSpec]:
-        existing: dict[str, list[tuple[int, PendingPod]]] = {}
-        for rank, pod in enumerate(stored.pending if stored else ()):
-            existing.setdefault(pod.task_group, []).append((rank, pod))
-        # allocate keeps a job in its HyperNode and reclaim does not, so the remainder's pinned selector is not used.
-        whole = self.gangs[rest.name].definition
-        unpinned = {
-            g.name: g.constraints for g in whole.task_groups if stored and whole.topology and not whole.composites
-        }
-        for group in rest.task_groups:
-            own = existing.get(group.name, [])
-            for i in range(group.max_pods):
-                if i < len(own):
-                    rank, pod = own[i]
-                else:
-                    # Without Volcano's pod names, the minimum of every role goes before any elastic pod.
-                    index = placed.get(group.name, 0) + i if stored else int(i >= group.min_member)
-                    rank, pod = 0, PendingPod(group.name, index, NOT_CREATED)
-                name = pod_name(rest.name, group.name, i)
-                self.groups[name] = group.name
-                yield TaskSpec(
-                    name,
-                    group.min_resource,
-                    roles[group.name],
-                    unpinned.get(group.name, group.constraints),
-                    rest.priority if group.priority is None else group.priority,
-                    preemptable=not stored or group.name not in stored.protected,
-                    preempts=rest.can_preempt,
-                    neighbours=group.neighbours,
-                    order=(pod.index, pod.created, rank),
-                    nominated=pod.nominated,
-                    sub_job=group.name,
-                )
-
     def _count_running_applications(self) -> None:
         """maxapplications counts the applications that bound pods name, however those pods are grouped into jobs."""
         scheduler = self.scheduler
@@ -311,6 +274,57 @@ class Snapshot:
                 )
                 limit = queue.max_jobs + started - len(self.cluster.running_applications(path))
                 scheduler.add_queue(replace(queue, max_jobs=limit))
+
+
+def are_pods_due(job: Job) -> bool:
+    """Return whether a controller creates the pods that it has kept back.
+
+    The job controller waits until the PodGroup is enqueued. KubeRay creates a submitter once all other pods are bound.
+    """
+    return job.phase is not PodGroupPhase.PENDING and not job.counts[TaskStatus.PENDING]
+
+
+def with_pod_group(spec: JobSpec, app: Application, stored: PodGroupStatus) -> JobSpec:
+    """Give the job of a new gang the roles and pods that it would have in a snapshot with this PodGroup."""
+    roles = {group.name: group.role or group.name for group in app.task_groups} | dict(stored.roles)
+    tasks = tuple(_pending(app, app, stored, roles, {}))
+    return replace(spec, tasks=tasks, min_task_member=dict(stored.min_task_member))
+
+
+def _pending(
+    whole: Application,
+    rest: Application,
+    stored: PodGroupStatus | None,
+    roles: Mapping[str, str],
+    placed: Mapping[str, int],
+) -> Iterator[TaskSpec]:
+    existing: dict[str, list[tuple[int, PendingPod]]] = {}
+    for rank, pod in enumerate(stored.pending if stored else ()):
+        existing.setdefault(pod.task_group, []).append((rank, pod))
+    # allocate keeps a job in its HyperNode and reclaim does not, so the remainder's pinned selector is not used.
+    unpinned = {g.name: g.constraints for g in whole.task_groups if stored and whole.topology and not whole.composites}
+    for group in rest.task_groups:
+        own = existing.get(group.name, [])
+        for i in range(group.max_pods):
+            if i < len(own):
+                rank, pod = own[i]
+            else:
+                # Without Volcano's pod names, the minimum of every role goes before any elastic pod.
+                index = placed.get(group.name, 0) + i if stored else int(i >= group.min_member)
+                rank, pod = 0, PendingPod(group.name, index, NOT_CREATED)
+            yield TaskSpec(
+                pod_name(rest.name, group.name, i),
+                group.min_resource,
+                roles[group.name],
+                unpinned.get(group.name, group.constraints),
+                rest.priority if group.priority is None else group.priority,
+                preemptable=not stored or group.name not in stored.protected,
+                preempts=rest.can_preempt,
+                neighbours=group.neighbours,
+                order=(pod.index, pod.created, rank),
+                nominated=pod.nominated,
+                sub_job=group.name,
+            )
 
 
 def _is_intact(entry: _Entry, source: _Source | None) -> bool:

@@ -19,8 +19,15 @@ from reference.framework.registry import RegistryView
 from reference.schedulers.packing.heuristic import Order
 from reference.schedulers.packing.room import NodeRule
 from reference.simulation.scheduler import OnlineScheduler
-from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler
+from reference.simulation.schedulers.baselines import BASELINES, BaselineScheduler, Priority
 from reference.simulation.schedulers.dynamics import DynamicsScheduler, without_work
+from reference.simulation.schedulers.preemptive import LeastAttainedService, ShortestRemainingTime
+from reference.simulation.templates import split_kind
+
+_PREEMPTIVE: Final[Mapping[Priority, type[BaselineScheduler]]] = {
+    Priority.REMAINING_TIME: ShortestRemainingTime,
+    Priority.ATTAINED_SERVICE: LeastAttainedService,
+}
 
 
 def make(
@@ -33,13 +40,13 @@ def make(
     options: Mapping[str, object] | None = None,
 ) -> OnlineScheduler:
     """Return a new scheduler with the queues of ``cluster``. Raises InputError for an unknown name or option."""
-    options = options or {}
+    kind, options = split_kind(policy, options)
     if order not in (orders := [each.value for each in Order]):
         raise unknown_name("order", order, orders)
     if policy in BASELINES and not isinstance(policy, PolicyName):
         if order != "fifo":
             raise InputError(f"{policy} does not support --order", "")
-        return BaselineScheduler(policy, cluster, options, strict=strict)
+        return _PREEMPTIVE.get(BASELINES[policy][0], BaselineScheduler)(policy, cluster, options, strict=strict)
     chosen = get_policy(policy)
     for flag, is_given in (("order", order != "fifo"), ("strict", strict)):
         if is_given and flag not in chosen.simulator_flags:
@@ -55,6 +62,8 @@ def make(
     arguments = {**{name: flags[name] for name in chosen.simulator_flags}, **chosen.simulator_arguments, **options}
     if isinstance(chosen.name, PolicyName):
         return GuardedScheduler(chosen.name, chosen.simulator, cluster, arguments)
+    if chosen.name == "volcano":
+        arguments["workload"] = kind
     adapter: Callable[..., OnlineScheduler] = pkgutil.resolve_name(chosen.simulator)
     return adapter(cluster, **arguments)
 

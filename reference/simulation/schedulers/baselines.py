@@ -31,6 +31,16 @@ class Priority(enum.Enum):
     ARRIVAL = enum.auto()
     DURATION = enum.auto()
     GPU_TIME = enum.auto()
+    REMAINING_TIME = enum.auto()
+    ATTAINED_SERVICE = enum.auto()
+
+
+class Durations(enum.Enum):
+    """What a baseline knows of a job's duration."""
+
+    EXACT = "exact"
+    REQUESTED = "requested"
+    """The user's estimate, or the duration if that is longer or there is no estimate."""
 
 
 class Backfill(enum.Enum):
@@ -47,26 +57,34 @@ class Options:
 
     backfill: Backfill
     rule: NodeRule = NodeRule.FIRST_FIT
+    durations: Durations = Durations.EXACT
 
 
 BASELINES: Final = {
     "easy": (Priority.ARRIVAL, Options(Backfill.EASY)),
     "shortest-first": (Priority.DURATION, Options(Backfill.ANY)),
     "smallest-gpu-time-first": (Priority.GPU_TIME, Options(Backfill.EASY)),
+    "shortest-remaining-time": (Priority.REMAINING_TIME, Options(Backfill.ANY)),
+    "least-attained-service": (Priority.ATTAINED_SERVICE, Options(Backfill.ANY)),
 }
 
+_FEW_GANGS: Final = 16
 
 _End = tuple[int, int, Gang, Cell]
 """When a cell of a running gang ends, and a number that breaks ties."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class _Reservation:
     """``gang`` can start at ``time``, after these ``ends``."""
 
     gang: Gang
     time: int
     ends: list[_End]
+    spare: list[int]
+    """What all nodes together then have beside it, by row."""
+    is_pooled: bool
+    """Whether nothing else decides if it can start."""
 
 
 class BaselineScheduler(HeuristicScheduler):
@@ -75,11 +93,12 @@ class BaselineScheduler(HeuristicScheduler):
     knows: ClassVar[frozenset[Feature]] = frozenset({Feature.DEVICES, Feature.TOPOLOGY, Feature.ELASTIC})
 
     def __init__(self, name: str, cluster: Cluster, options: Mapping[str, object], *, strict: bool = False) -> None:
-        check_names(name, options, ("backfill", "rule"))
+        check_names(name, options, ("backfill", "durations", "rule"))
         self._name, (self._priority, default) = name, BASELINES[name]
         chosen = replace(default, **parse_fields(Options, options))
         super().__init__(cluster, chosen.rule, strict=strict or chosen.backfill is Backfill.NONE)
         self._reserves = chosen.backfill is Backfill.EASY and not strict
+        self.sees_estimates = chosen.durations is Durations.REQUESTED
         self._resource = gpu_resource(cluster.nodes) or VCORE
         self._durations: dict[str, tuple[int, ...]] = {}
         self._lengths: dict[Line, array[int]] = {}
@@ -117,6 +136,12 @@ class BaselineScheduler(HeuristicScheduler):
         self._running[gang] = [(now + durations[cell.group], next(self._cells), gang, cell) for cell in cells]
         super()._start(line, place, cells, now)
 
+    def group_ended(self, application: str, task_group: str, now: int) -> None:
+        """A group can end before its estimate, and its room must not be counted again."""
+        if gang := self._gangs.get(application):
+            groups = gang.application.task_groups
+            self._running[gang] = [end for end in self._running[gang] if groups[end[3].group].name != task_group]
+
     def _end(self, gang: Gang) -> None:
         self._running.pop(gang, None)
         super()._end(gang)
@@ -124,6 +149,9 @@ class BaselineScheduler(HeuristicScheduler):
     def _start_gangs(self, now: int) -> None:
         if not self._reserves:
             return super()._start_gangs(now)
+        may_fit = self._room.may_fit
+        if not (able := [line for line in self._lines.values() if may_fit(line.gangs[0].shape)]):
+            return None
         firsts = self._firsts()
         while firsts:
             _, line = heapq.heappop(firsts)
@@ -131,21 +159,33 @@ class BaselineScheduler(HeuristicScheduler):
                 self._start(line, 0, cells, now)
                 if line.gangs:
                     heapq.heappush(firsts, (line.gangs[0].rank, line))
-            elif not any(self._room.may_fit(other.gangs[0].shape) for _, other in firsts):
+                continue
+            able = [other for other in able if other is not line and other.gangs and may_fit(other.gangs[0].shape)]
+            if not able:
                 break
-            elif reservation := self._reserve(line.gangs[0], now):  # a gang that can never start blocks nobody
-                self._backfill([other for _, other in firsts], reservation, now)
+            if reservation := self._reserve(line.gangs[0], now):  # a gang that can never start blocks nobody
+                self._backfill(able, reservation, now)
                 break
         return None
 
     def _reserve(self, gang: Gang, now: int) -> _Reservation | None:
-        """Let the running pods end in order until ``gang`` fits."""
-        room, quotas = self._future(gang)
-        ends = sorted(end for each in self._running.values() for end in each if end[0] > now)
-        for number, end in enumerate(ends, 1):
-            self._finish(end, room, quotas)
-            if (number == len(ends) or ends[number][0] > end[0]) and self._could_start(gang, room, quotas):
-                return _Reservation(gang, end[0], ends[:number])
+        """Let the running pods end in order until ``gang`` fits. Single nodes matter only once their sum has room."""
+        ends = sorted([end for each in self._running.values() for end in each if end[0] > now])
+        spare, finished = self._room.pooled(), 0
+        for row, amount in gang.shape.pooled:
+            spare[row] -= amount
+        future = None if self._room.is_pool(gang.shape) and not gang.has_quota else self._future(gang)
+        for number, (time, _, _, cell) in enumerate(ends, 1):
+            for row, amount in cell.ask.amounts:
+                spare[row] += amount * cell.pods
+            if min(spare) < 0 or (number < len(ends) and ends[number][0] == time):
+                continue
+            if future:
+                for end in ends[finished:number]:
+                    self._finish(end, *future)
+                finished = number
+            if not future or self._could_start(gang, *future):
+                return _Reservation(gang, time, ends[:number], spare, not future)
         return None
 
     def _future(self, gang: Gang) -> tuple[Room, Quotas | None]:
@@ -164,23 +204,36 @@ class BaselineScheduler(HeuristicScheduler):
         return (quotas is None or quotas.admits(gang.application)) and room.fits(self._rule, gang.shape)
 
     def _backfill(self, lines: Sequence[Line], reservation: _Reservation, now: int) -> None:
-        candidates = [(line.gangs[0].rank, 0, line) for line in lines if self._room.may_fit(line.gangs[0].shape)]
+        candidates = [(line.gangs[0].rank, 0, line) for line in lines]
         heapq.heapify(candidates)
+        window = reservation.time - now
         while candidates:
             _, place, line = heapq.heappop(candidates)
-            gang = line.gangs[place]
-            if (cells := self._place(gang)) is None:
-                continue
-            if self._keeps(reservation, gang, cells, now):
-                self._start(line, place, cells, now)
-                reservation.ends.extend(end for end in self._running[gang] if end[0] <= reservation.time)
-            else:  # the others of its line would take the same room, so only one that ends in time can start
-                self._room.release_all(cells)
-                place += 1
-                is_short = np.frombuffer(self._lengths[line], dtype=np.int64)[place:] <= reservation.time - now
-                place += int(is_short.argmax()) if is_short.any() else len(is_short)
+            gang, lengths = line.gangs[place], self._lengths[line]
+            spare = reservation.spare if lengths[place] <= window else self._spare_beside(reservation, gang, window)
+            may_start = min(spare) >= 0
+            if may_start:
+                if (cells := self._place(gang)) is None:
+                    continue
+                if may_start := reservation.is_pooled or self._keeps(reservation, gang, cells, now):
+                    self._start(line, place, cells, now)
+                    reservation.spare = spare
+                    reservation.ends += [end for end in self._running[gang] if end[0] <= reservation.time]
+                else:
+                    self._room.release_all(cells)
+            if not may_start:  # the others of its line would take the same room, so they must end in time
+                place = _first_within(lengths, place + 1, window)
             if place < len(line.gangs):
                 heapq.heappush(candidates, (line.gangs[place].rank, place, line))
+
+    def _spare_beside(self, reservation: _Reservation, gang: Gang, window: int) -> list[int]:
+        """Return what the reservation has to spare if ``gang`` starts ``window`` before it."""
+        spare, durations = reservation.spare.copy(), self._durations[gang.application.name]
+        for group, ask in enumerate(gang.shape.asks):
+            if durations[group] > window:
+                for row, amount in ask.amounts:
+                    spare[row] -= amount * ask.count
+        return spare
 
     def _keeps(self, reservation: _Reservation, gang: Gang, cells: Sequence[Cell], now: int) -> bool:
         """Return whether the reservation holds if ``gang`` starts in ``cells``, which it has taken."""
@@ -197,3 +250,13 @@ class BaselineScheduler(HeuristicScheduler):
             for cell in late:
                 quotas.charge(app.queue, app.task_groups[cell.group].pod_resource, cell.pods)
         return self._could_start(reservation.gang, room, quotas)
+
+
+def _first_within(lengths: array[int], start: int, limit: int) -> int:
+    """Return the first position from ``start`` on with a length of at most ``limit``, or else the end."""
+    if len(lengths) - start > _FEW_GANGS:
+        is_short = np.frombuffer(lengths, dtype=np.int64)[start:] <= limit
+        return start + int(is_short.argmax()) if is_short.any() else len(lengths)
+    while start < len(lengths) and lengths[start] > limit:
+        start += 1
+    return start

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, RunningPod
 from reference.cluster.features import Feature
@@ -15,19 +16,34 @@ from reference.dynamics.model import DEADLINE
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
-from reference.framework.policy import PolicyName
+from reference.framework.kept import Kept
 from reference.framework.serial_numbers import serial_numbers
 from reference.simulation.clock import MS_PER_SECOND
+from reference.simulation.default_quota import needs_default_quota
+from reference.simulation.model import SimulatedModel
+from reference.simulation.needed_pods import as_job
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
+from reference.simulation.templates import Templates
+from reference.simulation.workload import Job
 
 Members = Mapping[str, tuple[str, Mapping[str, str]]]
 """For each job that the snapshot has already: its workload, and the task group of each bound pod."""
 
 
+class _Kueue(Scheduler):
+    """Kueue on the queues of another system, or on none."""
+
+    def resumed_policy(self, kept: Kept) -> Policy:
+        from reference.schedulers.kueue.policy import resume  # other policies do not load it
+
+        return replace(self.policy, schedule=partial(resume, kept))
+
+
 def without_work(cluster: Cluster, policy: Policy, options: Mapping[str, object]) -> Model:
     """Return the model of a cluster whose gangs are not submitted, and whose running pods stay."""
     running = tuple(replace(pod, lifetime=Lifetime.SERVICE, is_terminating=False) for pod in cluster.running)
-    return Model(replace(cluster, applications=(), statuses=(), running=running), Scheduler(policy, options))
+    scheduler = _Kueue if needs_default_quota(cluster, policy.name) else Scheduler
+    return Model(replace(cluster, applications=(), statuses=(), running=running), scheduler(policy, options))
 
 
 def _time_left(model: Model) -> dict[str, int]:
@@ -53,11 +69,15 @@ class DynamicsScheduler:
         members: Members | None = None,
         ends: Mapping[str, int] | None = None,
         stages: Mapping[str, int] | None = None,
+        templates: Templates | None = None,
     ) -> None:
         policy = model.scheduler.policy
         self.name, self.knows = policy.name, policy.supported(model.scheduler.options) - {Feature.COMPOSITE}
-        self._model, self._state = model, model.initial
-        model.before_cycle = lambda: None  # an earlier search may have left its limit there
+        self._templates = templates or Templates(replace(model.cluster, applications=()))
+        self._model = SimulatedModel(model, self._templates)
+        self._state, self.cards = self._model.initial, self._model.cards
+        self._jobs: dict[str, Job] = {}
+        """The jobs that arrive, with their gangs as the scheduler sees them."""
         self._members, self._ends = dict(members or {}), dict(ends or {})
         self._stages, self._stage_ends, self._completed = dict(stages or {}), dict[str, int](), set[str]()
         self._workloads: dict[str, str] = {}
@@ -66,6 +86,7 @@ class DynamicsScheduler:
         self._reported: dict[tuple[str, str, bool], tuple[str, int]] = {}
         """The job and the number of each pod, by its name, its node and whether it is a placeholder."""
         self._numbers, self._withdrawn = serial_numbers(1), set[str]()
+        self._finished: set[int] = set()
         self._deadlines: dict[str, int] = {}
         self._limits = _time_left(model)
         """When each workload's active deadline passes."""
@@ -77,8 +98,22 @@ class DynamicsScheduler:
         steps = (step for step in state.steps if step.event is Event.TIMEOUT and step.count)
         kept = tuple(step for step in steps if step.gangs[0] in state.gangs)
         self._state, self._cycles = replace(state, steps=kept, evictions=()), None
-        if isinstance(self.name, PolicyName):  # a user's policy may decide differently in the same state later
-            self._model._cycles.clear()
+
+    def follow_controller(self, job: Job) -> Job:
+        """The copy of a workload starts when it has the pods that its work needs, as the original does."""
+        if job.name in self._members:
+            return job
+        is_volcano = self._state.base.settings.volcano is not None
+        job = self._jobs[job.name] = self._templates.with_min_resources(job) if is_volcano else job
+        if not (template := self._templates.workload(job)):
+            return replace(job, has_controller=True) if self._templates.is_volcano_job(job) else job
+        state, name = self._model.submit(self._state, job.application, job)
+        app = as_job(state, self._model.workloads[name])[0] or job.application
+        given = {group.name: each for group, each in zip(job.application.task_groups, job.durations, strict=True)}
+        if template.has_stages:
+            self._stages[name] = max(job.durations)
+        durations = tuple(self._stages.get(name, given[group.name]) for group in app.task_groups)
+        return replace(job, application=replace(app, name=job.name), durations=durations, has_controller=True)
 
     def add_node(self, node: Node, now: int) -> None:
         if all(each.name != node.name for each in self._state.base.nodes):
@@ -89,18 +124,19 @@ class DynamicsScheduler:
 
     def submit(self, application: Application, now: int) -> None:
         name = application.name
-        self._open[name] = {group.name for group in application.task_groups}
-        if name in self._withdrawn and self._workloads[name] in self._state.members:
-            self._withdrawn.remove(name)  # its controller has created the pods again
-        elif name in self._members:
-            self._withdrawn.discard(name)
+        unfinished, self._open[name] = self._open.get(name), {group.name for group in application.task_groups}
+        is_back = name in self._withdrawn and self._workloads[name] in self._state.members
+        self._withdrawn.discard(name)
+        if is_back and unfinished == self._open[name]:
+            return  # its controller has created the pods again
+        if name in self._members:
             self._workloads[name] = self._members[name][0]
-        else:
-            self._withdrawn.discard(name)
-            if self._state.base.settings.volcano and application.min_resources is None:
-                application = replace(application, min_resources=application.placeholder_ask)  # as for a Volcano Job
-            state, self._workloads[name] = self._model.add(self._state, application)
-            self._change(state)
+            return
+        state = self._state.without_workloads([self._workloads[name]]) if is_back else self._state
+        job = self._jobs.get(name)
+        app = job.application if job and self._templates.workload(job) else application
+        state, self._workloads[name] = self._model.submit(state, app, job)
+        self._change(state)
 
     def withdraw(self, application: str, now: int) -> None:
         self._withdrawn.add(application)
@@ -110,9 +146,11 @@ class DynamicsScheduler:
 
     def pod_ended(self, application: str, pod: int, now: int) -> None:
         """``group_ended`` follows, and removes the pod."""
-        self._reported = {key: each for key, each in self._reported.items() if each != (application, pod)}
+        self._finished.add(pod)
 
     def group_ended(self, application: str, task_group: str, now: int) -> None:
+        self._reported = {key: each for key, each in self._reported.items() if each[1] not in self._finished}
+        self._finished.clear()
         state, workload = self._state, self._workloads[application]
         self._open[application].discard(task_group)
         if not self._open[application] and workload in state.members:
@@ -175,7 +213,8 @@ class DynamicsScheduler:
 
     def _stage_over(self, now: int) -> str:
         """Return a workload whose present stage has run for its time, with all its pods."""
-        stages = ((name, self._model.controllers.stage(self._state, name)) for name in self._stages)
+        present = self._state.members if self._stages else ()
+        stages = ((name, self._model.controllers.stage(self._state, name)) for name in self._stages if name in present)
         running = [name for name, stage in stages if stage and stage.is_whole]
         self._stage_ends = {name: self._stage_ends.get(name, now + self._stages[name]) for name in running}
         return next((name for name, time in self._stage_ends.items() if time <= now), "")
@@ -215,13 +254,16 @@ class DynamicsScheduler:
 
     def _open_pods(self) -> dict[tuple[str, str, bool], tuple[str, str]]:
         """Return the job and task group of each bound pod, by its name, its node and whether it is a placeholder."""
-        state, present = self._state, dict[tuple[str, str, bool], tuple[str, str]]()
-        for job, workload in self._workloads.items():
-            gangs, others = state.members.get(workload, ([], []))
-            pods = [*(("", pod) for pod in others), *((gang.name, pod) for gang in gangs for pod in gang.pods)]
-            for gang, pod in pods:
-                if (group := self._group(job, gang, pod)) in self._open[job]:
-                    present[pod.name, pod.node, pod.is_placeholder] = job, group
+        members, present = self._state.members, dict[tuple[str, str, bool], tuple[str, str]]()
+        holding = {gang.workload for gang in self._state.gangs.values() if gang.pods}
+        holding.update(workload for workload, _ in self._state.others.values())
+        for job in [job for job, workload in self._workloads.items() if workload in holding]:
+            gangs, others = members[self._workloads[job]]
+            for gang, pods in (("", others), *[(each.name, each.pods) for each in gangs]):
+                for pod in pods:
+                    group = self._group(job, gang, pod) if job in self._members else pod.task_group
+                    if group in self._open[job]:
+                        present[pod.name, pod.node, pod.is_placeholder] = job, group
         return present
 
     def _releases(self, present: Container[tuple[str, str, bool]], lost: Counter[str]) -> Iterator[Released]:

@@ -12,12 +12,16 @@ from reference.cluster import Application, Cluster, Node
 from reference.cluster.features import Feature
 from reference.framework.serial_numbers import serial_numbers
 from reference.schedulers.volcano import ROOT, Options, Scheduler, Step, StepKind, TaskStatus
+from reference.schedulers.volcano.api import TaskSpec
 from reference.schedulers.volcano.batch import SUPPORTED_FEATURES
 from reference.schedulers.volcano.gangs import NO_NETWORK, job_of
 from reference.schedulers.volcano.installation import installation
+from reference.schedulers.volcano.snapshot import are_pods_due, with_pod_group
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released, SchedulerEvent
 from reference.simulation.schedulers.own import OwnNodes, left_by_pods
 from reference.simulation.schedulers.volcano_network import LiveNetwork
+from reference.simulation.templates import Templates, WorkloadKind
+from reference.simulation.workload import Job
 
 _LOGGED = frozenset({StepKind.ENQUEUE, StepKind.COMMIT, StepKind.DISCARD, StepKind.BACKFILL})
 
@@ -28,26 +32,36 @@ class VolcanoScheduler:
     name = "volcano"
     knows = SUPPORTED_FEATURES - {Feature.POD_AFFINITY, Feature.SPREAD}
 
-    def __init__(self, cluster: Cluster, **options: object) -> None:
+    def __init__(self, cluster: Cluster, workload: WorkloadKind = WorkloadKind.PLAIN, **options: object) -> None:
         chosen = Options.parse(options)
         tree = left_by_pods(cluster)
         configuration, queues = installation(replace(cluster, queues=tree), chosen)
-        self.scheduler = Scheduler(configuration, queues=queues)
+        self.scheduler = Scheduler(replace(configuration, explains=False), queues=queues)
         for namespace, weight in cluster.namespace_weights:
             self.scheduler.set_quota(namespace, "weight", weight)
         is_root_renamed = any(queue.name == ROOT for queue in queues)
         self._renamed = {tree.root.name: ROOT} if is_root_renamed else {}
         self._own = OwnNodes(cluster)
         self._network = LiveNetwork(cluster, self.scheduler)
+        self._templates = Templates(cluster, workload)
+        self._jobs: dict[str, Job] = {}
+        self._uncreated: dict[str, tuple[TaskSpec, ...]] = {}
+        """The pods of the jobs that wait to be enqueued."""
+        self._replaced: list[tuple[str, TaskSpec]] = []
+        """The evicted pods that their jobs create again."""
         self._open_groups: dict[str, set[str]] = {}
         self._numbers = serial_numbers(1)
         self._pods: dict[int, str] = {}
         self._number_of: dict[str, int] = {}
         self._changes: list[Change] = []
         self._pending = 0
-        """The number of pending pods."""
+        """The number of pods that wait for a node, or for their creation."""
         self._is_settled = True
         """Whether the last session changed nothing, and nothing happened since."""
+
+    def follow_controller(self, job: Job) -> Job:
+        self._jobs[job.name] = replace(job, has_controller=True) if self._templates.is_volcano_job(job) else job
+        return self._jobs[job.name]
 
     def add_node(self, node: Node, now: int) -> None:
         self._is_settled = False
@@ -64,8 +78,14 @@ class VolcanoScheduler:
     def submit(self, application: Application, now: int) -> None:
         self._is_settled = False
         queue = self._renamed.get(application.queue, application.queue)
-        job = job_of(application, queue, NO_NETWORK)
-        self.scheduler.add_job(replace(job, min_resources=application.min_resources or job.min_resources))
+        job = replace(self._jobs.setdefault(application.name, Job(application, now, ())), application=application)
+        min_resources = self._templates.with_min_resources(job).application.min_resources
+        spec = replace(job_of(application, queue, NO_NETWORK), min_resources=min_resources)
+        if pod_group := self._templates.pod_group(job):
+            spec = with_pod_group(spec, application, pod_group)
+            if pod_group.awaits_enqueue:
+                self._uncreated[spec.name], spec = spec.tasks, replace(spec, tasks=())
+        self.scheduler.add_job(spec)
         self._network.submitted(application)
         self._open_groups[application.name] = {group.name for group in application.task_groups}
         self._pending += sum(group.max_pods for group in application.task_groups)
@@ -75,6 +95,7 @@ class VolcanoScheduler:
         self._open_groups.pop(application, None)
         job = self.scheduler.jobs.get(application)
         self._pending -= job.counts[TaskStatus.PENDING] if job else 0
+        self._pending -= len(self._uncreated.pop(application, ()))
         for task in job.tasks if job else ():
             if task in self._number_of:
                 self._forget(task)
@@ -90,7 +111,7 @@ class VolcanoScheduler:
     def group_ended(self, application: str, task_group: str, now: int) -> None:
         self._is_settled = False
         for task in list(self.scheduler.jobs[application].in_status(TaskStatus.PENDING)):
-            if task.role == task_group:
+            if task.spec.sub_job == task_group:
                 self.scheduler.delete_task(task.name)
                 self._pending -= 1
         self._open_groups[application].remove(task_group)
@@ -109,6 +130,9 @@ class VolcanoScheduler:
                 self.withdraw(name, now)
                 self._changes.append(Closed(name, Ending.REJECTED, reason))
             self._run_sessions()
+            while self._replaced:
+                self.scheduler.add_task(*self._replaced.pop(0))
+                self._pending, self._is_settled = self._pending + 1, False
         changes, self._changes = self._changes, []
         return changes
 
@@ -124,19 +148,31 @@ class VolcanoScheduler:
                 seen.clear()
             self._changes += (self._bound(task, node) for task, node in record.bound)
             for task in record.evicted:
-                self._lose(task, "evicted")
-                self.scheduler.delete_task(task)
+                self._evict(task)
+            self._create_pods()
             self._is_settled = (state := (record.pipelined, tuple(job.phase for job in jobs))) in seen
             if self._is_settled or (record.bound and not record.evicted):
                 return
             seen.add(state)
+
+    def _create_pods(self) -> None:
+        for name in [name for name in self._uncreated if are_pods_due(self.scheduler.jobs[name])]:
+            for task in self._uncreated.pop(name):
+                self.scheduler.add_task(name, task)
+
+    def _evict(self, name: str) -> None:
+        task = self.scheduler.tasks[name]
+        if self._jobs[task.job.name].has_controller:
+            self._replaced.append((task.job.name, task.spec))
+        self._lose(name, "evicted")
+        self.scheduler.delete_task(name)
 
     def _bound(self, name: str, node: str) -> Bound:
         number = next(self._numbers)
         self._pending -= 1
         self._pods[number], self._number_of[name] = name, number
         task = self.scheduler.tasks[name]
-        return Bound(task.job.name, task.role, number, node)
+        return Bound(task.job.name, task.spec.sub_job, number, node)
 
     def _lose(self, task: str, reason: str) -> None:
         self._changes.append(Released(self.scheduler.tasks[task].job.name, self._forget(task), reason))

@@ -33,12 +33,10 @@ def generate(cluster: Cluster, settings: GeneratorSettings, seed: int) -> Worklo
     jobs: list[Job] = []
     arrival = 0
     for number in range(count):
-        if settings.jobs is None:
-            gang = replace(gangs[number], submitted=number)
-        else:
-            gang = gangs[choice.randrange(len(gangs))]
-            gang = replace(gang, name=f"{gang.name}-{number + 1:0{digits}}", submitted=number)
+        template = gangs[number if settings.jobs is None else choice.randrange(len(gangs))]
+        name = template.name if settings.jobs is None else f"{template.name}-{number + 1:0{digits}}"
+        gang = replace(template, name=name, submitted=number, created=0)  # its age is that of its arrival
         durations = tuple(exponential_ms(work, settings.duration_ms) for _ in gang.task_groups)
-        jobs.append(Job(gang, arrival, durations))
+        jobs.append(Job(gang, arrival, durations, template=template.name))
         arrival += exponential_ms(gaps, settings.interarrival_ms)
     return Workload(tuple(jobs))

@@ -12,6 +12,7 @@ from typing import TypeVar
 
 from reference.cluster import InterPodConstraints, ReasonCode
 from reference.framework.neighbourhood import company
+from reference.schedulers.volcano.actions.futile import FutileTurns
 from reference.schedulers.volcano.actions.turns import Turns, tasks_in_order
 from reference.schedulers.volcano.api import Failure, Job, PodGroupPhase, Shape, SubJob, Task, TaskStatus
 from reference.schedulers.volcano.hypernodes import TOP
@@ -25,27 +26,36 @@ T = TypeVar("T")
 
 def allocate(session: Session) -> None:
     """Give jobs turns until only overused queues have any left."""
-    worksheets: dict[str, list[Task]] = {}
+    waiting, futile = [], FutileTurns(session)
     for job in session.jobs.values():
         if job.phase is PodGroupPhase.PENDING:
             if "enqueue" in session.configuration.actions:
                 continue
             job.phase = PodGroupPhase.INQUEUE
         job.failure = None
-        if not job.counts[TaskStatus.PENDING]:
+        if not job.counts[TaskStatus.PENDING] or job in futile:
             continue
         reason = session.job_valid(job)
         if reason is not None:
             job.reason = reason
-            continue
-        tasks = [task for task in tasks_in_order(session, job) if not task.is_best_effort]
-        if tasks:
+        elif job.counts[TaskStatus.PENDING] > job.best_effort_pending:
             job.fit_errors.clear()
-            worksheets[job.name] = tasks
-    turns = Turns(session, [session.jobs[name] for name in worksheets])
+            waiting.append(job)
+    # Random orders are drawn before the first turn. Otherwise most jobs of a backlog never need theirs.
+    worksheets = {job: _worksheet(session, job) for job in waiting if session.configuration.explains}
+    turns = Turns(session, waiting)
     while (popped := turns.pop()) is not None:
-        if _take_turn(session, popped, worksheets[popped.name]):
+        if popped in futile:
+            continue
+        if popped not in worksheets:
+            worksheets[popped] = _worksheet(session, popped)
+        if _take_turn(session, popped, worksheets[popped]):
             turns.push(popped)
+        futile.after_turn()
+
+
+def _worksheet(session: Session, job: Job) -> list[Task]:
+    return [task for task in tasks_in_order(session, job) if not task.is_best_effort]
 
 
 def _take_turn(session: Session, job: Job, tasks: list[Task]) -> bool:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from reference.cluster import Reason, ReasonCode
+from reference.cluster import Reason, ReasonCode, Resources
 from reference.schedulers.volcano.actions.turns import Jobs
 from reference.schedulers.volcano.api import Job, PodGroupPhase, queue_path
 from reference.schedulers.volcano.options import Point
@@ -17,14 +17,27 @@ def enqueue(session: Session) -> None:
     lines: dict[str, Jobs] = {}
     started: Counter[str] = Counter()
     is_limited = any(queue.max_jobs is not None for queue in session.queues.values())
+    refused: dict[tuple[str, Resources], bool] = {}
+
+    def is_futile(job: Job) -> bool:
+        """Enqueueing only takes room, so what is refused now stays refused in this session."""
+        if session.configuration.explains or job.spec.min_resources is None:
+            return False
+        if (known := refused.get(key := (job.queue, job.spec.min_resources))) is None:
+            known = refused[key] = bool(session.enqueue_refusal(job))
+        return known
+
     for job in session.jobs.values():
         if job.phase is PodGroupPhase.PENDING:
-            lines.setdefault(job.queue, Jobs(session)).push(job)
+            if not is_futile(job):
+                lines.setdefault(job.queue, Jobs(session)).push(job)
         elif is_limited and job.phase is not PodGroupPhase.COMPLETED:
             started.update(queue_path(session.queues, job.queue))
     for queue in sorted(lines, key=session.queue_key):
         while lines[queue]:
-            _try(session, lines[queue].pop(), started)
+            if not is_futile(job := lines[queue].pop()):
+                _try(session, job, started)
+                refused.clear()
 
 
 def _try(session: Session, job: Job, started: Counter[str]) -> None:
