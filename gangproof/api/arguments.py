@@ -75,6 +75,11 @@ def fields_of(result: Any) -> Mapping[str, Any]:
     return {each.name: getattr(result, each.name) for each in fields(result)}
 
 
+def option_value(text: str) -> object:
+    """Read the value of a policy's option: a whole number, true, false, or else text."""
+    return int(text) if re.fullmatch("[0-9]{1,18}", text) else {"true": True, "false": False}.get(text, text)
+
+
 def value_text(value: object) -> str:
     """Format a parameter's value as on the command line."""
     if isinstance(value, enum.Enum):

@@ -8,9 +8,7 @@ from fractions import Fraction
 from typing import Literal
 
 from gangproof.api.about import AboutCluster
-from gangproof.api.simulate import (
-    Simulated,
-)
+from gangproof.api.simulate import Simulated
 from gangproof.api.simulation_input import SimulationInput
 from reference.cluster import Caveat, Cluster
 from reference.cluster.features import Feature, features
@@ -27,6 +25,8 @@ class Sample:
     completion_bound: Fraction | None
     gap: Fraction | None = None
     violations: tuple[str, ...] = ()
+    least_gap: Fraction | None = None
+    """The gap to the best schedule found. ``gap`` is to the bound, so the gap to the optimum lies between them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,11 +48,19 @@ class PolicyOverTime:
     gap: Estimate | None
     samples: tuple[Sample, ...] = field(repr=False)
     first: Simulated = field(repr=False)
+    least_gap: Estimate | None = None
+    bounded_slowdown: Estimate | None = None
+    queued: Estimate | None = None
+    own_options: tuple[str, ...] = ()
+    """The names of the options that were given to this policy alone."""
 
     @property
     def label(self) -> str:
-        """The policy with its flags."""
-        return self.policy + f" by {self.order}" * (self.order != "fifo") + ", strict" * self.strict
+        """The policy with its own options and its flags."""
+        text = ":".join([self.policy, *(f"{name}={self.first.options[name]}" for name in self.own_options)])
+        if self.order != "fifo":
+            text += f" by {self.order}"
+        return f"{text}, strict" if self.strict else text
 
 
 @dataclass(frozen=True, slots=True)
@@ -111,7 +119,11 @@ def _with_gap(sample: Sample, best: Sample) -> Sample:
     times, bound = sample.metrics.completion, best.completion_bound
     if not times or not bound or sample.metrics.finished != best.metrics.finished:
         return sample
-    return replace(sample, gap=times.mean / bound - 1)
+    if sample.metrics.preemptions or times.mean < bound:  # the bound is not about such a run
+        return sample
+    assert best.metrics.completion
+    least_gap = max(times.mean / best.metrics.completion.mean - 1, Fraction(0))
+    return replace(sample, gap=times.mean / bound - 1, least_gap=least_gap)
 
 
 def _row(first: Simulated, samples: Sequence[Sample]) -> PolicyOverTime:
@@ -128,6 +140,9 @@ def _row(first: Simulated, samples: Sequence[Sample]) -> PolicyOverTime:
         _estimate(each.gap for each in samples),
         tuple(samples),
         first,
+        _estimate(each.least_gap for each in samples),
+        _estimate(m.bounded_slowdown for m in metrics),
+        _estimate(m.queued.mean if m.queued else None for m in metrics),
     )
 
 

@@ -14,11 +14,12 @@ from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
 from gangproof.api.about import AboutCluster
-from gangproof.api.arguments import StrPath, with_checked_limits
-from gangproof.api.inputs import Input, paths_of, policy_name
-from gangproof.api.simulation_input import SimulationInput, read_input, trace_warnings
+from gangproof.api.arguments import StrPath, value_text, with_checked_limits
+from gangproof.api.inputs import Input, policy_name
+from gangproof.api.simulation_input import SimulationInput, check_outputs, read_input, trace_warnings
 from gangproof.errors import UsageError
-from gangproof.files import check_file, write_text
+from gangproof.files import write_text
+from gangproof.spreadsheet import csv_lines
 from gangproof.systems import default_policy, installation_caveats, profile_of, stand_in_caveats
 from reference.cluster import Caveat, Cluster
 from reference.cluster.cards import device_resources, with_whole_cards
@@ -33,10 +34,9 @@ from reference.framework import Policy, PolicyLike, get_policy, policy_names
 from reference.framework.findings import as_caveats
 from reference.framework.policy import PolicyName
 from reference.framework.registry import is_external
-from reference.manifests import LoadResult
-from reference.parsing.files import find_files
 from reference.simulation import OnlineScheduler, Run, Settings, Workload, make, simulate
 from reference.simulation.caveats import run_caveats
+from reference.simulation.job_table import job_rows
 from reference.simulation.log import lines
 from reference.simulation.ray_autoscaler import RayAutoscaler
 from reference.simulation.schedulers import simulated_features
@@ -72,6 +72,8 @@ class Simulated(AboutCluster):
     """Under ``optimal``, a proved lower bound on the mean completion time in milliseconds."""
     violations: tuple[str, ...] = ()
     """The checks that a user's policy has failed."""
+    options: Mapping[str, str] = field(default_factory=dict)
+    """The options that the policy was given, as on the command line."""
 
     @property
     def snapshot(self) -> Cluster:  # type: ignore[override]
@@ -103,7 +105,7 @@ class Choice:
 
 @with_checked_limits
 def simulate_cluster(
-    cluster: Input,
+    cluster: Input | None = None,
     policy: PolicyLike | None = None,
     *,
     options: Mapping[str, object] | None = None,
@@ -118,25 +120,34 @@ def simulate_cluster(
     throughputs: StrPath | None = None,
     gpu_type: str | None = None,
     time_limit: float | None = None,
+    nodes: str | Sequence[str] = (),
+    columns: Mapping[str, str] | None = None,
+    jobs_csv: StrPath | None = None,
+    gantt: StrPath | None = None,
 ) -> Simulated:
     """Simulate the jobs of ``trace``, by default random ones, under a policy or the cluster's own scheduler.
 
     The policy ``optimal`` searches for the least mean completion time, for ``time_limit`` seconds (60 by default).
+    A trace needs no cluster if it states its machine, or with ``nodes`` such as ``16:gpu=8``. ``columns`` maps the
+    fields of a job to ``COLUMN[:UNIT]`` of any table. ``log``, ``jobs_csv`` and ``gantt`` are files to write.
     """
     if isinstance(policy, list | tuple):
         raise UsageError("simulate_cluster runs one policy; use compare_over_time for several")
     policy = policy_name(policy, *OVER_TIME)
     if time_limit is not None and policy != OPTIMAL:
         raise UsageError("`time_limit` applies only to the policy optimal")
-    if log is not None:
-        inputs = [] if isinstance(cluster, Cluster | LoadResult) else [f for f, _ in find_files(paths_of(cluster))]
-        others = (each for each in (trace, settings, throughputs) if each and not isinstance(each, Workload))
-        check_file(Path(log), [*inputs, *map(Path, others)])
-    read = read_input(cluster, system, trace, settings, steps_per_second, throughputs, gpu_type)
+    check_outputs((log, jobs_csv, gantt), cluster, trace, settings, throughputs)
+    read = read_input(cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns)
     result = run_policy(read, Choice(policy, options, order, strict, time_limit), seed)
     if log is not None:
         head = {"policy": result.policy, "order": order, "strict": strict, "seed": seed}
         write_text(Path(log), (line + "\n" for line in lines(head, result.run.log)))
+    if jobs_csv is not None:
+        write_text(Path(jobs_csv), csv_lines(job_rows([(result.policy, seed, result.run)])))
+    if gantt is not None:
+        from gangproof.views.figures.gantt import gantt as gantt_chart
+
+        write_text(Path(gantt), gantt_chart(result.run))
     return result
 
 
@@ -174,7 +185,10 @@ def run_policy(read: SimulationInput, choice: Choice, seed: int, is_live: bool |
     own = run_caveats(start.cluster, start.workload, start.scheduler)
     caveats = (*start.caveats, *own, *as_caveats([each for each in checked.findings if not each.is_violation]))
     flags = policy, choice.order, choice.strict, seed
-    return Simulated(run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound, violations)
+    options = {name: value_text(value) for name, value in (choice.options or {}).items()}
+    return Simulated(
+        run, start.reduced, *flags, seconds, caveats, warnings, read.skipped_rows, start.bound, violations, options
+    )
 
 
 def knows_durations(policy: str | None) -> bool:

@@ -3,19 +3,29 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from gangproof.api.arguments import StrPath
-from gangproof.api.inputs import Input, reading
+from gangproof.api.inputs import Input, Loaded, paths_of, reading
 from gangproof.errors import UsageError
+from gangproof.files import check_file
 from reference.cluster import Cluster, Node, Resources
 from reference.cluster.cards import device_resources
 from reference.cluster.node import DEVICE
+from reference.errors import InputError, InputWarning, sample
 from reference.framework.fragmentation import gpu_resource
 from reference.manifests import LoadResult
+from reference.parsing.files import find_files
+from reference.parsing.pipes import pipes_read_once
 from reference.simulation import Settings, Workload
 from reference.simulation.settings_file import SettingsFile, read_settings
-from reference.simulation.traces import Trace, read_trace
+from reference.simulation.traces import Trace
+from reference.simulation.traces.machine import EXAMPLE, cluster_of, without_other_resources
+from reference.simulation.traces.read import is_trace, parse_trace, text_of
+from reference.simulation.traces.swf import processors_of
 from reference.simulation.traces.throughputs import read_throughputs
 
 
@@ -35,33 +45,114 @@ class SimulationInput:
         return self.trace is None and not self.given.generator.jobs
 
 
+def check_outputs(outputs: Sequence[StrPath | None], cluster: Input | None, *others: StrPath | Workload | None) -> None:
+    """Raise FileError if an output cannot be written, or would replace an input or another output."""
+    if not (files := [Path(each) for each in outputs if each is not None]):
+        return
+    taken = [Path(each) for each in others if each and not isinstance(each, Workload)]
+    if cluster is not None and not isinstance(cluster, Cluster | LoadResult):
+        taken += (*map(Path, paths_of(cluster)), *(file for file, _ in find_files(paths_of(cluster))))
+    for number, file in enumerate(files):
+        check_file(file, [*taken, *files[:number]])
+
+
+@pipes_read_once()
 def read_input(
-    cluster: Input,
+    cluster: Input | None,
     system: str | None,
     trace: StrPath | Workload | None,
     settings: StrPath | None,
     steps_per_second: int,
     throughputs: StrPath | None,
     gpu_type: str | None,
+    nodes: str | Sequence[str] = (),
+    columns: Mapping[str, str] | None = None,
 ) -> SimulationInput:
-    """Read all files of a simulation. Raises InputError."""
+    """Read all files of a simulation. A trace may take the place of ``cluster``. Raises InputError."""
     if gpu_type is not None and throughputs is None:
         raise UsageError("`gpu_type` needs `throughputs`")
-    if throughputs is not None and (trace is None or isinstance(trace, Workload)):
-        raise UsageError("`throughputs` needs a Gavel file as `trace`")
     given = read_settings(None if settings is None else os.fspath(settings), 0)
-    has_cards = trace is not None and not isinstance(cluster, Cluster | LoadResult)
-    with reading(cluster, system, shared_gpus=has_cards) as loaded:
-        pass
+    loaded, trace = _cluster_and_trace(cluster, system, trace, expects_trace=bool(nodes or columns))
+    if loaded and nodes:
+        raise UsageError("`nodes` takes the place of a cluster; give only a trace with it")
+    if not loaded and system is not None:
+        raise UsageError("`system` needs a cluster; for a trace alone, name a policy")
+    if trace is None or isinstance(trace, Workload):
+        if throughputs is not None:
+            raise UsageError("`throughputs` needs a Gavel file as `trace`")
+        if columns:
+            raise UsageError("`columns` needs a table as `trace`")
     if trace is None:
+        if loaded is None:
+            raise UsageError("no input; give a cluster, a trace or both")
         return SimulationInput(loaded.cluster, None, given, loaded.warnings)
+    file, text = ("", "") if isinstance(trace, Workload) else text_of(os.fspath(trace))
+    loaded = loaded or _machine(nodes, file, text)
     if isinstance(trace, Workload):
         found = Trace(trace)
     else:
         rates = None if throughputs is None else read_throughputs(os.fspath(throughputs), loaded.cluster, gpu_type)
-        found = read_trace(os.fspath(trace), loaded.cluster, steps_per_second, throughputs=rates)
+        found = parse_trace(file, text, loaded.cluster, steps_per_second, rates, columns)
+    if nodes and not given.settings.autoscaler:
+        found = without_other_resources(found, loaded.cluster, file)
     warnings = (*loaded.warnings, *map(str, found.warnings))
+    if not given.settings.autoscaler and not found.workload.node_changes:
+        warnings += tuple(_size_warnings(loaded.cluster, found.workload))
     return _with_cards(SimulationInput(loaded.cluster, found.workload, given, warnings, found.skipped), found)
+
+
+def _cluster_and_trace(
+    source: Input | None, system: str | None, trace: StrPath | Workload | None, *, expects_trace: bool
+) -> tuple[Loaded | None, StrPath | Workload | None]:
+    """Load the cluster. Without a ``trace``, a single file that is no cluster may be the trace."""
+    if source is None:
+        return None, trace
+    paths = [] if isinstance(source, Cluster | LoadResult) else paths_of(source)
+    may_be_trace = trace is None and len(paths) == 1
+    if may_be_trace and expects_trace:
+        return None, paths[0]
+    try:
+        with reading(source, system, shared_gpus=trace is not None and bool(paths)) as loaded:
+            return loaded, trace
+    except InputError:
+        for path in paths if trace is None else ():
+            if _is_trace_file(path):
+                if may_be_trace:
+                    return None, path
+                raise UsageError(f"{path} is a trace; beside a cluster, give it as `trace`") from None
+        raise
+
+
+def _is_trace_file(path: str) -> bool:
+    with suppress(InputError):
+        return is_trace(text_of(path)[1])
+    return False
+
+
+def _machine(nodes: str | Sequence[str], file: str, text: str) -> Loaded:
+    """Return the cluster of a trace that is given alone."""
+    if nodes:
+        return Loaded(cluster_of([nodes] if isinstance(nodes, str) else nodes), ())
+    if (processors := processors_of(text)) is None:
+        raise UsageError(f"{file or 'the trace'} does not state its machine; give a cluster, or `nodes` {EXAMPLE}")
+    note = InputWarning(f"using the header's {processors:,} processors as one node", file)
+    return Loaded(cluster_of([f"1:cpu={processors}"]), (str(note),))
+
+
+def _size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
+    """Warn about pods that are larger than every node. The usual cause is a wrong unit."""
+    capacities = {node.capacity for node in cluster.nodes}
+    offered = {name for each in capacities for name in each}
+    too_large = {
+        id(app.task_groups)
+        for app in workload.gangs()
+        for group in app.task_groups
+        if group.min_member
+        and offered.issuperset(group.min_resource)
+        and not any(map(group.min_resource.fits_in, capacities))
+    }
+    if names := [job.name for job in workload.jobs if id(job.application.task_groups) in too_large]:
+        yield f"{len(names):,} of {len(workload.jobs):,} jobs have a pod larger than any node: {sample(names, 3)}"
 
 
 def _with_cards(read: SimulationInput, trace: Trace) -> SimulationInput:
@@ -79,7 +170,7 @@ def _with_cards(read: SimulationInput, trace: Trace) -> SimulationInput:
 
     def devices(capacity: Resources, own: tuple[str, ...], is_inferred: bool) -> tuple[str, ...]:
         has_whole_cards = capacity.amount(gpu) > 0 and not capacity.amount(gpu) % DEVICE
-        return tuple(sorted(by_card & {*own, *[gpu] * (is_inferred and has_whole_cards)}))
+        return tuple(sorted(by_card.intersection((*own, gpu) if is_inferred and has_whole_cards else own)))
 
     def with_devices(node: Node) -> Node:
         found = devices(node.capacity, node.devices, trace.has_cards)
@@ -89,15 +180,15 @@ def _with_cards(read: SimulationInput, trace: Trace) -> SimulationInput:
     if settings.autoscaler:
         kinds = tuple(replace(kind, devices=devices(kind.resources, (), True)) for kind in kinds)
         settings = replace(settings, autoscaler=replace(settings.autoscaler, node_types=kinds))
-    pooled = [f"the nodes do not list {gpu} in devices, so a fraction may span cards"] * _is_pooled(
-        nodes, shared - by_card
-    )
+    warnings = read.warnings
+    if _is_pooled(nodes, shared - by_card):
+        warnings += (f"the nodes do not list {gpu} in devices, so a fraction may span cards",)
     return replace(
         read,
         cluster=replace(cluster, nodes=tuple(map(with_devices, cluster.nodes))),
         trace=replace(workload, node_changes=changes),
         given=replace(read.given, settings=settings),
-        warnings=(*read.warnings, *pooled),
+        warnings=warnings,
     )
 
 
@@ -115,7 +206,7 @@ def trace_warnings(cluster: Cluster, workload: Workload, settings: Settings) -> 
     asked = {name for app in gangs for name, amount in app.placeholder_ask.without_pods().items() if amount}
     keys = {key for app in gangs for near in app.all_topology if near.required for key in near.keys}
     have = ", ".join(sorted(offered)) or "nothing"
-    return [
+    warnings = [
         *(
             f"no node has {name!r}, so the jobs that ask for it never start; nodes have {have}"
             for name in sorted(asked - offered)
@@ -124,6 +215,7 @@ def trace_warnings(cluster: Cluster, workload: Workload, settings: Settings) -> 
             f"no node has the label {key!r}, so pods whose topology requires it never start"
             for key in sorted(keys - {key for node in nodes for key in node.labels})
         ),
-        *["the autoscaler ignores required topology: a gang may wait for nodes of one domain"]
-        * bool(settings.autoscaler and keys),
     ]
+    if settings.autoscaler and keys:
+        warnings.append("the autoscaler ignores required topology: a gang may wait for nodes of one domain")
+    return warnings

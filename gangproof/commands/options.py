@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, TypeVar
 
 import click
+
+from gangproof.api.arguments import option_value, value_text
+from gangproof.commands.terminal import warn
 
 Command = TypeVar("Command", bound=Callable[..., Any])
 
@@ -38,15 +40,17 @@ def system_option(command: Command) -> Command:
     )(command)
 
 
-def _options(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, object]:
+def _options(context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, object]:
     options: dict[str, object] = {}
     for text in given:
         name, equals, value = text.partition("=")
         if not equals or name in ("cluster", "cls"):  # these are the names of positional arguments
             raise click.BadParameter(f"{text!r} is not NAME=VALUE with the name of an option")
-        options[name] = (
-            int(value) if re.fullmatch("[0-9]{1,18}", value) else {"true": True, "false": False}.get(value, value)
-        )
+        if name in options and options[name] != option_value(value):
+            earlier = value_text(options[name])
+            hint = f"; to compare them, use --policy NAME:{name}={earlier},{value}"
+            warn([f"--option {text} replaces {name}={earlier}{hint if context.command.name == 'simulate' else ''}"])
+        options[name] = option_value(value)
     return options
 
 

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from typing import Any
+import re
+from typing import TYPE_CHECKING, Any
 
 import click
 from click.core import ParameterSource
@@ -14,15 +15,29 @@ from gangproof.commands.terminal import Bar, print_answer, warn, warn_of_violati
 from gangproof.errors import UsageError
 from specs.registry import SHIPPED
 
+if TYPE_CHECKING:
+    from gangproof.sweeps.policy_grid import Setting
+
 _UNKNOWN = 3
 _OF_WALKS = ("walks", "steps", "shown")
 _OF_COMPARISONS = ("seeds", "backend", "workers", "address")
 _OF_CLUSTERS: tuple[str, ...] = ("trace", "order", "strict", "settings", "steps_per_second", "log", "system", "options")
-_OF_CLUSTERS += ("throughputs", "gpu_type", *_OF_COMPARISONS)
+_OF_CLUSTERS += ("throughputs", "gpu_type", "nodes", "columns", "jobs_csv", "gantt", *_OF_COMPARISONS)
+
+
+def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[str, ...]) -> dict[str, str]:
+    columns: dict[str, str] = {}
+    for text in (part for each in given for part in re.split(r",\s*(?=\w+=)", each)):
+        field, _, column = text.partition("=")
+        if not column:
+            raise click.BadParameter(f"{text!r} is not FIELD=COLUMN[:UNIT], such as duration=runtime:s")
+        if columns.setdefault(field, column) != column:
+            raise click.BadParameter(f"{field} is given twice")
+    return columns
 
 
 @click.command("simulate")
-@click.argument("target", metavar="SPEC|INPUT")
+@click.argument("target", metavar="SPEC|INPUT|TRACE", required=False)
 @click.argument("more", nargs=-1, metavar="[NAME=VALUE|INPUT]...")
 @click.option("--seed", type=Count(0, 2**63), default=0, show_default=True, help="Random seed.")
 @click.option(
@@ -38,14 +53,30 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", *_OF_COMPARISONS)
     multiple=True,
     metavar="NAME",
     help="Policy, such as first-fit, easy, shortest-first, smallest-gpu-time-first or optimal. Repeat it to compare "
-    "policies.  [default: the cluster's own scheduler]",
+    "policies. NAME:OPTION=A,B gives it its own options, with a run for each value.  "
+    "[default: the cluster's own scheduler]",
 )
 @policy_options
 @system_option
 @click.option(
     "--trace",
     metavar="FILE",
-    help="Job trace: SWF, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",
+    help="Job trace: SWF, sacct, Helios, Acme, Alibaba spot, openb, Gavel, CSV or JSON.  [default: random jobs]",
+)
+@click.option(
+    "--column",
+    "columns",
+    multiple=True,
+    metavar="FIELD=COLUMN[:UNIT]",
+    callback=_columns,
+    help="Read any table as the trace, such as with arrival=submit:s,duration=run:min,gpus=n. May be repeated.",
+)
+@click.option(
+    "--nodes",
+    multiple=True,
+    metavar="COUNT:SIZE",
+    help="Nodes for a trace without a cluster, such as 16:gpu=8,cpu=96,memory=768Gi. May be repeated.  "
+    "[default: from an SWF header]",
 )
 @click.option(
     "--order",
@@ -69,21 +100,30 @@ _OF_CLUSTERS += ("throughputs", "gpu_type", *_OF_COMPARISONS)
     "--backend",
     type=click.Choice(["loky", "ray", "dask"]),
     default="loky",
-    help="Where to run several seeds.  [default: loky, local processes]",
+    help="Where to run several seeds or settings.  [default: loky, local processes]",
 )
 @click.option("--address", metavar="ADDRESS", help="Address of a Ray or Dask cluster.  [default: start a local one]")
 @click.option("--workers", type=Count(1, 1024), help="Number of local processes.  [default: one per core]")
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
+@click.option("--jobs-csv", metavar="FILE", help="Write a row for each job of each run to this file.")
+@click.option("--gantt", metavar="FILE", help="Draw the jobs on their nodes over time, as SVG.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(
-    ctx: click.Context, /, target: str, more: tuple[str, ...], policies: tuple[str, ...], as_json: bool, **options: Any
+    ctx: click.Context,
+    /,
+    target: str | None,
+    more: tuple[str, ...],
+    policies: tuple[str, ...],
+    as_json: bool,
+    **options: Any,
 ) -> int:
     """Simulate jobs on a cluster, or random runs of a spec.
 
     Jobs arrive, run and finish on the cluster of INPUT: manifests, queues, openb CSV or native JSON. The
     output has waiting times, utilisation, fragmentation, cost and fairness, as defined in docs/designers/simulation.md.
     Several policies or seeds give one table. The policy optimal has the least mean completion time without preemption.
+    A TRACE needs no cluster if it is an SWF log, or with --nodes.
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION. Each walk takes random steps from an initial state, and
     checks every step out of the states that it visits. The first violation ends the search; its trace may not be the
@@ -92,25 +132,38 @@ def command(
     Exit status: 0 answered (for a cluster), 1 violated, 2 bad input, 3 unknown (no violation was found, or the
     schedule of optimal is not proved to be the best).
     """
-    is_input = target not in SHIPPED and not target.endswith(".py") and os.path.exists(target)  # noqa: PTH110 - never raises
-    is_spec = not policies and not is_input
+    if target is None and options["trace"] is None:
+        raise click.UsageError("Missing argument 'SPEC|INPUT|TRACE'.", ctx)
+    is_spec = target is not None and not policies and not _is_input(target)
     for name in _OF_CLUSTERS if is_spec else _OF_WALKS:
         del options[name]
         if ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE:
             if is_spec:
                 raise UsageError(f"`{name}` needs a cluster, but {target} is a spec or does not exist")
             raise UsageError(f"`{name}` cannot be combined with {'--policy' if policies else 'a cluster'}")
-    if is_spec:
+    if target is not None and is_spec:
         return _walk(target, more, as_json, **options)
-    is_comparison = len(set(policies)) > 1 or any(
-        ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in _OF_COMPARISONS
-    )
-    if is_comparison:
-        return _compare((target, *more), policies, as_json, **options)
-    from gangproof.render.cluster_simulation import cluster_simulation_text
+    from gangproof.sweeps.policy_grid import settings_of
 
-    options = {name: value for name, value in options.items() if name not in _OF_COMPARISONS}
-    result = gangproof.simulate_cluster((target, *more), policies[0] if policies else None, **options)
+    paths = None if target is None else (target, *more)
+    grid = [setting for each in dict.fromkeys(policies or [None]) for setting in settings_of(each)]
+    if len(grid) > 1 or any(ctx.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in _OF_COMPARISONS):
+        return _compare(paths, policies, as_json, **options)
+    return _run_one(paths, grid[0], as_json, **{n: value for n, value in options.items() if n not in _OF_COMPARISONS})
+
+
+def _is_input(target: str) -> bool:
+    return target not in SHIPPED and not target.endswith(".py") and os.path.exists(target)  # noqa: PTH110 - never raises
+
+
+def _run_one(paths: tuple[str, ...] | None, setting: Setting, as_json: bool, **options: Any) -> int:
+    from gangproof.api.simulate import Choice
+    from gangproof.render.cluster_simulation import cluster_simulation_text
+    from gangproof.sweeps.over_time import with_own_options
+
+    own = with_own_options(Choice(str(setting[0]), options["options"], options["order"], options["strict"]), setting)
+    options.update(options=own.options, order=own.order, strict=own.strict)
+    result = gangproof.simulate_cluster(paths, setting[0], **options)
     warn(result.warnings, result.caveats)
     if as_json:
         print_answer(result)
@@ -119,11 +172,12 @@ def command(
     return warn_of_violations(result.violations) or (_UNKNOWN if result.status == "feasible" else 0)
 
 
-def _compare(paths: tuple[str, ...], policies: tuple[str, ...], as_json: bool, log: str | None, **options: Any) -> int:
+def _compare(paths: tuple[str, ...] | None, policies: tuple[str, ...], as_json: bool, **options: Any) -> int:
     from gangproof.render.over_time import over_time_text
 
-    if log is not None:
-        raise UsageError("`log` holds one run, so it needs one policy and one seed")
+    for name in ("log", "gantt"):
+        if options.pop(name) is not None:
+            raise UsageError(f"`{name}` holds one run, so it needs one policy and one seed")
     with Bar() as bar:
         result = gangproof.compare_over_time(
             paths, policies or None, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} runs")

@@ -26,8 +26,9 @@ def _text(result: Simulated) -> str:
     cluster, run = result.cluster, result.run
     m = run.metrics
     nodes = counted(len(cluster.nodes), "node")
+    policy = " ".join([run.policy, *map("=".join, result.options.items())])
     head = (
-        f"{run.policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
+        f"{policy}: {m.admitted:,} of {m.submitted:,} gangs admitted, {m.finished:,} finished, on {nodes}, "
         f"seed {result.seed} ({result.seconds:.2f} s)"
     )
     others = [
@@ -35,6 +36,10 @@ def _text(result: Simulated) -> str:
     ]
     if m.restarts:
         others.append(counted(m.restarts, "restart"))
+    if m.preemptions:
+        others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
+    if result.skipped_rows:
+        others.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
     parts = [paragraph(head, indent="  ")]
     if others:
         parts.append(paragraph(", ".join(others)))
@@ -58,6 +63,8 @@ def _metrics_text(m: Metrics, system: str) -> str:
     if m.weighted_admission_rate is not None:
         rows.append(("weighted", percent(m.weighted_admission_rate)))
     rows.append(("makespan", "none finished" if m.makespan is None else span(m.makespan)))
+    if m.bounded_slowdown is not None:
+        rows.append(("bounded slowdown", f"{float(m.bounded_slowdown):,.2f}"))
     rows += [
         (
             f"utilisation, {resource_name(name, system)}",
@@ -80,7 +87,8 @@ def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
     if not gap:
         return f"OPTIMAL: no schedule without preemption has a mean completion time below {span(bound)}."
     return (
-        f"FEASIBLE: the mean completion time is {percent(gap)} above the proved bound of {span(bound)}. "
+        f"FEASIBLE: the mean completion time is 0 to {percent(gap)} above the optimum, "
+        f"which is proved to be at least {span(bound)}. "
         "A larger --time-limit may improve both."
     )
 
@@ -93,6 +101,7 @@ def _waits(job: TrackedJob) -> str:
 
 def _times_text(m: Metrics) -> str:
     head = ["time", "mean", "median", "p90", "p99", "max"]
+    queued = None if m.queued == m.wait else m.queued
     rows = [
         (
             name,
@@ -100,7 +109,7 @@ def _times_text(m: Metrics) -> str:
             span(times.median),
             *map(span, (times.percentiles[90], times.percentiles[99], times.largest)),
         )
-        for name, times in (("wait", m.wait), ("completion", m.completion))
+        for name, times in (("wait", m.wait), ("total queued", queued), ("completion", m.completion))
         if times is not None
     ]
     return table(head, rows) if rows else "No gang was admitted."

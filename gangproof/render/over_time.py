@@ -2,22 +2,30 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterator
 from fractions import Fraction
 
-from gangproof.api.over_time import ComparedOverTime
+from gangproof.api.over_time import ComparedOverTime, PolicyOverTime
 from gangproof.render.cluster_simulation import span, unit_for
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, release_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
+from reference.errors import series
 from reference.simulation.estimates import Estimate
+from reference.simulation.jobs import JobState
+
+_MAX_LABEL = 24
+_LAST_COLUMN = 16
+"""The room that ``table`` keeps for wrapping its last column."""
 
 
 def over_time_text(result: ComparedOverTime) -> str:
     """Return the table, what it means, and the caveats."""
     with showing_owners(result.display_names):
+        head, rows = columns(result)
         # The last column holds figures, which need no room for wrapping.
-        figures = table(*columns(result), width=2 * WIDTH)
+        figures = table(head, rows, WIDTH + max(_LAST_COLUMN - max(len(row[-1]) for row in (head, *rows)), 0))
         parts = [paragraph(headline(result)), figures, "\n".join(map(paragraph, notes(result)))]
         parts.append(caveats_text(result.caveats) if result.caveats else "")
         return "\n\n".join(filter(None, parts)) + release_text(result.release)
@@ -27,13 +35,19 @@ def headline(result: ComparedOverTime) -> str:
     """Return what was simulated."""
     jobs, seeds = result.rows[0].samples[0].metrics.submitted, result.seeds
     which = f"seed {seeds[0]}" if len(seeds) == 1 else f"seeds {seeds[0]} to {seeds[-1]}"
-    return f"{counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}, {which}"
+    parts = [f"{counted(jobs, 'job')} on {counted(len(result.snapshot.nodes), 'node')}", which]
+    common = (
+        f"{n}={value}" for row in result.rows for n, value in row.first.options.items() if n not in row.own_options
+    )
+    parts += dict.fromkeys(common)
+    if result.skipped_rows:
+        parts.append(f"{counted(result.skipped_rows, 'row')} of the trace skipped")
+    return ", ".join(parts)
 
 
 def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     """Return the head and the rows of the table. All times have one unit, so that they compare at a glance."""
     unit, size = _unit(result)
-    has_intervals = len(result.seeds) > 1
 
     def time(ms: float) -> str:
         return f"{ms / size:,.1f}"
@@ -44,17 +58,24 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     cells = {
         f"completion, {unit}": [_cell(row.completion, time) for row in result.rows],
         f"wait, {unit}": [_cell(row.wait, time) for row in result.rows],
+        f"queued, {unit}": [_cell(row.queued, time) for row in result.rows],
         f"p99 wait, {unit}": [_cell(row.p99_wait, time) for row in result.rows],
-        "never start": [_cell(row.never_started, jobs, has_margin=False) for row in result.rows],
+        "slowdown": [_cell(row.bounded_slowdown, "{:,.2f}".format) for row in result.rows],
     }
-    stop = any(row.unfinished.mean != row.never_started.mean for row in result.rows)
-    if has_intervals or stop or result.status:  # the table must fit in 80 columns
-        del cells[f"p99 wait, {unit}"]
-    if stop:
+    if all(row.queued == row.wait for row in result.rows):
+        del cells[f"queued, {unit}"]
+    if any(row.never_started.mean for row in result.rows):
+        cells["never start"] = [_cell(row.never_started, jobs, has_margin=False) for row in result.rows]
+    if any(row.unfinished.mean != row.never_started.mean for row in result.rows):
         cells["never end"] = [_cell(row.unfinished, jobs, has_margin=False) for row in result.rows]
     if result.status:
-        cells["gap, %"] = [_cell(row.gap, lambda share: f"{100 * share:,.1f}") for row in result.rows]
+        cells["gap, %"] = list(map(_gap_cell, result.rows))
     labels = [row.label for row in result.rows]
+    # Drop columns until the table fits. A very long label gets a line of its own.
+    room = WIDTH - min(max(map(len, ("policy", *labels))), _MAX_LABEL)
+    for name in (f"p99 wait, {unit}", f"queued, {unit}", "slowdown"):
+        if sum(2 + max(map(len, (title, *column))) for title, column in cells.items()) > room:
+            cells.pop(name, None)
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 
@@ -69,16 +90,32 @@ def _cell(estimate: Estimate | None, show: Callable[[float], str], *, has_margin
     return show(float(estimate.mean)) + margin
 
 
+def _gap_cell(row: PolicyOverTime) -> str:
+    """Return the gap, or the range in which it lies, rounded outwards."""
+    if row.gap is None or row.least_gap is None or row.gap == row.least_gap:
+        return _cell(row.gap, lambda share: f"{100 * share:,.1f}")
+    digits = 0 if row.gap.mean - row.least_gap.mean > Fraction(1, 20) else 1
+    low, high = math.floor(row.least_gap.mean * 100 * 10**digits), math.ceil(row.gap.mean * 100 * 10**digits)
+    return f"{low / 10**digits:,.{digits}f} to {high / 10**digits:,.{digits}f}"
+
+
 def notes(result: ComparedOverTime) -> Iterator[str]:
     """Yield how to read the table."""
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
     if len({row.unfinished.mean for row in result.rows}) > 1:
         yield "The policies finish different numbers of jobs, and the means leave out the others. Compare with care."
+    for row in result.rows:
+        if failed := [job for job in row.first.run.jobs if job.state is JobState.FAILED]:
+            example = f"{failed[0].name}: {failed[0].reason}"
+            yield f"Under {row.label}, {counted(len(failed), 'job')} failed, such as {example}."
     if (bound := result.completion_bound) is not None:
         yield bound_text(bound, is_proved=result.status == "optimal", unit=_unit(result))
-        if any(row.gap is None for row in result.rows):
-            yield "A policy has no gap if it finishes other jobs than optimal, or ignores their topology."
+        resuming = [row.label for row in result.rows if any(each.metrics.preemptions for each in row.samples)]
+        if resuming:
+            yield f"There is no gap for {series(resuming)}: jobs that resume after preemption can beat that optimum."
+        if any(row.gap is None and row.label not in resuming for row in result.rows):
+            yield "A policy has no gap if it finishes other jobs than optimal, or ignores a rule such as topology."
 
 
 def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None = None) -> str:
@@ -87,6 +124,6 @@ def bound_text(bound: Fraction, *, is_proved: bool, unit: tuple[str, int] | None
     if is_proved:
         return f"The gap is to the least mean completion time without preemption, {time}."
     return (
-        f"The gap is to a proved bound: without preemption, the mean completion time is at least {time}. "
-        "The schedule of optimal is the best found; a larger --time-limit may improve both."
+        "The optimum is not proved, so each gap is a range. Without preemption, the least mean completion time lies "
+        f"between the proved bound of {time} and that of optimal. A larger --time-limit may narrow the range."
     )

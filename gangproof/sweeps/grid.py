@@ -47,14 +47,15 @@ def read_grid(known: Sequence[Parameter], assignments: Sequence[str]) -> Grid:
         check_known(by_name, name)
         parameter = by_name[name]
         parts = [text] if tuple in parameter.kinds else text.split(",")
-        more = [value_text(parameter.parse(each)) for part in parts for each in _expanded(name, part)]
+        more = [value_text(parameter.parse(each)) for part in parts for each in expanded(name, part)]
         values[name] = tuple(dict.fromkeys([*values.get(name, ()), *more]))
     if (count := math.prod(map(len, values.values()))) > MAX_POINTS:
         raise ParameterError(f"the grid has {count:,} points; the maximum is {MAX_POINTS:,}")
     return Grid(values)
 
 
-def _expanded(name: str, text: str) -> Iterator[str]:
+def expanded(name: str, text: str) -> Iterator[str]:
+    """Yield the values of a range such as ``2..8..2``, or else the text itself. Raises ParameterError."""
     found = _RANGE.fullmatch(text)
     if found is None:
         return iter([text])

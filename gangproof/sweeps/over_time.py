@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
+from pathlib import Path
 
 from gangproof.api.arguments import StrPath, check_limits
 from gangproof.api.inputs import Input, policy_name
@@ -17,19 +19,23 @@ from gangproof.api.simulate import (
     run_policy,
     starts_from_snapshot,
 )
-from gangproof.api.simulation_input import SimulationInput, read_input
+from gangproof.api.simulation_input import SimulationInput, check_outputs, read_input
 from gangproof.errors import UsageError
+from gangproof.files import write_text
+from gangproof.spreadsheet import csv_lines
+from gangproof.sweeps.policy_grid import PolicyWithOptions, Setting, settings_of
 from reference.external.guard import RESERVED_OPTIONS
 from reference.framework import PolicyLike, get_policy
 from reference.framework.registry import is_external
 from reference.simulation import Workload
+from reference.simulation.job_table import COLUMNS, job_rows
 
 MAX_SEEDS = 10_000
 
 
 def compare_over_time(
-    cluster: Input,
-    policies: PolicyLike | Iterable[PolicyLike] | None = None,
+    cluster: Input | None = None,
+    policies: PolicyLike | Iterable[PolicyWithOptions] | None = None,
     *,
     trace: StrPath | Workload | None = None,
     settings: StrPath | None = None,
@@ -47,11 +53,16 @@ def compare_over_time(
     workers: int | None = None,
     address: str | None = None,
     progress: Callable[[int, int], None] | None = None,
+    nodes: str | Sequence[str] = (),
+    columns: Mapping[str, str] | None = None,
+    jobs_csv: StrPath | None = None,
 ) -> ComparedOverTime:
     """Simulate each policy, by default the cluster's own, on the same jobs with ``seeds`` seeds from ``seed`` on.
 
-    ``order`` and ``strict`` apply to the policies that have them, and ``options`` to all but ``optimal``. Several seeds
-    run on a ``backend`` of `sweep`. ``progress`` gets the finished and the total number of runs.
+    ``order`` and ``strict`` apply to the policies that have them, and ``options`` to all but ``optimal``. A policy has
+    its own options as ``"easy:backfill=none,any"`` or ``("easy", {"backfill": ["none", "any"]})``, with a row for each
+    combination. Such grids and several seeds run on a ``backend`` of `sweep`. ``progress`` gets the finished and the
+    total number of runs. The other arguments are those of `simulate_cluster`.
     """
     check_limits(time_limit=time_limit, steps_per_second=steps_per_second, workers=workers)
     if not (hasattr(seeds, "__index__") and 1 <= seeds <= MAX_SEEDS):
@@ -59,11 +70,12 @@ def compare_over_time(
     given = [policies] if isinstance(policies, str) or not isinstance(policies, Iterable) else list(policies)
     if not given:
         raise UsageError("no policy; name at least one")
-    given = [each for number, each in enumerate(given) if each not in given[:number]]
-    choices = _choices(
-        [policy_name(each, *OVER_TIME) for each in given], Choice(None, options, order, strict, time_limit)
-    )
-    read = read_input(cluster, system, trace, settings, steps_per_second, throughputs, gpu_type)
+    grid = [setting for each in given for setting in settings_of(each)]
+    grid = [each for number, each in enumerate(grid) if each not in grid[:number]]
+    names = [policy_name(policy, *OVER_TIME) for policy, _ in grid]
+    choices = list(map(with_own_options, _choices(names, Choice(None, options, order, strict, time_limit)), grid))
+    check_outputs([jobs_csv], cluster, trace, settings, throughputs)
+    read = read_input(cluster, system, trace, settings, steps_per_second, throughputs, gpu_type, nodes, columns)
     may_replay = not any(knows_durations(each.policy) for each in choices)
     is_live = any(starts_from_snapshot(read, each, may_replay=may_replay) for each in choices)
     all_seeds, warnings = tuple(range(seed, seed + seeds)), list(read.warnings)
@@ -71,12 +83,33 @@ def compare_over_time(
         all_seeds = (seed,)
         warnings.append("nothing is random in a trace without random failures, so only the first seed was run")
     tasks = [
-        _Task(*pair, each, each == seed, is_live) for pair in zip(given, choices, strict=True) for each in all_seeds
+        _Task(policy, choice, each, each == seed, is_live, jobs_csv is not None)
+        for (policy, _), choice in zip(grid, choices, strict=True)
+        for each in all_seeds
     ]
-    is_parallel = len(all_seeds) > 1 or workers is not None or address is not None or backend != "loky"
+    is_parallel = len(all_seeds) > 1 or len(grid) > len(given) or (backend, workers, address) != ("loky", None, None)
     results = _run_all(read, tasks, (backend, workers, address) if is_parallel else None, progress)
     by_policy = [results[start : start + len(all_seeds)] for start in range(0, len(results), len(all_seeds))]
-    return compared(read, by_policy, all_seeds, warnings)
+    found = compared(read, [[result for result, _ in runs] for runs in by_policy], all_seeds, warnings)
+    rows = tuple(
+        replace(row, own_options=tuple(name for name in own if name in row.first.options))
+        for row, (_, own) in zip(found.rows, grid, strict=True)
+    )
+    if jobs_csv is not None:
+        jobs = ((row.label, *job) for row, runs in zip(rows, by_policy, strict=True) for _, own in runs for job in own)
+        write_text(Path(jobs_csv), csv_lines(itertools.chain([COLUMNS], jobs)))
+    return replace(found, rows=rows)
+
+
+def with_own_options(choice: Choice, setting: Setting) -> Choice:
+    """Let a policy's own options replace the common ones. For a bundled policy, they include its flags."""
+    own = dict(setting[1])
+    if not is_external(choice.policy or ""):
+        order, strict = own.pop("order", choice.order), own.pop("strict", choice.strict)
+        if strict not in (True, False):
+            raise UsageError(f"the option strict must be true or false, not {strict!r}")
+        choice = replace(choice, order=str(order), strict=bool(strict))
+    return replace(choice, options={**(choice.options or {}), **own}) if own else choice
 
 
 def _choices(names: Sequence[str | None], flags: Choice) -> list[Choice]:
@@ -122,6 +155,11 @@ class _Task:
     seed: int
     is_first: bool
     is_live: bool
+    lists_jobs: bool
+
+
+_Outcome = tuple[Result, list[Sequence[object]]]
+"""A result, and the rows of its jobs without their label."""
 
 
 def _run_all(
@@ -129,9 +167,9 @@ def _run_all(
     tasks: Sequence[_Task],
     where: tuple[str, int | None, str | None] | None,
     progress: Callable[[int, int], None] | None,
-) -> list[Result]:
-    def collect(results: Iterable[Result]) -> list[Result]:
-        found: list[Result] = []
+) -> list[_Outcome]:
+    def collect(results: Iterable[_Outcome]) -> list[_Outcome]:
+        found: list[_Outcome] = []
         for result in results:
             found.append(result)
             if progress:
@@ -150,13 +188,14 @@ def _run_all(
         return collect(Parallel(return_as="generator", batch_size=1)(calls))
 
 
-def _run_elsewhere(read: SimulationInput, task: _Task, directory: str) -> Result:
+def _run_elsewhere(read: SimulationInput, task: _Task, directory: str) -> _Outcome:
     if os.path.isdir(directory):  # noqa: PTH112 - a worker is reused, and a policy's path may be relative
         os.chdir(directory)
     return _run(read, replace(task, choice=replace(task.choice, policy=policy_name(task.policy, *OVER_TIME))))
 
 
-def _run(read: SimulationInput, task: _Task) -> Result:
+def _run(read: SimulationInput, task: _Task) -> _Outcome:
     result = run_policy(read, task.choice, task.seed, task.is_live)
     sample = Sample(task.seed, result.run.metrics, result.completion_bound, violations=result.violations)
-    return sample, result if task.is_first else None
+    _, *jobs = job_rows([("", task.seed, result.run)] if task.lists_jobs else [])
+    return (sample, result if task.is_first else None), [job[1:] for job in jobs]

@@ -5,8 +5,8 @@ from __future__ import annotations
 import shlex
 from collections import Counter
 
-from gangproof.render.spreadsheet import csv_lines
 from gangproof.render.text import counted, paragraph, table
+from gangproof.spreadsheet import csv_lines
 from gangproof.sweeps.grid import assignments_of
 from gangproof.sweeps.points import Point
 from gangproof.sweeps.run import Sweep

@@ -60,6 +60,25 @@ def test_traces_that_users_have(
     assert answer["fragmentation"] is not None
 
 
+@pytest.mark.parametrize(
+    ("text", "line", "jobs"),
+    [
+        (OPENB_PODS.replace("5,25,5", "5,4,5"), 2, 2),
+        (OPENB_PODS.replace("1,460", "2,460"), 3, 2),
+        (GAVEL + "A3C\t5\t1\n", 3, 2),
+        (GAVEL.replace("1.5", "later"), 2, 1),
+        (GAVEL.replace("\t2\n", "\t0\n"), 1, 1),
+        (TABLE.replace(",250,", ",0,"), 3, 1),
+        (TABLE + "c,7", 4, 2),
+    ],
+)
+def test_a_row_that_is_no_job_is_counted_and_reported(text, line, jobs, cluster, capsys):
+    cluster.with_name("trace").write_text(text)
+    status, answer, err = told(capsys, cluster, "--policy", "first-fit", "--trace", cluster.with_name("trace"))
+    assert (status, answer["submitted"], answer["skipped_rows"]) == (0, jobs, 1)
+    assert f"trace:{line}: skipped 1 of {jobs + 1} rows" in err
+
+
 def test_assumptions_are_reported(cluster: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for name, text, warning in (("a.csv", OPENB_PODS, "1 pods never ran"), ("a.tsv", GAVEL, "10 steps a second")):
         cluster.with_name(name).write_text(text)
@@ -199,16 +218,12 @@ def changed(path: str, value: object) -> str:
             changed("jobs.0.application.task_groups.0.size", 9),
             "trace: jobs[0].application: found task groups larger than their minimum",
         ),
-        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: the row has 3 values"),
-        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1.5,1\n", "t.csv:2:1: duration_ms: found '1.5'"),
+        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1\n", "t.csv:2: no row can be a job: it has another"),
+        ("t.csv", "name,arrival_ms,duration_ms,vcore\na,0,1.5,1\n", "t.csv:2: duration_ms needs whole numbers"),
         ("t.csv", "name,arrival_ms,duration_ms\na,0,1\na,0,1\n", "t.csv:3:1: name: found two jobs are named 'a'"),
         ("t.csv", "name,arrival_ms,duration_ms,queue\na,0,1,root.x\n", "t.csv:2:1: queue: found job 'a': 'root.x' is"),
         ("t.csv", "name,arrival_ms,duration_ms,vcore,vcore\n", "the column 'vcore'"),
         ("t.csv", "job,start\na,0\n", "a first line 'job,start'"),
-        ("t.csv", OPENB_PODS.replace("5,25,5", "5,4,5"), "deletion_time: found '4'"),
-        ("t.tsv", GAVEL + "A3C\t5\t1\n", "t.tsv:3: found 3 values"),
-        ("t.tsv", GAVEL.replace("1.5", "later"), "t.tsv:2:1: arrival: found 'later00000'"),
-        ("t.tsv", GAVEL.replace("\t2\n", "\t0\n"), "scale_factor: found '0'"),
     ],
 )
 def test_a_bad_trace_is_reported_in_one_line(

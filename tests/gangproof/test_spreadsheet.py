@@ -5,7 +5,7 @@ import io
 
 import pytest
 
-from gangproof.render.spreadsheet import csv_lines
+from gangproof.spreadsheet import csv_lines
 
 
 def written(cell):

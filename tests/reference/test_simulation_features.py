@@ -93,7 +93,7 @@ def test_a_table_has_minimum_and_topology(tmp_path: Path) -> None:
         (TaskGroup("members", 4, units(1)),),
     ]
     path.write_text(head + "a,0,9,4,5,,1\n")
-    with pytest.raises(InputError, match=r"jobs.csv:2.*min_members.*1 to 4"):
+    with pytest.raises(InputError, match=r"jobs.csv:2.*min_members is above members"):
         read_trace(path, cluster([1], QUEUE))
 
 

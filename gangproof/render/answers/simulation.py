@@ -68,7 +68,7 @@ def _job(job: TrackedJob) -> Job:
 SIMULATION = View(
     "SimulationAnswer",
     "The metrics of a simulation. Times are in milliseconds, and an undefined metric is null.",
-    "policy order strict seed",
+    "policy order strict options seed",
     At("run.metrics", _METRICS),
     "seconds caveats warnings release owners skipped_rows status gap violations",
     completion_bound_ms="completion_bound",
@@ -81,15 +81,17 @@ _SAMPLE = View(
     "One policy under one seed.",
     "seed",
     At("metrics", _METRICS),
-    "gap",
+    "gap least_gap",
     completion_bound_ms="completion_bound",
 )
 _POLICY = View(
     "PolicyOverTime",
-    "The means of one policy over the seeds. A margin is half of the 95 % confidence interval.",
-    "policy order strict never_started unfinished gap",
+    "The means of one policy over the seeds. A margin is half of the 95 % confidence interval. "
+    "The gap to the optimum is between least_gap and gap.",
+    "policy order strict first.options label never_started unfinished gap least_gap bounded_slowdown",
     completion_ms="completion",
     wait_ms="wait",
+    queued_ms="queued",
     p99_wait_ms="p99_wait",
     runs=each("samples", _SAMPLE),
 )

@@ -41,25 +41,28 @@ def timelines(runs: Runs, note: str) -> str | None:
         return to_svg(figure)
 
 
-def _times(jobs: Sequence[TrackedJob], end: int) -> np.ndarray:
-    """Return the arrivals, starts and ends. A job that is never closed waits or runs until ``end``."""
-    ends = [end + 1 if job.ended is None else job.ended for job in jobs]
-    starts = [last if job.started is None else job.started for job, last in zip(jobs, ends, strict=True)]
-    return np.array([[job.job.arrival for job in jobs], starts, ends], dtype=float)
+def _spans(jobs: Sequence[TrackedJob], end: int) -> tuple[np.ndarray, np.ndarray]:
+    """Return when the jobs are present and when they run, each as the rows: job number, start and end."""
+    present = [(n, job.job.arrival, end + 1 if job.ended is None else job.ended) for n, job in enumerate(jobs)]
+    running = [(n, *span) for n, job in enumerate(jobs) for span in job.running_spans(end + 1)]
+    return np.array(present, dtype=float).reshape(-1, 3).T, np.array(running, dtype=float).reshape(-1, 3).T
 
 
 def _bars(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
-    arrivals, starts, ends = _times(jobs, end) / unit
-    axes.barh(range(len(jobs)), starts - arrivals, 0.75, arrivals, color=GREY, label="waiting")
-    axes.barh(range(len(jobs)), ends - starts, 0.75, starts, color=COLOURS[0], label="running")
+    present, running = _spans(jobs, end)
+    for (rows, starts, ends), colour, name in ((present, GREY, "waiting"), (running, COLOURS[0], "running")):
+        axes.barh(rows, (ends - starts) / unit, 0.75, starts / unit, color=colour, label=name)
     axes.set_yticks(range(len(jobs)), [label(job.name) for job in jobs], fontsize=7)
     axes.set_ylim(len(jobs) - 0.5, -0.5)
 
 
 def _counts(axes: Axes, jobs: Sequence[TrackedJob], end: int, unit: int) -> None:
     grid = np.linspace(0, end, _POINTS)
-    arrived, started, ended = (np.searchsorted(np.sort(each), grid, side="right") for each in _times(jobs, end))
-    layers = started - ended, arrived - started
+    present, running = (
+        np.searchsorted(np.sort(starts), grid, side="right") - np.searchsorted(np.sort(ends), grid, side="right")
+        for _, starts, ends in _spans(jobs, end)
+    )
+    layers = running, present - running
     axes.stackplot(grid / unit, *layers, labels=("running", "waiting"), colors=(COLOURS[0], GREY), linewidth=0)
     axes.set_ylabel("jobs")
 
@@ -78,7 +81,7 @@ def waits(runs: Runs, note: str) -> str | None:
             shares = 100 * np.searchsorted(each, grid, side="right") / max(len(jobs), 1)
             never = f" ({len(jobs) - len(each):,} never start)" if len(each) < len(jobs) else ""
             colour, dashes = _LINES[number % len(_LINES)], ("-", "--", ":")[number % 3]
-            axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name) + never)
+            axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name, 60) + never)
         axes.set(xscale="log", xlabel=f"wait, {title}{note}", ylabel="% of jobs started", ylim=(0, 102))
         axes.xaxis.set_major_formatter("{x:g}")
         axes.xaxis.set_minor_formatter("")

@@ -1,121 +1,118 @@
-"""Reads the job logs of GPU clusters: SenseTime's Helios, Shanghai AI Lab's Acme, and Alibaba's spot GPU trace."""
+"""The layouts of public GPU logs: SenseTime's Helios, Shanghai AI Lab's Acme, and Alibaba's spot and openb traces."""
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
 from typing import Final
 
-from reference.cluster import VCORE, Cluster, Constraints, Resources, TaskGroup
-from reference.errors import InputWarning, sample
-from reference.framework.fragmentation import DEVICE, gpu_resource
-from reference.manifests.openb import GPU, MODEL_LABEL
+from reference.cluster import Cluster
+from reference.errors import InputError, InputWarning
+from reference.framework.fragmentation import DEVICE
+from reference.manifests.openb import POD_COLUMNS
 from reference.parsing import tables
-from reference.simulation.traces.rows import Converted, NoJob, Submission, convert, count, thousandths
+from reference.simulation.traces.columns import Column, Layout, read_layout
+from reference.simulation.traces.rows import Converted, Row
+from reference.simulation.traces.values import NoJob, count, instant, thousandths
 
-_HELIOS: Final = ("job_id", "gpu_num", "cpu_num", "node_num", "submit_time", "duration")
-_SPOT: Final = ("job_name", "cpu_request", "gpu_request", "worker_num", "submit_time", "duration")
-_KNOWN: Final = (*_HELIOS, *_SPOT, "vc", "start_time", "end_time", "organization", "gpu_model", "job_type")
-_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_HELIOS: Final = {
+    "name": Column("job_id"),
+    "arrival": Column("submit_time"),
+    "start": Column("start_time"),
+    "duration": Column("duration", "s"),
+    "members": Column("node_num"),
+    "total_gpus": Column("gpu_num"),
+    "total_cpus": Column("cpu_num"),
+    "queue": Column("vc"),
+}
+_SPOT: Final = {
+    "name": Column("job_name"),
+    "arrival": Column("submit_time", "s"),
+    "duration": Column("duration", "s"),
+    "members": Column("worker_num"),
+    "gpus": Column("gpu_request"),
+    "cpus": Column("cpu_request"),
+    "gpu_model": Column("gpu_model"),
+    "queue": Column("organization"),
+    "priority": Column("job_type"),
+}
+_OPENB: Final = {
+    "name": Column("name"),
+    "arrival": Column("creation_time", "s"),
+    "duration": Column("lifetime", "s"),
+    "gpus": Column("gpu_milli", "milli"),
+    "cpus": Column("cpu_milli", "milli"),
+    "memory": Column("memory_mib", "MiB"),
+    "gpu_model": Column("gpu_spec"),
+}
 
-Row = Mapping[str, str] | None
-"""None for a row of the wrong length, such as the last one of a partial download."""
+
+def _has(text: str, names: Collection[str]) -> bool:
+    return set(names) <= set(tables.header(text, names).columns)
+
+
+def _read(file: str, text: str, cluster: Cluster, layout: Layout, *more: str) -> Converted:
+    names = [*(column.name for column in layout.columns.values()), *more]
+    head = tables.header(text, names)
+    return read_layout(file, tables.records(file, text, head, names), layout, cluster, head.delimiter)
 
 
 def is_helios(text: str) -> bool:
     """Return whether ``text`` has the columns that Helios and Acme share."""
-    return set(_HELIOS) <= set(tables.header(text, _KNOWN).columns)
-
-
-def is_spot(text: str) -> bool:
-    """Return whether ``text`` has the columns of the spot GPU trace."""
-    return set(_SPOT) <= set(tables.header(text, _KNOWN).columns)
+    return _has(text, ("job_id", "gpu_num", "cpu_num", "node_num", "submit_time", "duration"))
 
 
 def read_helios(file: str, text: str, cluster: Cluster) -> Converted:
     """Return a gang for each job, with a pod for each of its nodes. Raises InputError."""
-    gpu = gpu_resource(cluster.nodes) or GPU
-
-    @functools.cache
-    def gang(node_num: str, gpu_num: str, cpu_num: str) -> tuple[TaskGroup, ...]:
-        nodes, gpus, cpu = count(node_num, "node_num", 1), count(gpu_num, "gpu_num"), thousandths(cpu_num, "cpu_num")
-        if not gpus and not cpu:
-            raise NoJob("it asks for no GPU and no CPU")
-        each, larger = divmod(gpus, nodes)
-        sizes = (("larger-workers", larger, each + 1), ("workers", nodes - larger, each))
-        return tuple(TaskGroup(name, n, _request(cpu // nodes, gpu, size * DEVICE)) for name, n, size in sizes if n)
-
-    def read(row: Row) -> Submission:
-        row = _whole(row)
-        if row.get("start_time") == "":
-            raise NoJob("it never started")
-        arrival = _date(row, "submit_time")
-        groups = gang(row["node_num"], row["gpu_num"], row["cpu_num"])
-        return Submission(row["job_id"], groups, arrival, _run_time(row, arrival), row.get("vc", ""))
-
-    return convert(file, _rows(file, text), read, cluster, has_dates=True)
+    return _read(file, text, cluster, Layout(_HELIOS, _subtract_wait), "end_time")
 
 
-def _run_time(row: Mapping[str, str], arrival: int) -> int:
-    duration = thousandths(row["duration"], "duration", 1)
-    # The durations of Acme's cluster Kalos include the wait.
-    if row.get("start_time") and row.get("end_time") and duration == (end := _date(row, "end_time")) - arrival:
-        duration = end - _date(row, "start_time")
-    if duration < 1:
-        raise NoJob("duration is 0")
-    return duration
+def _subtract_wait(row: Row) -> None:
+    """The durations of Acme's cluster Kalos include the wait."""
+    if row.get("start_time") and row.get("end_time"):
+        arrival, start, end = (instant(row[name], name, "") for name in ("submit_time", "start_time", "end_time"))
+        if start != arrival and thousandths(row["duration"], "duration") == end - arrival:
+            row["duration"] = f"{end - start}e-3"
+
+
+def is_spot(text: str) -> bool:
+    """Return whether ``text`` has the columns of the spot GPU trace."""
+    return _has(text, ("job_name", "cpu_request", "gpu_request", "worker_num", "submit_time", "duration"))
 
 
 def read_spot(file: str, text: str, cluster: Cluster) -> Converted:
     """Return a gang of workers for each job, on nodes of its GPU model if nodes name theirs. Raises InputError."""
-    gpu = gpu_resource(cluster.nodes) or GPU
-    models, missing = {node.labels[MODEL_LABEL] for node in cluster.nodes if MODEL_LABEL in node.labels}, set[str]()
 
-    @functools.cache
-    def gang(workers: str, gpu_request: str, cpu_request: str, model: str) -> tuple[TaskGroup, ...]:
-        request = _request(thousandths(cpu_request, "cpu_request"), gpu, thousandths(gpu_request, "gpu_request"))
-        if request.is_zero():
-            raise NoJob("it asks for no GPU and no CPU")
-        selector = ((MODEL_LABEL, model),) if models and model and gpu in request else ()
-        group = TaskGroup("workers", count(workers, "worker_num", 1), request, Constraints(selector))
-        missing.update({value for _, value in selector} - models)
-        return (group,)
+    def prepare(row: Row) -> None:
+        row["job_type"] = "1" if row.get("job_type", "").upper() == "HP" else "0"
 
-    def read(row: Row) -> Submission:
-        row = _whole(row)
-        arrival, duration = thousandths(row["submit_time"], "submit_time"), thousandths(row["duration"], "duration", 1)
-        groups = gang(row["worker_num"], row["gpu_request"], row["cpu_request"], row.get("gpu_model", ""))
-        priority = int(row.get("job_type", "").upper() == "HP")
-        return Submission(row["job_name"], groups, arrival, duration, row.get("organization", ""), priority)
-
-    found = convert(file, _rows(file, text), read, cluster)
-    note = f"no node has the GPU model {sample(sorted(missing))}, so the jobs that ask for it never start"
-    note = note if models else f"ignoring gpu_model: no node has the label {MODEL_LABEL}"
-    return replace(found, warnings=(*found.warnings, InputWarning(note, file))) if missing or not models else found
+    return _read(file, text, cluster, Layout(_SPOT, prepare, has_dates=False))
 
 
-def _request(cpu: int, gpu: str, amount: int) -> Resources:
-    return Resources({name: each for name, each in ((VCORE, cpu), (gpu, amount)) if each})
+def is_openb(text: str) -> bool:
+    """Return whether ``text`` has the columns of openb's pod list."""
+    return _has(text, POD_COLUMNS)
 
 
-def _date(row: Mapping[str, str], column: str) -> int:
-    """Return milliseconds since 1970. A time without an offset is taken as UTC."""
-    try:
-        time = datetime.fromisoformat(row[column])
-    except ValueError:
-        raise NoJob(f"{column} is not a time such as 2020-06-09 18:41:01", row[column]) from None
-    return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // timedelta(milliseconds=1)
+def read_openb_pods(file: str, text: str, cluster: Cluster) -> Converted:
+    """Return a job for each pod. It runs as long as it was bound, or until its deletion if it never was."""
+    if not _has(text, ("name", "creation_time", "deletion_time")):
+        raise InputError("a pod list without times", "the columns creation_time and deletion_time", file, 1)
+    never_bound = []
 
+    def prepare(row: Row) -> None:
+        start = "scheduled_time" if row.get("scheduled_time") else "creation_time"
+        lifetime = count(row["deletion_time"], "deletion_time") - count(row[start], start)
+        gpus, share = count(row["num_gpu"], "num_gpu"), count(row.get("gpu_milli", "1000"), "gpu_milli")
+        if lifetime < 0:
+            raise NoJob(f"deletion_time is before {start}")
+        if gpus and not (share == DEVICE or (gpus == 1 and 0 < share < DEVICE)):
+            raise NoJob("gpu_milli is neither 1000 nor a share of one GPU", str(share))
+        if row.get("scheduled_time") == "":
+            never_bound.append(row["name"])
+        row.update(lifetime=str(max(lifetime, 1)), gpu_milli=str(gpus * share))
 
-def _whole(row: Row) -> Mapping[str, str]:
-    if row is None:
-        raise NoJob("it has another number of values than the header")
-    return row
-
-
-def _rows(file: str, text: str) -> Iterator[tuple[int, Row]]:
-    head = tables.header(text, _KNOWN)
-    for line, cells in tables.records(file, text, head, _KNOWN):
-        yield line, None if isinstance(cells, int) else cells
+    layout = Layout(_OPENB, prepare, has_dates=False, is_sorted=True, task_group="pods")
+    found = _read(file, text, cluster, layout, "num_gpu", "scheduled_time", "deletion_time")
+    note = f"{len(never_bound)} pods never ran: they are assumed to run from their creation to their deletion"
+    return replace(found, warnings=(*found.warnings, InputWarning(note, file))) if never_bound else found

@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
+import re
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
 from reference.cluster import Cluster
 from reference.errors import InputError, InputWarning, sample
-from reference.manifests.openb import recognise
 from reference.parsing.archives import is_archive, members
 from reference.parsing.document import Field, ManifestError, json_field
 from reference.parsing.files import decode, read_bytes
 from reference.parsing.memory import collector_paused
-from reference.simulation.traces.gavel import is_gavel, read_gavel, read_gavel_with
-from reference.simulation.traces.gpu_logs import is_helios, is_spot, read_helios, read_spot
+from reference.simulation.traces.columns import read_mapped
+from reference.simulation.traces.gavel import is_gavel, read_gavel_with
+from reference.simulation.traces.gpu_logs import is_helios, is_openb, is_spot, read_helios, read_openb_pods, read_spot
 from reference.simulation.traces.native import read_native_trace
-from reference.simulation.traces.rows import Converted
+from reference.simulation.traces.rows import Converted, Skipped
+from reference.simulation.traces.slurm import is_sacct, read_sacct
 from reference.simulation.traces.swf import is_swf, read_swf
-from reference.simulation.traces.tables import is_table, read_openb, read_table
+from reference.simulation.traces.tables import is_table, read_table
 from reference.simulation.traces.throughputs import Throughputs
 from reference.simulation.workload import Problem, Workload
 
@@ -55,16 +58,30 @@ def read_trace(
     steps_per_second: int = STEPS_PER_SECOND,
     *,
     throughputs: Throughputs | None = None,
+    columns: Mapping[str, str] | None = None,
 ) -> Trace:
     """Read a trace in one of the formats of ``docs/designers/traces.md``. ``throughputs`` are for Gavel's.
 
-    Raises InputError with the file, line and field.
+    ``columns`` maps the fields of a job to ``COLUMN[:UNIT]`` of any table. Raises InputError with the file and line.
     """
-    file, text = _text_of(Path(path), str(path))
-    if throughputs is not None and not is_gavel(text):
+    return parse_trace(*text_of(path), cluster, steps_per_second, throughputs, columns)
+
+
+def parse_trace(
+    file: str,
+    text: str,
+    cluster: Cluster,
+    steps_per_second: int,
+    throughputs: Throughputs | None,
+    columns: Mapping[str, str] | None,
+) -> Trace:
+    """Like ``read_trace``, for a result of ``text_of``."""
+    if throughputs is not None and (columns or not is_gavel(text)):
         raise InputError("throughputs apply only to a trace in Gavel's format", "", file)
     with collector_paused():
-        if throughputs is None:
+        if columns:
+            trace = _converted(read_mapped(file, text, cluster, columns), has_cards=True)
+        elif throughputs is None:
             trace = _read(file, text, cluster, steps_per_second)
         else:
             trace = _converted(read_gavel_with(file, text, cluster, throughputs))
@@ -80,8 +97,9 @@ def read_trace(
     return trace
 
 
-def _text_of(path: Path, file: str) -> tuple[str, str]:
+def text_of(source: Path | str) -> tuple[str, str]:
     """Return the name and the text of a file, or of the only file in an archive."""
+    path, file = Path(source), str(source)
     if path.is_file() and is_archive(path):
         inside = members(path, lambda name: True)
         if len(inside) != 1:
@@ -94,6 +112,13 @@ def _text_of(path: Path, file: str) -> tuple[str, str]:
     return file, decode(data, file)
 
 
+def is_trace(text: str) -> bool:
+    """Return whether ``text`` has one of the formats that need no mapping."""
+    if text.lstrip()[:1] == "{":
+        return bool(re.search(r'"gangproof"\s*:\s*"trace/', text))
+    return any(has(text) for has in (is_openb, is_table, is_helios, is_spot, is_sacct, is_swf, is_gavel))
+
+
 def _converted(found: Converted, *, has_cards: bool = False) -> Trace:
     return Trace(found.workload, found.warnings, skipped=found.skipped, has_cards=has_cards)
 
@@ -102,21 +127,23 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     if text.lstrip()[:1] == "{":
         root = json_field(text, file)
         return Trace(read_native_trace(root), root=root)
-    table = recognise(file, text, True)
-    if table is not None and not table.is_nodes:
-        return Trace(*read_openb(table, cluster), has_cards=True)
+    if is_openb(text):
+        return _converted(read_openb_pods(file, text, cluster), has_cards=True)
     if is_table(text):
-        workload, warnings, rows = read_table(file, text, cluster)
-        return Trace(workload, warnings, rows=rows)
+        workload, warnings, rows = read_table(file, text, cluster, skipped := Skipped(file))
+        return Trace(workload, warnings, rows=rows, skipped=skipped.causes.total())
     if is_helios(text):
         return _converted(read_helios(file, text, cluster))
     if is_spot(text):
         return _converted(read_spot(file, text, cluster), has_cards=True)
+    if is_sacct(text):
+        return _converted(read_sacct(file, text, cluster))
     if is_swf(text):
         return _converted(read_swf(file, text, cluster))
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
-        return Trace(read_gavel(file, text, cluster, steps_per_second), (InputWarning(assumed, file),))
-    expected = "a trace: SWF, Helios, Acme, Alibaba's spot GPU jobs, openb's pod list, Gavel's jobs, "
-    expected += "or CSV or JSON as described in docs/designers/traces.md"
+        found = read_gavel_with(file, text, cluster, steps_per_second)
+        return _converted(replace(found, warnings=(*found.warnings, InputWarning(assumed, file))))
+    expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's CSV or JSON), "
+    expected += "or --column for any other table; see docs/designers/traces.md"
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

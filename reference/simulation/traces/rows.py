@@ -1,28 +1,21 @@
-"""What the readers of public traces share. Real logs have rows that cannot be jobs, which are counted and left out."""
+"""What the readers of traces share. Real logs have rows that cannot be jobs, which are counted and left out."""
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
-from decimal import Decimal
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, TypeVar
 
+from gangproof._aliases import moved_names
 from reference.cluster import Application, Cluster, TaskGroup
 from reference.errors import InputError, InputWarning, shorten
 from reference.simulation.traces.queues import round_robin_queues
+from reference.simulation.traces.values import Ambiguous, NoJob, refuse_grouped_digits
 from reference.simulation.workload import Job, Workload
 
 R = TypeVar("R")
-_NUMBER: Final = re.compile(r"-?[0-9]{1,12}(\.[0-9]{0,20})?|[0-9](\.[0-9]{0,20})?[eE][+-]0?[0-9]")
-
-
-class NoJob(Exception):
-    """A row cannot be a job. ``cause`` is the same for all such rows, and ``example`` is this row's value."""
-
-    def __init__(self, cause: str, example: str | None = None) -> None:
-        self.cause, self.example = cause, example
+Row = dict[str, str]
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +28,7 @@ class Submission:
     duration: int
     tenant: str = ""
     priority: int = 0
+    requested: int | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,22 +40,41 @@ class Converted:
     skipped: int
 
 
-def thousandths(text: str, what: str, least: int = 0) -> int:
-    """Read a decimal number in thousandths, such as seconds in milliseconds. Raises NoJob."""
-    if not _NUMBER.fullmatch(text):
-        raise NoJob(f"{what} is not a number", text) if text else NoJob(f"{what} is unknown")
-    number = int(text) * 1000 if text.isdigit() else round(Decimal(text) * 1000)
-    if number < least:
-        raise NoJob(f"{what} is unknown" if number < 0 else f"{what} is 0")
-    return number
+class Skipped:
+    """Counts the rows of a file that cannot be jobs, by cause."""
+
+    def __init__(self, file: str) -> None:
+        self._file, self.causes = file, Counter[str]()
+        self._first: dict[str, tuple[int, str]] = {}
+
+    def add(self, line: int, error: NoJob) -> None:
+        """Count a row. Raises InputError if its value is ambiguous."""
+        text = error.cause if error.example is None else f"{error.cause} (found {shorten(error.example)!r})"
+        if isinstance(error, Ambiguous):
+            raise InputError(text, "", self._file, line) from None
+        self.causes[error.cause] += 1
+        self._first.setdefault(error.cause, (line, text))
+
+    def warnings(self, jobs: int) -> tuple[InputWarning, ...]:
+        """Return a warning for each cause. Raises InputError if no row was a job."""
+        if self.causes and not jobs:
+            line, text = next(iter(self._first.values()))
+            raise InputError(f"no row can be a job: {text}", "", self._file, line)
+        total = jobs + self.causes.total()
+        return tuple(
+            InputWarning(f"skipped {self.causes[cause]:,} of {total:,} rows, this one first: {text}", self._file, line)
+            for cause, (line, text) in self._first.items()
+        )
 
 
-def count(text: str, what: str, least: int = 0) -> int:
-    """Read a whole number. Raises NoJob."""
-    whole, rest = divmod(thousandths(text, what, least), 1000)
-    if rest:
-        raise NoJob(f"{what} is not a whole number", text)
-    return whole
+def whole_row(record: Row | int, numbers: Iterable[str], delimiter: str) -> Row:
+    """Check a result of ``tables.records``, whose columns ``numbers`` are numeric. Raises NoJob."""
+    if isinstance(record, int):
+        raise NoJob("it has another number of values than the header")
+    if delimiter == ";":  # the locales that use semicolons write a thousand as 1.000
+        for column in numbers:
+            refuse_grouped_digits(record.get(column, ""), column)
+    return record
 
 
 def convert(
@@ -71,32 +84,40 @@ def convert(
     cluster: Cluster,
     *,
     has_dates: bool = False,
+    is_sorted: bool = False,
 ) -> Converted:
     """Return the jobs of the numbered ``rows``. With dates, time starts at the first. Raises InputError for no job."""
     found: dict[str, Submission] = {}
-    causes, first = Counter[str](), dict[str, tuple[int, str]]()
+    skipped, repeats = Skipped(file), []
     for line, row in rows:
         try:
             job = read(row)
         except NoJob as error:
-            causes[error.cause] += 1
-            first.setdefault(error.cause, (line, "" if error.example is None else f", {shorten(error.example)!r}"))
-        else:  # a requeued job has several rows
-            found[job.name if job.name and job.name not in found else f"{job.name}@line-{line}"] = job
+            skipped.add(line, error)
+            continue
+        if job.name in found:  # a requeued job has several rows
+            repeats.append(line)
+        found[job.name if job.name and job.name not in found else f"{job.name}@line-{line}"] = job
+    warnings = skipped.warnings(len(found))
     if not found:
-        cause, (line, example) = next(iter(first.items()), ("the trace is empty", (1, "")))
-        raise InputError(f"no row can be a job: {cause}{example}", "", file, line)
-    total = len(found) + causes.total()
-    warnings = tuple(
-        InputWarning(f"skipped {causes[cause]:,} of {total:,} rows, this one first: {cause}{example}", file, line)
-        for cause, (line, example) in first.items()
-    )
+        raise InputError("no row can be a job: the trace is empty", "", file, 1)
+    if repeats:
+        text = f"{len(repeats):,} of {len(found):,} jobs repeat an earlier name, this one first; each is a separate job"
+        warnings += (InputWarning(text, file, repeats[0]),)
+    if is_sorted:
+        found = dict(sorted(found.items(), key=lambda each: each[1].arrival))
     start = min(job.arrival for job in found.values()) if has_dates else 0
-    named = {queue.name.rpartition(".")[2].lower(): queue.name for queue in cluster.queues.leaves()}
+    leaves = [queue.name for queue in cluster.queues.leaves()]
+    named = {key.lower(): leaf for leaf in leaves for key in (leaf, leaf.rpartition(".")[2])}
     others = round_robin_queues(cluster)
     jobs = []
     for number, (name, job) in enumerate(found.items()):
         queue = named.get(job.tenant.lower()) or next(others)
         application = Application(name, queue, job.task_groups, number, priority=job.priority)
-        jobs.append(Job(application, job.arrival - start, (job.duration,) * len(job.task_groups)))
-    return Converted(Workload(tuple(jobs)), warnings, causes.total())
+        durations = (job.duration,) * len(job.task_groups)
+        jobs.append(Job(application, job.arrival - start, durations, requested_ms=job.requested))
+    return Converted(Workload(tuple(jobs)), warnings, skipped.causes.total())
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

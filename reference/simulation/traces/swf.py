@@ -7,10 +7,12 @@ import re
 from typing import Final
 
 from reference.cluster import VCORE, Cluster, Resources, TaskGroup
-from reference.simulation.traces.rows import Converted, NoJob, Submission, convert, count, thousandths
+from reference.parsing import tables
+from reference.simulation.traces.rows import Converted, Submission, convert
+from reference.simulation.traces.values import NoJob, count, estimate, thousandths
 
 _FIELDS: Final = 18
-_JOB, _SUBMIT_TIME, _RUN_TIME, _ALLOCATED, _REQUESTED, _STATUS = 0, 1, 3, 4, 7, 10
+_JOB, _SUBMIT_TIME, _RUN_TIME, _ALLOCATED, _REQUESTED, _REQUESTED_TIME, _STATUS = 0, 1, 3, 4, 7, 8, 10
 _PARTIAL: Final = ("2", "3", "4")
 """The statuses of the lines that repeat the parts of a job that was swapped out."""
 _RECORD: Final = re.compile(rf"^[ \t]*(-?[0-9.]+[ \t]+){{{_FIELDS - 1}}}-?[0-9.]+[ \t]*$", re.MULTILINE)
@@ -19,6 +21,15 @@ _RECORD: Final = re.compile(rf"^[ \t]*(-?[0-9.]+[ \t]+){{{_FIELDS - 1}}}-?[0-9.]
 def is_swf(text: str) -> bool:
     """Return whether one of the first lines is a record of 18 numbers."""
     return bool(_RECORD.search(text[: 2**18].replace("\r", "\n")))
+
+
+def processors_of(text: str) -> int | None:
+    """Return the size of the machine that the header states. The sizes of its partitions may follow in parentheses."""
+    head = text[: 2**18].replace("\r", "\n")
+    for label in ("MaxProcs", "MaxNodes"):
+        if found := re.search(rf"(?im)^[^\S\n]*;\s*{label}\s*:([^(\n]*)", head):
+            return tables.whole_number(found[1].strip()) or None
+    return None
 
 
 def read_swf(file: str, text: str, cluster: Cluster) -> Converted:
@@ -34,7 +45,9 @@ def read_swf(file: str, text: str, cluster: Cluster) -> Converted:
         is_unknown = cells[_ALLOCATED].startswith("-")
         processors = count(cells[_REQUESTED if is_unknown else _ALLOCATED], "the number of processors", 1)
         arrival = thousandths(cells[_SUBMIT_TIME], "the submit time")
-        return Submission(cells[_JOB], _gang(processors), arrival, thousandths(cells[_RUN_TIME], "the run time", 1))
+        duration = thousandths(cells[_RUN_TIME], "the run time", 1)
+        requested = estimate(cells[_REQUESTED_TIME], "the requested time", "s")
+        return Submission(cells[_JOB], _gang(processors), arrival, duration, requested=requested)
 
     lines = enumerate((line.partition(";")[0].split() for line in text.replace("\r", "\n").split("\n")), 1)
     return convert(file, ((number, cells) for number, cells in lines if cells), read, cluster)

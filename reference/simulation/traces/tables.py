@@ -1,128 +1,166 @@
-"""Reads traces in CSV: openb's pod list, and gangproof's own format.
+"""Reads gangproof's own CSV trace.
 
-In openb, each pod is a gang of one that arrives at its creation time. It runs for as long as it was on a node, or until
-its deletion if it never was. Times are in seconds.
-
-gangproof's format has one job per line, with the columns ``NEEDED`` and any of ``OPTIONAL``. Any other column of
-amounts is a member's request in base units, and ``cpu`` means ``vcore``. The remaining columns get a warning.
+It has one job per line, with the columns ``NEEDED`` and any of ``OPTIONAL``. Any other column of amounts is a member's
+request in base units, and ``cpu`` means ``vcore``. A column of ``_WHOLE_UNITS`` may replace the one in base units.
 """
 
 from __future__ import annotations
 
 import re
-from dataclasses import replace
-from typing import cast
+from collections.abc import Iterator, Mapping, Sequence
 
 from gangproof._aliases import ignores_released_argument
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
 from reference.errors import InputWarning
 from reference.framework.fragmentation import gpu_resource
-from reference.manifests.openb import GPU, Table, read_timed_pods
-from reference.manifests.quantity import INT64_MAX, base_name
+from reference.manifests.openb import GPU, Table
+from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
 from reference.parsing import tables
-from reference.parsing.document import Field, ManifestError
-from reference.simulation.clock import MS_PER_SECOND
+from reference.parsing.document import Field, ManifestError, row_field
+from reference.simulation.traces.gpu_logs import read_openb_pods
 from reference.simulation.traces.queues import round_robin_queues
+from reference.simulation.traces.rows import Row, Skipped, whole_row
+from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits
 from reference.simulation.workload import Job, Workload
 
 NEEDED = ("name", "arrival_ms", "duration_ms")
 OPTIONAL = ("members", "min_members", "topology", "queue", "weight", "priority_value", "node_selector", "tolerations")
 _LABEL = re.compile(r"(?i)|#|.* .*|(.*_)?(id|index|row|number|priority|year|time|timestamp|ms)")
 """Columns that may hold numbers but are not resources."""
+_TIMES = ("arrival_ms", "duration_ms", "requested_ms")
+_WHOLE_UNITS = {
+    "arrival_s": ("arrival_ms", 1000),
+    "duration_s": ("duration_ms", 1000),
+    "requested_s": ("requested_ms", 1000),
+    "cpus": (VCORE, 1000),
+    "gpus": (GPU, 1000),
+    "memory_gib": (MEMORY, 2**30),
+    "memory_mib": (MEMORY, 2**20),
+}
+
+_Sources = Mapping[str, tuple[str, int]]
+"""For each time and resource, its column and the size of that column's unit."""
 
 
 def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
-    """Return the pods as jobs in creation order, with a warning if some never ran."""
-    pods = sorted(read_timed_pods(table), key=lambda pod: pod.created)
-    queues = round_robin_queues(cluster)
-    gpu = gpu_resource(cluster.nodes) or GPU
-
-    def on_these_nodes(group: TaskGroup) -> TaskGroup:
-        if gpu == GPU:
-            return group
-        request = {gpu if name == GPU else name: amount for name, amount in group.min_resource.items()}
-        return replace(group, min_resource=Resources(request))
-
-    jobs = tuple(
-        Job(
-            Application(pod.name, next(queues), (on_these_nodes(pod.group),), submitted=number),
-            pod.created * MS_PER_SECOND,
-            (max(pod.deleted - (pod.created if pod.scheduled is None else pod.scheduled), 1) * MS_PER_SECOND,),
-        )
-        for number, pod in enumerate(pods)
-    )
-    never = sum(pod.scheduled is None for pod in pods)
-    text = f"{never} pods never ran: they are assumed to run from their creation to their deletion"
-    return Workload(jobs), (InputWarning(text, table.file),) if never else ()
+    """Return the workload and the warnings of ``read_openb_pods``."""
+    found = read_openb_pods(table.file, table.text, cluster)
+    return found.workload, found.warnings
 
 
 @ignores_released_argument("file", 0)
 def is_table(text: str) -> bool:
     """Return whether ``text`` has the header of gangproof's own CSV trace."""
-    return set(NEEDED) <= set(tables.header(text, NEEDED).columns)
+    columns = tables.header(text, (*NEEDED, *_WHOLE_UNITS)).columns
+    return set(NEEDED) <= {_WHOLE_UNITS[each][0] if each in _WHOLE_UNITS else each for each in columns}
 
 
-def read_table(file: str, text: str, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
-    """Return the jobs in file order, warnings, and the row of each job. Raise ManifestError."""
-    capacities = [node.capacity for node in cluster.nodes] + [kind.capacity for kind in cluster.node_types]
-    known = [*NEEDED, *OPTIONAL, "cpu", "gpu", VCORE, MEMORY, *sorted({name for each in capacities for name in each})]
+def read_table(
+    file: str, text: str, cluster: Cluster, skipped: Skipped | None = None
+) -> tuple[Workload, tuple[InputWarning, ...], tuple[Field, ...]]:
+    """Return the jobs in file order, warnings, and the row of each job. Raises InputError."""
+    skipped, queues = skipped or Skipped(file), round_robin_queues(cluster)
+    head, sources, notes = _columns(file, text, cluster)
+    numbers = ["members", *(column for column, _ in sources.values())]
+    shared = [*OPTIONAL, *(column for name, (column, _) in sources.items() if name not in _TIMES)]
+    limit, limit_unit = sources.get("requested_ms", ("", 1))
+    jobs, rows = list[Job](), list[Field]()
+    gangs: dict[object, Application] = {}  # most rows differ only in their names and times
+    for line, record in tables.records(file, text, head, {"name", *OPTIONAL, *numbers}):
+        try:
+            row = whole_row(record, numbers, head.delimiter)
+            if not row["name"]:
+                raise NoJob("it has no name")
+            arrival, duration = _amount(row, *sources["arrival_ms"]), _amount(row, *sources["duration_ms"], least=1)
+            requested = estimate(row[limit], limit, "ms" if limit_unit == 1 else "s") if limit else None
+            key = tuple(map(row.get, shared))
+            like = gangs.get(key) or gangs.setdefault(key, _gang(row, sources))
+        except NoJob as error:
+            skipped.add(line, error)
+            continue
+        queue = like.queue or next(queues)
+        application = Application(row["name"], queue, like.task_groups, len(jobs), like.weight, priority=like.priority)
+        jobs.append(Job(application, arrival, (duration,), requested_ms=requested))
+        rows.append(row_field(file, line, row))
+    notes += _unit_notes(sources, [each.task_groups[0].min_resource for each in gangs.values()], cluster)
+    warnings = (*(InputWarning(note, file, head.line) for note in notes), *skipped.warnings(len(jobs)))
+    return Workload(tuple(jobs)), warnings, tuple(rows)
+
+
+def _columns(file: str, text: str, cluster: Cluster) -> tuple[tables.Header, _Sources, list[str]]:
+    """Return the header, what its columns hold, and a note on each column that is ignored."""
+    offered = {name for each in (*cluster.nodes, *cluster.node_types) for name in each.capacity}
+    amounts = [*_TIMES, "cpu", GPU, VCORE, MEMORY, *sorted(offered)]
+    known = ["name", *OPTIONAL, *_WHOLE_UNITS, *amounts]
     head = tables.header(text, known)
     if {"cpu", VCORE} <= set(head.columns):
         raise ManifestError("the columns 'cpu' and 'vcore'", "one of them: they are the same resource", file, head.line)
     others = [c for c in head.columns if c not in known and head.columns.count(c) == 1 and not _LABEL.fullmatch(c)]
-    for row in tables.rows(file, text, head, others) if others else ():
-        others = [c for c in others if "/" in c or tables.whole_number(row.string_map()[c]) is not None]
-    wanted = {*known, *others}
-    warnings = tuple(
-        InputWarning(f"ignoring the column {column!r}: it is not a resource", file, head.line)
-        for column in head.columns
-        if column and column not in wanted
-    )
-    queues = round_robin_queues(cluster)
-    jobs: list[Job] = []
-    rows = tuple(tables.rows(file, text, head, wanted))
-    gangs: dict[tuple[str, ...], Application] = {}  # most rows differ only in their names and times
-    shared = [column for column in head.columns if column in wanted and column not in NEEDED]
-    for number, row in enumerate(rows):
-        cells = cast("dict[str, str]", row.value)  # string_map() would check each cell
-        key = tuple(map(cells.__getitem__, shared))
-        like = gangs.get(key) or gangs.setdefault(key, _gang(row))
-        name, queue = cells["name"] or row.need("name", "a name").name("the job's name"), like.queue or next(queues)
-        application = Application(name, queue, like.task_groups, number, like.weight, priority=like.priority)
-        jobs.append(Job(application, _whole(row, "arrival_ms", 0), (_whole(row, "duration_ms", 1),)))
-    return Workload(tuple(jobs)), warnings, rows
+    for _, row in tables.records(file, text, head, others) if others else ():
+        if not isinstance(row, int):
+            others = [c for c in others if "/" in c or tables.whole_number(row[c]) is not None]
+    sources, notes = {base_name(c): (c, 1) for c in head.columns if c in (*amounts, *others)}, []
+    for column in head.columns:
+        if column in _WHOLE_UNITS and column not in offered:
+            name, unit = _WHOLE_UNITS[column]
+            name = gpu_resource(cluster.nodes) or GPU if name == GPU else name
+            if sources.setdefault(name, (column, unit))[0] != column:
+                notes.append(f"ignoring the column {column!r}: using {sources[name][0]!r}")
+        elif column and column not in (*known, *others):
+            notes.append(f"ignoring the column {column!r}: it is not a resource")
+    return head, sources, notes
 
 
-def _gang(row: Field) -> Application:
+def _unit_notes(sources: _Sources, requests: Sequence[Resources], cluster: Cluster) -> Iterator[str]:
+    """Yield a note on each column in base units whose amounts are so small that they look like whole units."""
+    for name, (column, unit) in sources.items():
+        asked = [each[name] for each in requests if each.amount(name)]
+        capacity = max((node.capacity.amount(name) for node in cluster.nodes), default=0)
+        if unit != 1 or not asked or 1000 * (least := min(asked)) > capacity:
+            continue
+        if name == MEMORY and least < 2**20:
+            yield f"the column {column!r} is in bytes, so {least} is almost nothing; name it memory_gib or memory_mib"
+        elif least < 100 and (is_gpu(name) or (name == VCORE and max(asked) < 1000)):
+            what = "CPU" if name == VCORE else "GPU"
+            advice = f"for whole {what}s, name it {what.lower()}s"
+            yield f"the column {column!r} is in thousandths, so {least} means 0.{least:03} of a {what}; {advice}"
+
+
+def _gang(row: Row, sources: _Sources) -> Application:
     """Return the gang of a row, without its name."""
-    cells = row.string_map()
-    asked = {base_name(name): _whole(row, name, 0) for name in cells if name not in (*NEEDED, *OPTIONAL)}
+    asked = {name: _amount(row, *source) for name, source in sources.items() if name not in _TIMES}
     size = _whole(row, "members", 1, 1)
     least = _whole(row, "min_members", 1, size)
     if least > size:
-        raise row.need("min_members", "a number").error(f"1 to {size}, the members")
-    keys = tuple(dict.fromkeys(cells.get("topology", "").split()))
+        raise NoJob("min_members is above members", row["min_members"])
+    keys = tuple(dict.fromkeys(row.get("topology", "").split()))
     near = (TopologyConstraint(keys),) if keys else ()
     group = TaskGroup("members", least, Resources(asked), _constraints(row), size if least < size else None, near)
     weight, priority = _whole(row, "weight", 0, 1), _whole(row, "priority_value", 0, 0)
-    return Application("", cells.get("queue", ""), (group,), weight=weight, priority=priority)
+    return Application("", row.get("queue", ""), (group,), weight=weight, priority=priority)
 
 
-def _constraints(row: Field) -> Constraints:
-    cells = row.string_map()
-    pairs = [each.partition("=") for each in cells.get("node_selector", "").split()]
+def _constraints(row: Row) -> Constraints:
+    pairs = [each.partition("=") for each in row.get("node_selector", "").split()]
     if not all(key and sign for key, sign, _ in pairs):
-        raise row.child("node_selector", cells["node_selector"]).error("labels such as pool=a100, with spaces between")
-    tolerations = tuple(Toleration(key, True) for key in cells.get("tolerations", "").split())
+        raise NoJob("node_selector is not labels such as pool=a100, with spaces between", row["node_selector"])
+    tolerations = tuple(Toleration(key, True) for key in row.get("tolerations", "").split())
     return Constraints(tuple(sorted({(key, value) for key, _, value in pairs})), tolerations)
 
 
-def _whole(row: Field, column: str, least: int, default: int | None = None) -> int:
-    text = cast("dict[str, str]", row.value).get(column, "")
+def _amount(row: Row, column: str, unit: int, least: int = 0) -> int:
+    return _whole(row, column, least) if unit == 1 else amount(row[column], column, unit, least)
+
+
+def _whole(row: Row, column: str, least: int, default: int | None = None) -> int:
+    text = row.get(column, "")
     if not text and default is not None:
         return default
     number = tables.whole_number(text)
     if number is None or not least <= number <= INT64_MAX:
-        raise row.child(column, text).error(f"a whole number, {least} or more")
+        refuse_grouped_digits(text, column)
+        if number is None and re.fullmatch(r"[0-9]*[.,][0-9]+", text):
+            raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
+        raise NoJob(f"{column} is not a whole number, {least} or more", text)
     return number

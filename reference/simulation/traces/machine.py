@@ -1,0 +1,85 @@
+"""The cluster for a trace that comes without one: groups of equal nodes, and one queue without limits."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import Final
+
+from reference.cluster import MEMORY, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster.node import DEVICE
+from reference.errors import InputError, InputWarning, series
+from reference.manifests.openb import MODEL_LABEL
+from reference.manifests.quantity import QuantityError, base_name, is_gpu, kubernetes_amount, kubernetes_quantity
+from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
+from reference.simulation.traces.read import Trace
+
+EXAMPLE: Final = "16:gpu=8,cpu=96,memory=768Gi"
+_MAX_NODES: Final = 100_000
+_SYNONYMS: Final = {"cpus": "cpu", "gpus": "gpu", "mem": MEMORY}
+
+
+def cluster_of(groups: Sequence[str]) -> Cluster:
+    """Return the cluster with the nodes of ``groups`` such as ``EXAMPLE``. Raises InputError."""
+    kinds = list(map(_group, groups))
+    if (total := sum(count for count, _ in kinds)) > _MAX_NODES:
+        raise InputError(f"{total:,} nodes", f"at most {_MAX_NODES:,}", where="nodes")
+    every = (node for count, node in kinds for _ in range(count))
+    nodes = (replace(node, name=f"node-{number:0{len(str(total))}}") for number, node in enumerate(every, 1))
+    return Cluster(tuple(nodes), QueueTree(Queue("root", children=(Queue(DEFAULT_QUEUE),))), ())
+
+
+def _group(text: str) -> tuple[int, Node]:
+    found = re.fullmatch(
+        r"([1-9][0-9]{0,17}):([^=,]+=[^=,]+(?:,[^=,]+=[^=,]+)*)", re.sub(r"\s*([:=,])\s*", r"\1", text)
+    )
+    pairs = [each.split("=") for each in found[2].split(",")] if found else []
+    given = {base_name(_SYNONYMS.get(name.lower(), name.lower())): value for name, value in pairs}
+    if not found or len(given) < len(pairs) or given.keys() == {"model"}:
+        raise InputError(repr(text), f"a count and the size of each node, such as {EXAMPLE}", where="nodes")
+    labels = {MODEL_LABEL: given.pop("model")} if "model" in given else {}
+    try:
+        capacity = {name: kubernetes_amount(value, name) for name, value in given.items()}
+    except QuantityError as error:
+        raise InputError(str(error), "", where="nodes") from None
+    if 0 < capacity.get(MEMORY, 0) < 2**24:
+        raise InputError(f"memory={given[MEMORY]}, which is in bytes", "a size such as 768Gi", where="nodes")
+    cards = tuple(name for name, amount in capacity.items() if is_gpu(name) and amount)
+    if any(capacity[name] % DEVICE for name in cards):
+        raise InputError(repr(text), "a whole number of GPUs", where="nodes")
+    return int(found[1]), Node("", Resources(capacity), labels, devices=cards)
+
+
+def without_other_resources(trace: Trace, cluster: Cluster, file: str) -> Trace:
+    """Remove the requests for resources that the nodes do not name, and the jobs that ask for nothing else."""
+    named = {name for node in cluster.nodes for name in node.capacity}
+    named.update(name for change in trace.workload.node_changes if change.node for name in change.node.capacity)
+    gangs = trace.workload.gangs()
+    others = {name for app in gangs for g in app.task_groups for name, asked in g.min_resource.items() if asked} - named
+    if not others:
+        return trace
+
+    def reduced(group: TaskGroup) -> TaskGroup:
+        return replace(group, min_resource=Resources({n: a for n, a in group.min_resource.items() if n in named}))
+
+    groups = {id(app.task_groups): tuple(map(reduced, app.task_groups)) for app in gangs}
+    kept = {key: own for key, own in groups.items() if not all(group.min_resource.is_zero() for group in own)}
+    jobs = tuple(
+        replace(job, application=replace(job.application, task_groups=own))
+        for job in trace.workload.jobs
+        if (own := kept.get(id(job.application.task_groups)))
+    )
+    names, skipped = (
+        series(sorted(kubernetes_quantity(name, 0)[0] for name in others)),
+        len(trace.workload.jobs) - len(jobs),
+    )
+    if not jobs:
+        raise InputError(f"the jobs ask only for {names}, which the nodes do not have", "", file)
+    note = f"ignoring the requests for {names}, which the nodes do not name"
+    if skipped:
+        note += f"; skipped {skipped:,} of {len(trace.workload.jobs):,} jobs that ask for nothing else"
+    warnings = (*trace.warnings, InputWarning(note, file))
+    return Trace(
+        replace(trace.workload, jobs=jobs), warnings, skipped=trace.skipped + skipped, has_cards=trace.has_cards
+    )

@@ -1,0 +1,131 @@
+"""Reads the cells of a trace: numbers, lengths of time and dates."""
+
+from __future__ import annotations
+
+import re
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from typing import Final
+
+Unit = int | Decimal
+"""The size of a unit in base units: milliseconds, bytes, or thousandths of a CPU or GPU."""
+
+TIME_UNITS: Final[dict[str, Unit]] = {
+    "ns": Decimal("1e-6"),
+    "us": Decimal("1e-3"),
+    "ms": 1,
+    "s": 1000,
+    "min": 60_000,
+    "h": 3_600_000,
+    "d": 86_400_000,
+}
+MEMORY_UNITS: Final[dict[str, Unit]] = {
+    "B": 1,
+    **{f"{prefix}B": 1000**power for power, prefix in enumerate("KMGT", 1)},
+    **{f"{prefix}iB": 1024**power for power, prefix in enumerate("KMGT", 1)},
+}
+PROCESSOR_UNITS: Final[dict[str, Unit]] = {"": 1000, "percent": 10, "milli": 1}
+
+_MAX_AMOUNT: Final = 2**60
+_NUMBER: Final = re.compile(r"[+-]?([0-9]{1,20}([.,][0-9]{0,20})?|\.[0-9]{1,20})([eE][+-]?[0-9]{1,2})?")
+_GROUPED: Final = re.compile(
+    r"[1-9][0-9]{0,2}(([,'\u2019_\s][0-9]{2,3})*[,'\u2019_\s][0-9]{3}|(\.[0-9]{3})+)([.,][0-9]+)?"
+)
+_CLOCK: Final = re.compile(r"(?:([0-9]{1,6})(?:-| days?,? ))?([0-9]{1,6}):([0-5][0-9]):([0-5][0-9](?:\.[0-9]{1,9})?)")
+_EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND: Final = timedelta(milliseconds=1)
+_UNKNOWN: Final = frozenset({"", "-", "unknown", "none", "null", "nan", "nat", "na", "n/a"})
+
+
+class NoJob(Exception):
+    """A row cannot be a job. ``cause`` is the same for all such rows, and ``example`` is this row's value."""
+
+    def __init__(self, cause: str, example: str | None = None) -> None:
+        self.cause, self.example = cause, example
+
+
+class Ambiguous(NoJob):
+    """A value has several readings. Leaving out such rows would drop real jobs, so the whole file is refused."""
+
+
+def is_unknown(text: str) -> bool:
+    """Return whether a cell stands for a missing value."""
+    return text.lower() in _UNKNOWN
+
+
+def refuse_grouped_digits(text: str, what: str) -> None:
+    """Raise Ambiguous for a number such as ``1,500`` or ``1.500``."""
+    if _GROUPED.fullmatch(text):
+        raise Ambiguous(f"{what} may have a thousands separator; save plain numbers, with commas between columns", text)
+
+
+def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
+    """Read a decimal number of ``unit`` in base units. Raises NoJob."""
+    if text.isdigit() and text.isascii() and len(text) <= 20:
+        number = round(int(text) * unit)
+    else:
+        is_number = _NUMBER.fullmatch(text)
+        if not is_number or "," in text:
+            refuse_grouped_digits(text, what)
+        if not is_number:
+            raise NoJob(f"{what} is unknown") if is_unknown(text) else NoJob(f"{what} is not a number", text)
+        if (exact := Decimal(text.replace(",", "."))) < 0:
+            raise NoJob(f"{what} is unknown", text)
+        number = round(exact * unit)
+    if number < least:
+        raise NoJob(f"{what} is 0")
+    if number > _MAX_AMOUNT:
+        raise NoJob(f"{what} is too large", text)
+    return number
+
+
+def thousandths(text: str, what: str, least: int = 0) -> int:
+    """Read a decimal number in thousandths, such as seconds in milliseconds. Raises NoJob."""
+    return amount(text, what, 1000, least)
+
+
+def count(text: str, what: str, least: int = 0) -> int:
+    """Read a whole number. Raises NoJob."""
+    whole, rest = divmod(amount(text, what, 1000, least), 1000)
+    if rest:
+        raise NoJob(f"{what} is not a whole number", text)
+    return whole
+
+
+def span(text: str, what: str, unit: str) -> int:
+    """Read a length of time in milliseconds: a number of ``unit``, or else ``[DAYS-]HH:MM:SS``. Raises NoJob."""
+    if unit:
+        return amount(text, what, TIME_UNITS[unit])
+    if clock := _CLOCK.fullmatch(text):
+        days, hours, minutes, seconds = clock.groups("0")
+        return ((int(days) * 24 + int(hours)) * 60 + int(minutes)) * 60_000 + thousandths(seconds, what)
+    if is_unknown(text):
+        raise NoJob(f"{what} is unknown")
+    raise NoJob(f"{what} is not a length of time such as 1-02:30:00, and its column has no unit", text)
+
+
+def estimate(text: str, what: str, unit: str) -> int | None:
+    """Like ``span``, for a time limit. A word such as UNLIMITED, 0 or a negative number means none."""
+    if text.startswith("-") or not any(map(str.isdigit, text)):
+        return None
+    return span(text, what, unit) or None
+
+
+def instant(text: str, what: str, unit: str) -> int:
+    """Read a point in time in milliseconds. ``unit`` is that of a number, a strptime format, or empty for ISO 8601.
+
+    A date without an offset is taken as UTC. Raises NoJob.
+    """
+    if unit in TIME_UNITS:
+        return amount(text, what, TIME_UNITS[unit])
+    if is_unknown(text):
+        raise NoJob(f"{what} is unknown")
+    if not unit and _NUMBER.fullmatch(text):  # some numbers are also ISO dates
+        raise NoJob(f"{what} is a number, but its column has no unit", text)
+    try:
+        time = datetime.strptime(text, unit) if unit else datetime.fromisoformat(text.removesuffix(" UTC"))
+    except (ValueError, re.error):
+        if unit:  # with day and month swapped, some of the dates would still match
+            raise Ambiguous(f"{what} does not have the format {unit}", text) from None
+        raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01", text) from None
+    return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND
