@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Final, NamedTuple
 
 from reference.cluster import MEMORY, VCORE, Cluster, Constraints, Operator, Requirement, Resources, TaskGroup
-from reference.errors import InputError, InputWarning, sample, shorten
+from reference.errors import InputError, sample, shorten
 from reference.framework.fragmentation import DEVICE, gpu_resource
 from reference.manifests.openb import GPU, MODEL_LABEL
 from reference.parsing import tables
@@ -92,7 +92,10 @@ def read_mapped(file: str, text: str, cluster: Cluster, given: Mapping[str, str]
         found = ", ".join(head.columns) or first_line
         expected = f"a table with {', '.join(map(repr, missing))}"
         raise InputError(f"the columns {shorten(found)!r}", expected, file, max(head.line, 1))
-    return read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
+    jobs = read_layout(file, tables.records(file, text, head, names), Layout(columns), cluster, head.delimiter)
+    if "queue" in columns and len(cluster.queues.leaves()) == 1:
+        return jobs.with_warning(f"ignoring {columns['queue'].name}: the cluster has only one queue", file)
+    return jobs
 
 
 def read_layout(
@@ -113,7 +116,7 @@ def read_layout(
         note = f"no node has the GPU model {sample(missing)}, so the jobs that ask for it never start"
         if not gangs.models:
             note = f"ignoring {layout.columns['gpu_model'].name}: no node has the label {MODEL_LABEL}"
-        return replace(found, warnings=(*found.warnings, InputWarning(note, file)))
+        return found.with_warning(note, file)
     return found
 
 

@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE
 from reference.manifests.openb import POD_COLUMNS
 from reference.parsing import tables
@@ -115,4 +114,4 @@ def read_openb_pods(file: str, text: str, cluster: Cluster) -> Converted:
     layout = Layout(_OPENB, prepare, has_dates=False, is_sorted=True, task_group="pods")
     found = _read(file, text, cluster, layout, "num_gpu", "scheduled_time", "deletion_time")
     note = f"{len(never_bound)} pods never ran: they are assumed to run from their creation to their deletion"
-    return replace(found, warnings=(*found.warnings, InputWarning(note, file))) if never_bound else found
+    return found.with_warning(note, file) if never_bound else found

@@ -143,7 +143,9 @@ def _read(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Trac
     if is_gavel(text):
         assumed = f"every job is assumed to make {steps_per_second} steps a second, whatever its type"
         found = read_gavel_with(file, text, cluster, steps_per_second)
-        return _converted(replace(found, warnings=(*found.warnings, InputWarning(assumed, file))))
-    expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's CSV or JSON), "
-    expected += "or --column for any other table; see docs/designers/traces.md"
+        return _converted(found.with_warning(assumed, file))
+    expected = "a trace (SWF, sacct, Helios, Acme, Alibaba's spot GPU jobs, openb, Gavel, or gangproof's JSON), "
+    expected += (
+        "the columns name, arrival_s and duration_s, or --column for any other table; see docs/designers/traces.md"
+    )
     raise ManifestError(f"a first line {text.partition(chr(10))[0][:60]!r}", expected, file, 1)

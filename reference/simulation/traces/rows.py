@@ -39,6 +39,10 @@ class Converted:
     warnings: tuple[InputWarning, ...]
     skipped: int
 
+    def with_warning(self, text: str, file: str) -> Converted:
+        """Return the same with one more warning."""
+        return Converted(self.workload, (*self.warnings, InputWarning(text, file)), self.skipped)
+
 
 class Skipped:
     """Counts the rows of a file that cannot be jobs, by cause."""

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import functools
 import re
-from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Cluster
-from reference.errors import InputError, InputWarning
+from reference.errors import InputError
 from reference.parsing import tables
 from reference.simulation.traces.columns import Column, Layout, find_header, read_layout
 from reference.simulation.traces.rows import Converted, Row
@@ -78,8 +77,7 @@ def read_sacct(file: str, text: str, cluster: Cluster) -> Converted:
     found = read_layout(
         file, tables.records(file, text, head, _NAMES), Layout(columns, prepare), cluster, head.delimiter
     )
-    note = InputWarning("without the column AllocTRES, the jobs ask for no GPUs and no memory", file)
-    return found if tres else replace(found, warnings=(*found.warnings, note))
+    return found if tres else found.with_warning("without the column AllocTRES, jobs ask for no GPUs or memory", file)
 
 
 @functools.lru_cache(maxsize=4096)

@@ -32,6 +32,7 @@ _GROUPED: Final = re.compile(
     r"[1-9][0-9]{0,2}(([,'\u2019_\s][0-9]{2,3})*[,'\u2019_\s][0-9]{3}|(\.[0-9]{3})+)([.,][0-9]+)?"
 )
 _CLOCK: Final = re.compile(r"(?:([0-9]{1,6})(?:-| days?,? ))?([0-9]{1,6}):([0-5][0-9]):([0-5][0-9](?:\.[0-9]{1,9})?)")
+_FULL_WIDTH: Final = {code + 0xFEE0: code for code in range(ord("+"), ord("9") + 1)}
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MILLISECOND: Final = timedelta(milliseconds=1)
 _UNKNOWN: Final = frozenset({"", "-", "unknown", "none", "null", "nan", "nat", "na", "n/a"})
@@ -64,6 +65,7 @@ def amount(text: str, what: str, unit: Unit, least: int = 0) -> int:
     if text.isdigit() and text.isascii() and len(text) <= 20:
         number = round(int(text) * unit)
     else:
+        text = text.translate(_FULL_WIDTH)
         is_number = _NUMBER.fullmatch(text)
         if not is_number or "," in text:
             refuse_grouped_digits(text, what)
@@ -101,7 +103,7 @@ def span(text: str, what: str, unit: str) -> int:
         return ((int(days) * 24 + int(hours)) * 60 + int(minutes)) * 60_000 + thousandths(seconds, what)
     if is_unknown(text):
         raise NoJob(f"{what} is unknown")
-    raise NoJob(f"{what} is not a length of time such as 1-02:30:00, and its column has no unit", text)
+    raise NoJob(f"{what} is not a length of time such as 1-02:30:00, and has no unit such as {what}:s", text)
 
 
 def estimate(text: str, what: str, unit: str) -> int | None:
@@ -121,11 +123,11 @@ def instant(text: str, what: str, unit: str) -> int:
     if is_unknown(text):
         raise NoJob(f"{what} is unknown")
     if not unit and _NUMBER.fullmatch(text):  # some numbers are also ISO dates
-        raise NoJob(f"{what} is a number, but its column has no unit", text)
+        raise NoJob(f"{what} is a number, but has no unit such as {what}:s", text)
     try:
         time = datetime.strptime(text, unit) if unit else datetime.fromisoformat(text.removesuffix(" UTC"))
     except (ValueError, re.error):
         if unit:  # with day and month swapped, some of the dates would still match
             raise Ambiguous(f"{what} does not have the format {unit}", text) from None
-        raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01", text) from None
+        raise NoJob(f"{what} is not a time such as 2020-06-09 18:41:01; --column takes other formats", text) from None
     return ((time if time.tzinfo else time.replace(tzinfo=UTC)) - _EPOCH) // _MILLISECOND
