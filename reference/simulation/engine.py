@@ -1,7 +1,7 @@
 """Runs a workload on a cluster and a scheduler, on a virtual clock.
 
 At each instant all due events are applied, and the scheduler cycles until nothing changes. Scheduling takes no time. A
-gang's work starts when its minimum is bound. If a pod fails or is lost with its node, the gang is resubmitted.
+gang's work starts when its minimum is bound. If it loses a pod, it is resubmitted or follows its controller.
 """
 
 from __future__ import annotations

@@ -99,6 +99,9 @@ class Gangs:
     def _take_all(self, changes: Sequence[Change]) -> None:
         """Apply ``changes`` in order, skipping those of a gang that an earlier one has withdrawn."""
         self._ended.clear()
+        if len(changes) == 1 and isinstance(only := changes[0], Bound):  # the usual case
+            self._bind(self.jobs[only.application], [only])
+            return
         for key, alike in itertools.groupby(changes, _binds):
             if key is not None:
                 if key[0] not in self._ended:
@@ -175,7 +178,7 @@ class Gangs:
             return
         job.losses += 1
         may_resume = self.settings.resume and job.futile_preemptions < _MAX_FUTILE_PREEMPTIONS
-        is_preempted = pod.node != self._leaving
+        is_preempted = not self._leaving or all(each.node != self._leaving for each in (pod, *job.pods.values()))
         resumes = change.keeps_progress or (may_resume and is_preempted)
         size = sum(group.max_pods for group in job.application.task_groups)
         if job.job.has_controller and job.losses <= _MAX_LOSSES_PER_POD * size:
@@ -246,7 +249,7 @@ class Gangs:
             self.queue.put(Event(end, Rank.GROUP_ENDS, application.name, OfAttempt(epoch, name)))
             if members := job.members(name):
                 self.meter.run(members[0].resources, sum(map(_count, members)), self.now)
-        failure = self.faults.first_failure(job, self.now)
+        failure = self.faults.first_failure(job, self.now) if self.settings.pod_mtbf_ms else None
         if failure is not None:
             time, number = failure
             self.queue.put(Event(time, Rank.POD_FAILS, job.name, OfAttempt(job.epoch, pod=number)))
@@ -266,7 +269,7 @@ class Gangs:
         for pod in pods:
             self.scheduler.pod_ended(name, pod.number, self.now)
         if self._elastic_scheduler:
-            self._elastic_scheduler.group_ended(job.name, group, self.now)
+            self._elastic_scheduler.group_ended(name, group, self.now)
         job.open_groups.discard(group)
         self.progress = self.now
         if not job.open_groups:

@@ -9,6 +9,7 @@ from typing import Final
 from reference.simulation.engine import Run
 from reference.simulation.summary import SLOWDOWN_UNIT, bounded_slowdown
 
+_MILLIONTH: Final = Decimal(SLOWDOWN_UNIT) ** -1
 COLUMNS: Final = (
     "policy", "seed", "name", "queue", "state", "members", "arrival_ms", "duration_ms", "requested_ms", "start_ms",
     "end_ms", "wait_ms", "queued_ms", "completion_ms", "bounded_slowdown", "restarts", "preemptions", "reason",
@@ -21,7 +22,7 @@ def job_rows(runs: Iterable[tuple[str, int, Run]]) -> Iterator[Sequence[object]]
     for label, seed, run in runs:
         for tracked in run.jobs:
             job, completion = tracked.job, tracked.completion
-            slowdown = None if completion is None else Decimal(bounded_slowdown(job, completion)) / SLOWDOWN_UNIT
+            slowdown = None if completion is None else bounded_slowdown(job, completion) * _MILLIONTH
             yield (
                 label,
                 seed,

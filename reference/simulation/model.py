@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import TypeVar
 
-from reference.cluster import Application, Placement
+from reference.cluster import Placement
 from reference.cluster.settings import kueue
 from reference.cluster.settings.volcano import PodGroupStatus
 from reference.cluster.status import Lifetime
@@ -15,7 +15,7 @@ from reference.dynamics import Cycle, Gang, Model, State
 from reference.dynamics.deadlines import Deadlines
 from reference.dynamics.pods import refreshed
 from reference.framework.card_ledger import CardLedger
-from reference.simulation.default_quota import DefaultQuota, needs_default_quota
+from reference.simulation.default_quota import KueueWithDefaultQuota, needs_default_quota
 from reference.simulation.templates import Templates
 from reference.simulation.workload import Job
 
@@ -26,15 +26,17 @@ class SimulatedModel(Model):
     """It remembers the card of each share, and submits copies of the ``templates`` with their controllers."""
 
     def __init__(self, model: Model, templates: Templates) -> None:
-        super().__init__(model.cluster, model.scheduler)
+        scheduler = model.scheduler
+        if needs_default_quota(model.cluster, scheduler.policy.name):
+            scheduler = KueueWithDefaultQuota(scheduler.policy, scheduler.options)
+        super().__init__(model.cluster, scheduler)
         self.workloads.update(model.workloads)
         self.cards, self._templates = CardLedger(), templates
-        self._quota = DefaultQuota() if needs_default_quota(model.cluster, model.scheduler.policy.name) else None
         self._resumed = model.scheduler.starts_resumed(templates.cluster)
 
     def cycle(self, state: State) -> Cycle:
         """Run the scheduler. Its decisions must be applied, because the cards now have them."""
-        cluster = self._quota.applied(self.cluster_of(state)) if self._quota else self.cluster_of(state)
+        cluster = self.cluster_of(state)
         if not cluster.applications and not any(gang.status.hold for gang in state.gangs.values()):
             return Cycle(Placement((), ()), memory=self.scheduler.no_memory)
         cycle = self.scheduler.cycle(self.cards.shown(cluster), None, state.memory)
@@ -42,11 +44,10 @@ class SimulatedModel(Model):
             return replace(cycle, first_part=replace(part, placement=self.cards.accepted(cluster, part.placement)))
         return replace(cycle, placement=self.cards.accepted(cluster, cycle.placement))
 
-    def submit(self, state: State, app: Application, job: Job | None) -> tuple[State, str]:
+    def submit(self, state: State, job: Job) -> tuple[State, str]:
         """Like ``add``, with the objects that the controller of ``job`` creates."""
+        app = (self._templates.with_min_resources(job) if state.base.settings.volcano else job).application
         state, name = self.add(state, app)
-        if job is None:
-            return state, name
         state = self._with_records(state, job)
         workload, template = self._templates.workload(job), self._templates.gang(job)
         if workload is None or template is None:

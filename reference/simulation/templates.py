@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from reference.cluster import Cluster, GangState, GangStatus
+from reference.cluster.controller import Needs
 from reference.cluster.settings.volcano import PodGroupStatus
 from reference.cluster.status import Lifetime
 from reference.dynamics.workloads import Workload, workloads_of
@@ -77,8 +78,11 @@ class Templates:
         return replace(job, application=replace(app, min_resources=app.placeholder_ask))
 
     def needs_model(self, job: Job) -> bool:
-        """Return whether the job's controller creates pods late or has a deadline, which no adapter knows of."""
+        """Return whether the job's controller creates pods late, has a deadline or needs more than the minimum."""
         workload, gang = self.workload(job), self.gang(job)
         if not (workload and gang and (own := gang.controller)):
             return False
+        needs_more = workload.kind or workload.may_need is Needs.ALL_PODS
+        if needs_more and any(group.max_pods > group.min_member for group in job.application.task_groups):
+            return True
         return bool(workload.late or own.deadline_seconds or own.active_seconds or own.pending_timeouts)

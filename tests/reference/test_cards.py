@@ -157,7 +157,7 @@ def test_over_time_a_share_waits_for_a_card(policy: str) -> None:
     assert found == [0, 9, 9 if policy == "kueue" else 2]  # the second job holds Kueue's quota while it waits
 
 
-@pytest.mark.parametrize("policy", [name for name in BUNDLED if get_policy(name).simulator])
+@pytest.mark.parametrize("policy", BUNDLED)
 def test_over_time_a_share_does_not_change_cards(policy: str) -> None:
     """Whichever cards the first four take, the two that remain are on different ones."""
     jobs = (0, 9, 600), (1, 9, 550), (2, 48, 400), (3, 49, 400), (20, 9, 1000)

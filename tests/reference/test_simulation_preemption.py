@@ -16,6 +16,8 @@ import gangproof
 from gangproof.views.figures.gantt import Occupancy, gantt
 from gangproof.views.figures.timelines import history
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster import Settings as ClusterSettings
+from reference.cluster.settings import kueue
 from reference.errors import InputError
 from reference.simulation import Job, NodeChange, Settings, Workload, make, simulate
 from reference.simulation.job_table import job_rows
@@ -55,6 +57,15 @@ def test_a_preempted_job_resumes_after_its_restart(policy):
     assert sum(end - start for start, end in spans) == 1_000_000 + 3 * 7000
     assert (result.metrics.finished, result.metrics.preemptions) == (4, 3)
     assert [each[2:] for each in history(result.log).spans if each[:2] == ("train", "running")] == spans
+
+
+def test_a_victim_of_kueue_resumes(tmp_path):
+    groups = (kueue.ResourceGroup(("gpu",), (kueue.FlavorQuota("f", Resources(gpu=4000)),)),)
+    queue = kueue.QueueSpec("root.default", "", groups, within_cluster_queue=kueue.PreemptionPolicy.LOWER_PRIORITY)
+    cluster = replace(CLUSTER, system="kueue", settings=ClusterSettings(kueue=kueue.KueueSettings(queues=(queue,))))
+    (path := tmp_path / "s.json").write_text(json.dumps({"gangproof": "simulation/v1", "preemption": {"resume": True}}))
+    result = gangproof.simulate_cluster(cluster, trace=Workload(tuple(INTERRUPTED)), settings=path).run
+    assert [each.ended for each in result.jobs] == [1_060_000, 120_000, 220_000, 320_000]
 
 
 def test_an_interrupted_restart_is_no_progress_and_no_debt():

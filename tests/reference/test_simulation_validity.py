@@ -10,6 +10,8 @@ from simulation_validator import violations
 
 import gangproof
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
+from reference.cluster import Settings as ClusterSettings
+from reference.cluster.settings.kueue import FlavorQuota, KueueSettings, QueueSpec, ResourceFlavor, ResourceGroup
 from reference.framework import get_policy, policy_names
 from reference.simulation import Job, NodeChange, PodFailure, Settings, Workload, make, simulate
 from reference.simulation.schedulers.baselines import BASELINES
@@ -116,6 +118,18 @@ def test_without_queues_kueue_admits_what_the_nodes_hold():
     kueue, first_fit = (simulate(cluster, workload, make(each, cluster)) for each in ("kueue", "first-fit"))
     assert [each.started for each in kueue.jobs] == [each.started for each in first_fit.jobs]
     assert kueue.metrics.finished == 30
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_the_default_quota_equals_a_cluster_queue_of_that_size(seed):
+    random, bare = Random(seed), nodes(3, 4)
+    sizes = (random.choice([(1000, 1), (1000, 1), (2000, 1), (3000, 1), (4000, 1), (4000, 2)]) for _ in range(40))
+    trace = Workload(tuple(job(f"j{i:02}", i * 7, random.randint(20, 90), *size) for i, size in enumerate(sizes)))
+    queue = QueueSpec("root.a", resource_groups=(ResourceGroup(("gpu",), (FlavorQuota("f", Resources(gpu=12_000)),)),))
+    settings = ClusterSettings(kueue=KueueSettings((ResourceFlavor("f"),), (queue,)))
+    clusters = bare, replace(bare, settings=settings, system="kueue")
+    first, second = (gangproof.simulate_cluster(each, "kueue", trace=trace).run.jobs for each in clusters)
+    assert [each.ended for each in first] == [each.ended for each in second]
 
 
 @pytest.mark.parametrize("policy", ["best-fit", "easy", "least-attained-service"])

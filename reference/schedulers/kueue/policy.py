@@ -20,7 +20,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
-from reference.cluster.settings.kueue import KueueSettings
+from reference.cluster.settings.kueue import KueueSettings, Workload
 from reference.cluster.status import submitters
 from reference.errors import sample
 from reference.framework.causes import causes_of
@@ -56,15 +56,10 @@ def place(cluster: Cluster) -> Placement:
 
 def schedule(cluster: Cluster, **options: object) -> ScheduleResult:
     """Admit and place the gangs of ``cluster``. Raises InputError for bad options and unsupported rules."""
-    return resume(Kept(), cluster, **options)
-
-
-def resume(kept: Kept, /, cluster: Cluster, **options: object) -> ScheduleResult:
-    """Like ``schedule``, with the tables of earlier runs."""
     check_names("kueue", options)
     refuse(cluster, SUPPORTED_FEATURES, "kueue")
     refuse_too_many_pods(cluster)
-    return admit_and_bind(cluster, kept=kept)[0]
+    return admit_and_bind(cluster)[0]
 
 
 def admit(cluster: Cluster) -> tuple[Placement, Admission]:
@@ -85,14 +80,14 @@ def bind_admitted(cluster: Cluster, kept: Kept | None = None) -> ScheduleResult:
 
 
 def admit_and_bind(
-    cluster: Cluster, withheld: Mapping[str, str] = {}, kept: Kept | None = None
+    cluster: Cluster, withheld: Mapping[str, str] = {}, kept: Kept | None = None, holders: tuple[Workload, ...] = ()
 ) -> tuple[ScheduleResult, Admission]:
     """Run both schedulers until nothing changes. ``withheld`` are Workloads to leave pending, with the reason."""
     settings, limit, required = cluster.settings.kueue or KueueSettings(), None, _required_topology(cluster)
     names, kept = {app.name for app in cluster.applications}, kept or Kept()
     left_out = {w.name: why_backing_off(w) for w in settings.workloads if w.backoff and w.name in names} | {**withheld}
     while True:
-        run = _admit(cluster, left_out, limit, kept)
+        run = _admit(cluster, left_out, limit, kept, holders)
         evictions = tuple(_evictions(cluster, run))
         bound = bind(cluster, run, {each.victim for each in evictions}, kept)
         placed = bound.placement
@@ -132,8 +127,14 @@ def _required_topology(cluster: Cluster) -> set[str]:
     return {app.name for app in cluster.applications if any(near.required for near in app.all_topology)}
 
 
-def _admit(cluster: Cluster, withdrawn: Collection[str], limit: int | None, kept: Kept | None = None) -> Admission:
-    state, kept = State(cluster), kept or Kept()
+def _admit(
+    cluster: Cluster,
+    withdrawn: Collection[str],
+    limit: int | None,
+    kept: Kept | None = None,
+    holders: tuple[Workload, ...] = (),
+) -> Admission:
+    state, kept = State(cluster, holders), kept or Kept()
     flavors, skipped = state.flavors, {*withdrawn, *(each.name for each in state.holders())}
     managed = (app for app in cluster.applications if app.queue in flavors.queues or not cluster.settings.kueue)
     waiting = [

@@ -55,10 +55,10 @@ class WorkloadState:
 
 
 class State:
-    """The quota tree with the admitted Workloads of a snapshot."""
+    """The quota tree with the admitted Workloads of a snapshot. One without settings may have ``holders``."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self.settings = cluster.settings.kueue or KueueSettings()
+    def __init__(self, cluster: Cluster, holders: tuple[Workload, ...] = ()) -> None:
+        self.settings = cluster.settings.kueue or KueueSettings(workloads=holders)
         self.flavors = Flavors(self.settings)
         self.tree = quota_tree(self.settings.queues) if self.settings.queues else _unflavored_tree(cluster)
         for queue in cluster.queues:

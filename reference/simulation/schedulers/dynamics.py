@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Container, Iterator, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 
 from reference.cluster import Application, Cluster, Node, Reason, ReasonCode, RunningPod
 from reference.cluster.features import Feature
@@ -16,10 +15,8 @@ from reference.dynamics.model import DEADLINE
 from reference.dynamics.stages import after_success
 from reference.dynamics.workloads import group_name
 from reference.framework import Policy
-from reference.framework.kept import Kept
 from reference.framework.serial_numbers import serial_numbers
 from reference.simulation.clock import MS_PER_SECOND
-from reference.simulation.default_quota import needs_default_quota
 from reference.simulation.model import SimulatedModel
 from reference.simulation.needed_pods import as_job
 from reference.simulation.scheduler import Bound, Change, Closed, Ending, Released
@@ -30,20 +27,10 @@ Members = Mapping[str, tuple[str, Mapping[str, str]]]
 """For each job that the snapshot has already: its workload, and the task group of each bound pod."""
 
 
-class _Kueue(Scheduler):
-    """Kueue on the queues of another system, or on none."""
-
-    def resumed_policy(self, kept: Kept) -> Policy:
-        from reference.schedulers.kueue.policy import resume  # other policies do not load it
-
-        return replace(self.policy, schedule=partial(resume, kept))
-
-
 def without_work(cluster: Cluster, policy: Policy, options: Mapping[str, object]) -> Model:
     """Return the model of a cluster whose gangs are not submitted, and whose running pods stay."""
     running = tuple(replace(pod, lifetime=Lifetime.SERVICE, is_terminating=False) for pod in cluster.running)
-    scheduler = _Kueue if needs_default_quota(cluster, policy.name) else Scheduler
-    return Model(replace(cluster, applications=(), statuses=(), running=running), scheduler(policy, options))
+    return Model(replace(cluster, applications=(), statuses=(), running=running), Scheduler(policy, options))
 
 
 def _time_left(model: Model) -> dict[str, int]:
@@ -103,11 +90,10 @@ class DynamicsScheduler:
         """The copy of a workload starts when it has the pods that its work needs, as the original does."""
         if job.name in self._members:
             return job
-        is_volcano = self._state.base.settings.volcano is not None
-        job = self._jobs[job.name] = self._templates.with_min_resources(job) if is_volcano else job
+        self._jobs[job.name] = job
         if not (template := self._templates.workload(job)):
             return replace(job, has_controller=True) if self._templates.is_volcano_job(job) else job
-        state, name = self._model.submit(self._state, job.application, job)
+        state, name = self._model.submit(self._state, job)
         app = as_job(state, self._model.workloads[name])[0] or job.application
         given = {group.name: each for group, each in zip(job.application.task_groups, job.durations, strict=True)}
         if template.has_stages:
@@ -133,9 +119,10 @@ class DynamicsScheduler:
             self._workloads[name] = self._members[name][0]
             return
         state = self._state.without_workloads([self._workloads[name]]) if is_back else self._state
-        job = self._jobs.get(name)
-        app = job.application if job and self._templates.workload(job) else application
-        state, self._workloads[name] = self._model.submit(state, app, job)
+        job = self._jobs.get(name) or Job(application, now, ())
+        if not self._templates.workload(job):  # after a preemption, it has only the task groups that remain
+            job = replace(job, application=application)
+        state, self._workloads[name] = self._model.submit(state, job)
         self._change(state)
 
     def withdraw(self, application: str, now: int) -> None:
@@ -164,6 +151,7 @@ class DynamicsScheduler:
             names = {g.name for g in gang.definition.task_groups if group_name(count, gang.name, g.name) == task_group}
             pods = tuple(pod for pod in gang.pods if self._group(application, gang.name, pod) != task_group)
             state = state.with_gangs([after_success(gang, names, pods, self._model.labels)])
+            state = self._model.scheduler.after_stage(state, [(gang.name, name) for name in names])
         self._change(state.changed())
 
     def wake(self) -> None:
