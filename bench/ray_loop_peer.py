@@ -280,6 +280,17 @@ class World:
                 )
             self.storage.upsert_instance(made)
 
+    def op_crash(self) -> None:
+        """End the autoscaler process, with its storage."""
+        self.storage = InstanceStorage(cluster_id="cluster", storage=InMemoryStorage())
+        self.autoscaler = None
+
+    def op_restart(self) -> None:
+        """Start a new autoscaler process."""
+        self.op_crash()
+        self.errors = []
+        self.autoscaler = self._autoscaler()
+
     def op_loop(self, after_s: float = 5) -> Json:
         """Run one autoscaler loop."""
         self.now += int(after_s * 1000)
@@ -304,7 +315,7 @@ class World:
             mock.patch("time.sleep"),
             mock.patch.object(autoscaler, "get_cluster_resource_state", return_value=state),
         ):
-            went_through = self.autoscaler.update_autoscaling_state() is not None
+            went_through = self.autoscaler is not None and self.autoscaler.update_autoscaling_state() is not None
         return {**self.report, **self._table(), "ended_early": not went_through}
 
     def _table(self) -> Json:

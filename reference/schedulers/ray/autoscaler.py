@@ -57,7 +57,8 @@ class Autoscaler:
         self._provider, self._gcs = provider, gcs
         self.stopper = RayStopper(gcs)
         self.installer = RayInstaller(installs, self.manager.get)
-        monitor = CloudResourceMonitor()
+        self.is_running = True
+        self._monitor = monitor = CloudResourceMonitor()
         self._events: list[InstanceUpdateEvent] = []
         self.manager.subscribe(self)
         for each in (CloudInstanceUpdater(provider, edition), self.stopper, self.installer, monitor):
@@ -73,8 +74,22 @@ class Autoscaler:
         """Collect the events for the result of ``loop``."""
         self._events += events
 
+    def crash(self) -> None:
+        """End the process, which keeps its instances and errors only in memory. The cluster launcher leaves it down."""
+        self.is_running = False
+        self.manager.clear()
+        self._monitor.clear()
+        self.stopper.errors, self.installer.errors = [], []
+
+    def restart(self) -> None:
+        """Replace the process, as Kubernetes does under KubeRay. The next loop adopts what the cloud and GCS list."""
+        self.crash()
+        self.is_running = True
+
     def loop(self, config: AutoscalingConfig, now_ms: int) -> Loop:
         """Run one loop. An error ends it early, and loses the errors that subscribers and the cloud had reported."""
+        if not self.is_running:
+            return Loop((), None, "the autoscaler has crashed")
         self._events = []
         stop_errors, self.stopper.errors = tuple(self.stopper.errors), []
         install_errors, self.installer.errors = tuple(self.installer.errors), []

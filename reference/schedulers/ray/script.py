@@ -183,6 +183,17 @@ class World:
                 )
             )
 
+    def op_crash(self, step: Field) -> None:
+        """Crash the autoscaler. Loops do nothing until it is restarted."""
+        only_keys(step, "op")
+        self.autoscaler.crash()
+
+    def op_restart(self, step: Field) -> None:
+        """Start a new autoscaler process. The provider is part of it, so its unread errors are lost too."""
+        only_keys(step, "op")
+        self.cloud.errors.clear()
+        self.autoscaler.restart()
+
     def op_loop(self, step: Field) -> None:
         """Run a loop, ``after_s`` seconds (default 5) after the previous one."""
         only_keys(step, "op", "after_s")

@@ -106,6 +106,13 @@ def drawn_scripts(count: int, edition: Edition) -> list[Json]:
     return made
 
 
+def test_random_scripts_with_a_restart(ask_ray: Ask) -> None:
+    found = drawn_scripts(40, Edition.CURRENT)
+    for script in found:
+        script["steps"] += [{"op": op} for op in ("crash", "loop", "restart", "loop", "loop")]
+    compare_loops(ask_ray, Edition.CURRENT, found)
+
+
 def test_random_scripts(ask_ray: Ask) -> None:
     compare_loops(ask_ray, Edition.CURRENT, drawn_scripts(20, Edition.CURRENT))
 

@@ -45,6 +45,10 @@ class InstanceManager:
         """Store an instance without validation or notification."""
         self._instances[instance.id] = instance
 
+    def clear(self) -> None:
+        """Forget all instances. Their IDs are not used again."""
+        self._instances.clear()
+
     def new_id(self) -> str:
         """Return an unused ID: i1, i2 and so on."""
         while True:

@@ -107,6 +107,10 @@ class CloudResourceMonitor:
             elif event.status is InstanceStatus.RAY_RUNNING:
                 self._unavailable_since.pop(event.type, None)
 
+    def clear(self) -> None:
+        """Forget all failures."""
+        self._unavailable_since.clear()
+
     def cloud(self) -> Mapping[str, float]:
         """Return lower scores for later failures, and 0 for the latest."""
         last = max(self._unavailable_since.values(), default=0)
