@@ -10,6 +10,7 @@ import model.explore
 from gangproof._notebook import short_repr
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
 from gangproof.api.specs import Spec, machine, source_files, takes_parameters
+from gangproof.api.stored import machine_to_resume
 from gangproof.errors import UsageError
 from gangproof.files import check_file, write_text
 from model.explore import Progress, Saving
@@ -67,6 +68,7 @@ def check(
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
     built, memory = machine(spec, **parameters), bytes_of(max_memory)
+    built, notes = (built, ()) if resume is None else machine_to_resume(spec, Path(resume))
     if html is not None:
         check_file(Path(html), [*source_files(built), *(Path(each) for each in (checkpoint, resume) if each)])
     if checkpoint is not None or checkpoint_every is not None:
@@ -105,7 +107,9 @@ def check(
         )
         verdict = with_vacuity(verdict, found)
     written = saving.path if saving and saving.written is not None else None
-    verdict = replace(verdict, strict=strict, properties=_explained(built, verdict.properties))
+    verdict = replace(
+        verdict, strict=strict, warnings=(*verdict.warnings, *notes), properties=_explained(built, verdict.properties)
+    )
     if html is not None:
         from gangproof.views.page import check_page
 

@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
 from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, fields_of
 from gangproof.api.specs import Spec, header, machine, takes_parameters
+from gangproof.api.stored import legacy_machine
 from model.errors import FileError, QueryError
 from model.explain.guards import Enabling, explain_call
 from model.export.itf import trace_of_itf
 from model.language import Machine
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
+from specs._support.legacy import legacy_warning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -28,6 +31,7 @@ class Replay(Replayed, Viewed):
     parameters: Mapping[str, Any]
     disabled: Enabling | None
     """The guard of that step's action, if the action is disabled."""
+    warnings: tuple[str, ...] = ()
 
 
 @takes_parameters
@@ -35,6 +39,25 @@ def replay(spec: Spec, trace: StrPath | Mapping[str, Any], /, **parameters: obje
     """Check that a trace in the Informal Trace Format, as a file or as parsed JSON, is a run of the spec."""
     built = machine(spec, **parameters)
     itf = trace if isinstance(trace, Mapping) else _read(Path(trace))
+    try:
+        result = _replay(built, itf)
+    except FileError:
+        if (old := _replay_legacy(spec, itf)) is None:
+            raise
+        return old
+    return result if result.problem is None else _replay_legacy(spec, itf) or result
+
+
+def _replay_legacy(spec: Spec, itf: Mapping[str, Any]) -> Replay | None:
+    """Return the answer for the spec of version 0.1, if the trace is a run of it."""
+    if old := legacy_machine(spec):
+        with contextlib.suppress(FileError):
+            if (result := _replay(old, itf)).problem is None:
+                return replace(result, warnings=(legacy_warning("the trace", "add legacy=false"),))
+    return None
+
+
+def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:
     found = replay_itf(built, itf)
     return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found))
 

@@ -74,6 +74,7 @@ def command(
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a limit was reached), 4 vacuous.
     """
     from gangproof.api.specs import Instance, check_properties
+    from gangproof.api.stored import machine_to_resume
     from model.explore import INTERRUPTED, Saving
     from model.verdict import Outcome
 
@@ -86,7 +87,7 @@ def command(
             trace_file, [*filter(None, (checkpoint, resume, options["html"])), Path(spec.rpartition(":")[0] or spec)]
         )
     instance = Instance.parse(spec, parameters)
-    machine = instance.machine
+    machine = instance.machine if resume is None else machine_to_resume(instance, resume)[0]
     check_properties(machine, [shown])
     target = resume or Path(f"{machine.name}.checkpoint")
     with Bar() as bar, Interrupts() as interrupts:

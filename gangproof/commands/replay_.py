@@ -7,7 +7,7 @@ from pathlib import Path
 import click
 
 import gangproof
-from gangproof.commands.terminal import print_answer
+from gangproof.commands.terminal import print_answer, warn
 
 
 @click.command("replay")
@@ -35,6 +35,7 @@ def command(spec: str, parameters: tuple[str, ...], trace: Path, as_json: bool) 
     from gangproof.render.replay import replay_text
 
     result = gangproof.replay(Instance.parse(spec, parameters), trace)
+    warn(result.warnings)
     if as_json:
         print_answer(result)
     else:

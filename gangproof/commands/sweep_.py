@@ -56,6 +56,7 @@ def command(spec: str, grid: tuple[str, ...], as_json: bool, reports: Reports, *
         result = gangproof.sweep(
             spec, grid, **options, progress=lambda done, of: bar.show(f"{done:,} of {of:,} points")
         )
+    warn(result.warnings)
     if built := next((point for point in result.points if point.verdict != "invalid"), None):
         with suppress(gangproof.UserError):  # the file may have been edited during the sweep
             warn(gangproof.machine(spec, **built.parameters).warnings)

@@ -40,6 +40,7 @@ def command(
 
     instance = None if spec is None else Instance.parse(spec, parameters)
     result = gangproof.verify_certificate(file, instance, time_limit=time_limit)
+    warn(result.warnings)
     if result.answer is Answer.VERIFIED:
         warn(assumed(result.certified.claims))
     reports.write(lambda: of_certificate(str(file), result.answer.value, result.problem, result.certified))

@@ -21,6 +21,7 @@ from specs._support.loading import SpecLoadError
 
 EXIT_STATUS: Final = {"violated": 1, "invalid": 2, "unknown": 3, "vacuous": 4, "holds": 0}
 """By verdict, the worst first. Invalid means that the spec cannot be built with these parameters."""
+_FIRST_VERSION: Final = "0.1.0"
 _SAMPLED_STATES: Final = 100_000
 
 
@@ -60,20 +61,34 @@ class Point:
 
 def digests_of(machine: Machine, options: Options) -> Iterator[str]:
     """Yield the digest of all that a complete answer depends on, then its earlier forms. Limits are not part of it."""
-    return accepted_digests(machine, f"{version('gangproof')} {options.symmetry} {_audited(machine)}")
+    for release in dict.fromkeys((version("gangproof"), _FIRST_VERSION)):
+        yield from accepted_digests(machine, f"{release} {options.symmetry} {_audited(machine)}")
 
 
 def _audited(machine: Machine) -> str:
-    """Return which parts must check something. The mark ``# intended`` changes this, but not the machine."""
+    """Return which parts must check something. ``# intended`` and ``must_fire`` change this, but not the machine."""
     flags = [*map(is_audited, machine.properties), *(b.is_audited for a in machine.actions for b in a.blocks)]
-    return f"{flags} " if any(flags) else ""
+    excused = [each.name for each in machine.actions if not each.must_fire]
+    return (f"{flags} " if any(flags) else "") + " ".join(excused)
 
 
 def stored_point(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
-    """Return the stored answer for ``machine``. One that predates the audit needs a short search to confirm it."""
+    """Return the stored answer for ``machine``, unless a check would now give another."""
+    point = _with_digest(machine, options, by_digest)
+    if point is None or (machine.warnings and "holds" in point.properties.values()):
+        return None
+    # Earlier releases called a property vacuous if it follows from the ranges of its variables.
+    is_vacuous = any(is_audited(each) and point.properties.get(each.name) == "vacuous" for each in machine.properties)
+    return None if is_vacuous and point.digest != next(digests_of(machine, options)) else point
+
+
+def _with_digest(machine: Machine, options: Options, by_digest: Mapping[str, Point]) -> Point | None:
+    """Return the point of ``machine``. One that predates the audit needs a short search to confirm it."""
     if digest := next(filter(by_digest.__contains__, digests_of(machine, options)), None):
         return by_digest[digest]
-    digests = accepted_digests(machine, f"{version('gangproof')} {options.symmetry} ")
+    if not all(each.must_fire for each in machine.actions):
+        return None
+    digests = accepted_digests(machine, f"{_FIRST_VERSION} {options.symmetry} ")
     point = next((by_digest[each] for each in digests if each in by_digest), None)
     return point if point and passes_audit(Exploration(machine, max_states=_SAMPLED_STATES, threads=1).search) else None
 

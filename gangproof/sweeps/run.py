@@ -21,6 +21,7 @@ from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, st
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
+from specs._support.legacy import LEGACY, has_legacy, legacy_warning
 from specs._support.loading import SpecLoadError, find_function
 from specs._support.parameters import ParameterError, parameters_of
 
@@ -33,6 +34,7 @@ class Sweep(Viewed):
     grid: Grid
     points: tuple[Point, ...]
     reused: int
+    warnings: tuple[str, ...] = ()
 
     @property
     def worst(self) -> Point:
@@ -74,6 +76,14 @@ def sweep(
     with ExitStack() as stack:
         journal = None if results is None else stack.enter_context(open_journal(Path(results)))
         done = {_key(p.parameters): p for p in _reusable(journal.points if journal else [], source, wanted, options)}
+        notes: tuple[str, ...] = ()
+        if journal and has_legacy(function) and LEGACY not in grid.values:
+            missing = [{**each, LEGACY: "true"} for each in wanted if _key(each) not in done]
+            if any(_reusable([p for p in journal.points if LEGACY not in p.parameters], source, missing, options)):
+                # One table must not mix two versions of a spec.
+                grid = Grid({**grid.values, LEGACY: ("true",)})
+                wanted, notes = grid.points(), (legacy_warning(results, f"add {LEGACY}=false"),)
+                done = {_key(p.parameters): p for p in _reusable(journal.points, source, wanted, options)}
         reused = len(done)
         progress(reused, len(wanted))
         if left := [each for each in wanted if _key(each) not in done]:
@@ -91,11 +101,15 @@ def sweep(
                     journal.add(point)
                 done[_key(point.parameters)] = point
                 progress(len(done), len(wanted))
-    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused)
+    return Sweep(name, grid, tuple(done[_key(each)] for each in wanted), reused, notes)
 
 
 def _key(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
     return frozenset(parameters.items())
+
+
+def _key_in_any_version(parameters: Mapping[str, str]) -> frozenset[tuple[str, str]]:
+    return _key({name: value for name, value in parameters.items() if name != LEGACY})
 
 
 def _reusable(
@@ -104,9 +118,9 @@ def _reusable(
     known: dict[frozenset[tuple[str, str]], dict[str, Point]] = {}
     for point in kept:
         if point.complete:
-            known.setdefault(_key(point.parameters), {})[point.digest] = point
+            known.setdefault(_key_in_any_version(point.parameters), {})[point.digest] = point
     for parameters in wanted:
-        if by_digest := known.get(_key(parameters)):
+        if by_digest := known.get(_key_in_any_version(parameters)):
             try:
                 stored = stored_point(source.machine(assignments_of(parameters)), options, by_digest)
             except SpecLoadError:

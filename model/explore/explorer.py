@@ -27,6 +27,7 @@ from model.explore.search.spill import Spill
 from model.explore.traces.recover import Recovery
 from model.explore.traces.simplest import MAX_BEFORE_GOAL, MAX_STATES
 from model.language import Machine, Property, PropertyKind
+from model.language.properties import DOES_NOT_APPLY
 from model.lowering.lower import BUILT_IN_EVENTS, Event, EventKind
 from model.trace import in_steps
 from model.verdict import Coverage, Outcome, PropertyVerdict, Verdict, doubted
@@ -231,9 +232,11 @@ class Exploration:
                 return PropertyVerdict(p.name, p.kind.value, Outcome.UNKNOWN, how)
             return self._undecided(p.name, p.kind.value) or self._liveness.verdict(p)
         kind = EventKind.STEP if p.kind is PropertyKind.STEP else EventKind.ALWAYS
-        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)))
+        return self._universal(p.name, p.kind.value, kind, list(enumerate(p.premises)), p.must_apply)
 
-    def _universal(self, name: str, kind: str, event: EventKind, premises: list[tuple[int, object]]) -> PropertyVerdict:
+    def _universal(
+        self, name: str, kind: str, event: EventKind, premises: list[tuple[int, object]], must_apply: bool = True
+    ) -> PropertyVerdict:
         """The verdict of a property of all states or all steps."""
         found = self._first(Event(event, name))
         if found is not None:
@@ -243,6 +246,8 @@ class Exploration:
             return undecided
         for number, premise in premises:
             if self._first(Event(EventKind.PREMISE, name, number)) is None:
+                if not must_apply:
+                    return PropertyVerdict(name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
                 return PropertyVerdict(name, kind, Outcome.VACUOUS, f"premise never true: {premise!r}")
         steps = event in (EventKind.STEP, EventKind.RANGE, EventKind.WRITE)
         return PropertyVerdict(name, kind, Outcome.HOLDS, self._all_transitions() if steps else self._all_states())

@@ -110,7 +110,7 @@ def vacuity(
         tuple(search.unchanged),
         budget,
         time.perf_counter() - started,
-        (_DEADLOCK, *(p.name for p in machine.properties if p.is_intended)),
+        (_DEADLOCK, *(p.name for p in machine.properties if p.is_intended or not p.must_apply)),
     )
 
 

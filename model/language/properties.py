@@ -19,6 +19,9 @@ cell twice."""
 NO_FAULT = BUILT_IN[1:]
 """A step that violates one of these has no successor, so other properties do not cover what would follow."""
 
+DOES_NOT_APPLY = "no case with these parameters"
+"""The note on a property that need not apply, and whose premise is never true."""
+
 
 class PropertyKind(enum.Enum):
     """The kinds of properties; see the decorators of `Machine`."""
@@ -66,6 +69,8 @@ class Property:
     """Whether it is only a lemma for proofs; see `Machine.auxiliary`."""
     is_intended: bool = False
     """Whether its author accepts that it may check nothing; see `marks`."""
+    must_apply: bool = True
+    """Whether it is VACUOUS if a premise is never true. Otherwise it HOLDS, with that note."""
 
 
 class AllCases(Op):

@@ -326,10 +326,12 @@ class _Prover:
             return claimed
         for event in self._premises:
             if event.name == verdict.name:
-                premise = next(p for p in self._machine.properties if p.name == event.name).premises[event.premise]
+                claim = next(p for p in self._machine.properties if p.name == event.name)
+                premise = claim.premises[event.premise]
                 if event in self._never_true:
                     how = f"premise never true: {premise!r}; {verdict.how}"
-                    return replace(claimed, verdict=replace(verdict, outcome=Outcome.VACUOUS, how=how))
+                    outcome = Outcome.VACUOUS if claim.must_apply else Outcome.HOLDS
+                    return replace(claimed, verdict=replace(verdict, outcome=outcome, how=how))
                 how = f"{verdict.how}; premise not seen to be true in {self._looked}: {premise!r}"
                 return replace(claimed, verdict=replace(verdict, how=how))
         return claimed

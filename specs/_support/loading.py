@@ -23,6 +23,7 @@ from model.language import Machine, SpecError, Variation
 from model.language.errors import explained
 from model.language.variation import UNNAMED
 from specs._support.editions import of_edition
+from specs._support.legacy import LEGACY, has_legacy
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
 
@@ -180,6 +181,8 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
     if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
         machine.name = function.__name__
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}
+    if has_legacy(function) and not values.get(LEGACY):
+        del machine.parameters[LEGACY]  # it concerns only old files, so other answers do not show it
     return machine.finish()
 
 

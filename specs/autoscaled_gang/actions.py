@@ -167,16 +167,14 @@ def declare_drains(m: Machine, s: State) -> None:
         require(instance[i] == Status.RAY_RUNNING, used(i) == 0, demand() <= supply() - capacity)
         instance[i] = Status.RAY_STOP_REQUESTED
 
-    if apps > 1:  # otherwise nothing can happen between the request and its arrival
+    @m.action(must_fire=apps > 1)  # otherwise nothing can happen between the request and its arrival
+    def drain_refused(i: Instance) -> None:
+        """The node refuses the drain request because it is no longer idle.
 
-        @m.action
-        def drain_refused(i: Instance) -> None:
-            """The node refuses the drain request because it is no longer idle.
-
-            Design rule: R14.
-            """
-            require(instance[i] == Status.RAY_STOP_REQUESTED, used(i) > 0)
-            instance[i] = Status.RAY_RUNNING
+        Design rule: R14.
+        """
+        require(instance[i] == Status.RAY_STOP_REQUESTED, used(i) > 0)
+        instance[i] = Status.RAY_RUNNING
 
     @m.action
     def drain_accepted(i: Instance) -> None:

@@ -12,6 +12,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from model.language import Expr, Machine, Sort, Variable, after, all_, among, implies
+from specs._support.reachability import reachable_if
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, Status, published
 from specs.ray.parameters import Edition
 
@@ -79,9 +80,10 @@ def declare_transitions(
 ) -> None:
     """Declare one step property per source state. A single property would hide a state that is never left."""
     for state in TRANSITIONS:
-        allowed = successors(state, kuberay=kuberay, retries=retries, vanish=vanish, again=again)
+        allowed = successors(state, kuberay=kuberay, retries=retries, vanish=vanish, again=True)
         if allowed:
-            _declare(m, instance, state, allowed)
+            with reachable_if(m, again or state is not _S.TERMINATED):
+                _declare(m, instance, state, allowed)
 
 
 def _declare(m: Machine, instance: Variable[Instance], source: Status, allowed: tuple[Status, ...]) -> None:

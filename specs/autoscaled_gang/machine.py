@@ -11,6 +11,7 @@ Applications are numbered in the order of submission.
 from __future__ import annotations
 
 from model.language import Machine
+from specs._support.legacy import pruned_if_legacy
 from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang import actions, properties
 from specs.autoscaled_gang.life_cycle import Instance, declare_transitions
@@ -32,6 +33,7 @@ def autoscaled_gang(
     max_concurrent_launches: int = 1,
     kuberay: bool = False,
     spare_rows: int = 1,
+    legacy: bool = False,
 ) -> Machine:
     """A gang queue on autoscaled instances. Its order survives failed launches and refused drains, not lost instances.
 
@@ -62,4 +64,4 @@ def autoscaled_gang(
     properties.declare_instance_properties(m, s)
     declare_transitions(m, s.instance, kuberay=kuberay, retries=retries, vanish=vanish, again=apps > 1 or vanish)
     properties.declare_goals(m, s)
-    return m
+    return pruned_if_legacy(m, legacy)

@@ -14,6 +14,7 @@ from model.language import (
     count_,
     implies,
 )
+from specs._support.reachability import reachable_if
 from specs.autoscaled_gang.life_cycle import (
     Instance,
 )
@@ -27,7 +28,7 @@ def declare_queue_properties(m: Machine, s: State, unasked: Sequence[Callable[..
     app = s.app
     reserved, waits = s.reserved, s.waits
 
-    if apps > 1:
+    with reachable_if(m, apps > 1):
 
         @m.step
         def no_later_application_overtakes() -> Expr:

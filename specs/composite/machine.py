@@ -7,6 +7,7 @@ a fixed order, without backtracking. Each candidate's result is kept on its own 
 from __future__ import annotations
 
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
+from specs._support.legacy import is_legacy, pruned_if_legacy
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
 from specs.composite.properties import declare_decision, declare_placements, declare_progress
@@ -26,6 +27,7 @@ def composite(
     busy: int = 1,
     failures: int = 1,
     changes: int = 1,
+    legacy: bool = False,
 ) -> Machine:
     """Kubernetes' CompositePodGroup cycle: quorum, nested placements, rollback and scoring.
 
@@ -50,7 +52,7 @@ def composite(
     if len(slots) % blocks:
         raise ValueError(f"slots must give the same number of racks to each of {blocks} blocks, found {len(slots)}")
     m = Machine("composite", doc="Kubernetes CompositePodGroup scheduling, alpha in 1.37")
-    t = Tree(m, each, min_count, composites, blocks, slots, busy, failures, changes)
+    t = Tree(m, each, min_count, composites, blocks, slots, busy, failures, changes, is_legacy(legacy))
     m.attach(t)
     _queue(m, t, changes)
     _place(m, t)
@@ -59,7 +61,7 @@ def composite(
     declare_placements(m, t)
     declare_decision(m, t, changes)
     declare_progress(m, t, failures, busy)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _queue(m: Machine, t: Tree, changes: int) -> None:
@@ -105,28 +107,26 @@ def _queue(m: Machine, t: Tree, changes: int) -> None:
         for r in Rack:
             t.snapshot[r] = t.used(r)
 
-    if changes:
+    @m.action(must_fire=changes > 0)
+    def change_hierarchy() -> None:
+        """A group is added or removed after the root was queued and before the snapshot.
 
-        @m.action
-        def change_hierarchy() -> None:
-            """A group is added or removed after the root was queued and before the snapshot.
+        Design rule: K15.
+        """
+        require(t.queue == Queue.ACTIVE, t.changes < changes)
+        t.changes.next = t.changes + 1
+        t.changed.next = True
 
-            Design rule: K15.
-            """
-            require(t.queue == Queue.ACTIVE, t.changes < changes)
-            t.changes.next = t.changes + 1
-            t.changed.next = True
+    @m.action(must_fire=changes > 0)
+    def stop_changed() -> None:
+        """The hierarchy in the snapshot differs from the queued one, so the cycle stops and the root is requeued.
 
-        @m.action
-        def stop_changed() -> None:
-            """The hierarchy in the snapshot differs from the queued one, so the cycle stops and the root is requeued.
-
-            Design rule: K15.
-            """
-            require(t.cycles(), t.changed)
-            t.queue.next = Queue.ACTIVE
-            t.changed.next = False
-            t.end_cycle()
+        Design rule: K15.
+        """
+        require(t.cycles(), t.changed)
+        t.queue.next = Queue.ACTIVE
+        t.changed.next = False
+        t.end_cycle()
 
 
 def _place(m: Machine, t: Tree) -> None:
@@ -163,9 +163,9 @@ def _place(m: Machine, t: Tree) -> None:
         require(t.is_next(c), all_(~t.is_tried(r) | ~t.fits(c, r) for r in Rack), *t.settled())
         t.judged[c] = True
 
-    if t.levels.spares:  # otherwise the root fails whenever one of them does
+    if t.levels.sizes:
 
-        @m.action
+        @m.action(must_fire=t.levels.spares)  # otherwise the root fails whenever one of them does
         def revert_group(g: Middle, b: Block) -> None:
             """A composite below the root can no longer place enough children. Its placements in the block are rolled
             back and its other children are skipped.
@@ -199,7 +199,7 @@ def _place(m: Machine, t: Tree) -> None:
         Design rules: K11, K18.
         """
         require(t.outcome[b] == Outcome.TRYING, all_(t.judged[c] for c in Child), t.can_succeed(b))
-        if t.levels.spares:
+        if t.rolls_back:
             require(all_(implies(t.fails(g, b), t.is_rolled_back(g, b)) for g in Middle))
         t.outcome[b] = Outcome.FEASIBLE
 

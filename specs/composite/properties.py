@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, count_, implies, sum_
+from specs._support.reachability import reachable_if
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.state import Queue
 
@@ -140,7 +141,7 @@ def declare_decision(m: Machine, t: Tree, changes: int) -> None:
         """
         return implies((t.queue == Queue.OUTSIDE) & (after(t.queue) == Queue.ACTIVE), t.has_quorum())
 
-    if changes:
+    with reachable_if(m, changes > 0):
 
         @m.always
         def a_changed_hierarchy_is_not_judged() -> Expr:

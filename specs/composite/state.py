@@ -54,8 +54,10 @@ class Tree:
         busy: int,
         failures: int,
         changes: int,
+        legacy: bool = False,
     ) -> None:
         self.min_count, self.levels = min_count, levels
+        self.rolls_back = levels.spares if legacy else bool(levels.sizes)
         m.sort(Child, len(pods), ordered=True)
         if levels.sizes:
             self._composites(m, levels)
@@ -209,16 +211,13 @@ class Tree:
         return ~self.enough_below(g, lambda c: self.may_have_gang(c, b))
 
     def settled(self) -> tuple[Expr, ...]:
-        """Return guards that every failed composite of the current block was rolled back.
-
-        None are needed if the block fails whenever a composite does.
-        """
+        """Return guards that every failed composite of the current block was rolled back."""
         settled = (
             ite(self.outcome[b] == Outcome.TRYING, ~self.fails(g, b) | self.is_rolled_back(g, b), True)
             for g in Middle
             for b in Block
         )
-        return (all_(settled),) if self.levels.spares else ()
+        return (all_(settled),) if self.rolls_back else ()
 
     def is_rolled_back(self, g: Middle, b: Block) -> Expr:
         """Whether nothing in a block is, or will be, proposed for the composite's children."""

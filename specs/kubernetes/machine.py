@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from model.language import Expr, Machine, all_, any_, choose, ite, require, when
+from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.reachability import reachable_if
 from specs.kubernetes.parameters import Cycle, Edition, Scope, scope
 from specs.kubernetes.properties import (
     declare_conditions,
@@ -34,6 +36,7 @@ def kubernetes(
     edition: Edition = Edition.CURRENT,
     memory: int = 0,
     needs: int | tuple[int, ...] = 1,
+    legacy: bool = False,
 ) -> Machine:
     """Kubernetes' PodGroup scheduling cycle: queueing, gang placement, binding, preemption and status.
 
@@ -44,8 +47,9 @@ def kubernetes(
     units of a second resource, or 0 for none; a pod takes its group's ``needs`` (one number, or one per group). Raises
     ValueError for invalid sizes.
     """
+    legacy = is_legacy(legacy)
     checked = scope(
-        groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs
+        groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs, legacy
     )
     m = Machine("kubernetes", doc="Kubernetes PodGroup scheduling, mid 2026")
     s = State(m, checked)
@@ -57,18 +61,21 @@ def kubernetes(
         _gate(m, s, checked)
         _cycle(m, s)
         _decide(m, s, checked)
-    if checked.preempts:
-        _preempt(m, s, checked)
-    repair = [_validate(m, s, checked)] if misfits else []
+    if checked.has_post_filter:
+        with reachable_if(m, checked.preempts):
+            _preempt(m, s, checked)
+    with reachable_if(m, misfits > 0):
+        repair = [_validate(m, s, checked)]
     _bind(m, s, checked)
     declare_pods(m, s, checked)
     if cycle is Cycle.POD_GROUP:
         declare_cycle(m, s, checked)
         declare_conditions(m, s, checked)
-    if checked.preempts:
-        declare_preemption(m, s)
+    if checked.has_post_filter:
+        with reachable_if(m, checked.preempts):
+            declare_preemption(m, s)
     declare_progress(m, s, repair)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _create(m: Machine, s: State, scope: Scope) -> None:
@@ -215,7 +222,7 @@ def _decide(m: Machine, s: State, scope: Scope) -> None:
         Design rules: K7, K10, K21.
         """
         require(s.failed(g))
-        if scope.preempts:
+        if scope.has_post_filter:
             require(s.simulates() | ~any_(_may_preempt(s, g, v) for v in PodGroup))
         s.queue[g] = ite(s.event_seen, Queue.BACKOFF, Queue.UNSCHEDULABLE)
         s.tell_unschedulable(g)
@@ -356,7 +363,7 @@ def _bind(m: Machine, s: State, scope: Scope) -> None:
     waiting = s.waiting
     if waiting is not None:
 
-        @m.action
+        @m.action(must_fire=scope.permit)
         def permit_times_out(g: PodGroup, n: Node) -> None:
             """A pod times out at Permit, where it waited because its group fell below minCount. The pod is forgotten
             and its group is requeued.

@@ -46,6 +46,7 @@ class Scope:
     edition: Edition
     memory: int
     needs: tuple[int, ...]
+    legacy: bool = False
 
     @property
     def room(self) -> int:
@@ -61,6 +62,16 @@ class Scope:
     def preempts(self) -> bool:
         """Whether some group has a higher priority than another."""
         return self.ranked and self.groups > 1 and self.cycle is Cycle.POD_GROUP
+
+    @property
+    def has_post_filter(self) -> bool:
+        """Whether a failed cycle looks for victims."""
+        return self.preempts if self.legacy else self.cycle is Cycle.POD_GROUP
+
+    @property
+    def has_permit(self) -> bool:
+        """Whether Permit counts the pods of a group again."""
+        return self.permit if self.legacy else self.edition is Edition.CURRENT and self.cycle is Cycle.POD_GROUP
 
     @property
     def permit(self) -> bool:
@@ -96,6 +107,7 @@ def scope(
     edition: Edition,
     memory: int,
     needs: int | tuple[int, ...],
+    legacy: bool = False,
 ) -> Scope:
     """Return the scope, or raise ValueError for an invalid parameter."""
     for name, value in (("groups", groups), ("pods", pods), ("nodes", nodes), ("capacity", capacity)):
@@ -107,7 +119,7 @@ def scope(
     each = (needs,) * groups if isinstance(needs, int) else tuple(needs)
     check_each("needs", each, groups, "group", most=memory or 1)
     found = Scope(
-        groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, each
+        groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, each, legacy
     )
     if min_count > found.room:
         what = "nodes x capacity" if found.room == nodes * capacity else "the pods that nodes have memory for"

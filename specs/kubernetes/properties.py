@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from model.language import Expr, Machine, after, all_, any_, count_, each, implies, weak
+from specs._support.reachability import reachable_if
 from specs.kubernetes.parameters import Scope
 from specs.kubernetes.state import Condition, Misfit, Node, PodGroup, Queue, State
 
@@ -25,7 +26,7 @@ def declare_pods(m: Machine, s: State, scope: Scope) -> None:
         """The cache's count of scheduled pods equals the number of assumed and bound pods (kubernetes#140306)."""
         return all_(s.scheduled[g] == s.placed(g) for g in PodGroup)
 
-    if scope.min_count > 1:
+    with reachable_if(m, scope.min_count > 1):
 
         @m.step
         def decision_is_atomic() -> Expr:
@@ -96,7 +97,7 @@ def declare_cycle(m: Machine, s: State, scope: Scope) -> None:
             for g in PodGroup
         )
 
-    if scope.pods > scope.min_count:
+    with reachable_if(m, scope.pods > scope.min_count):
 
         @m.always
         def later_pods_join_their_group() -> Expr:
@@ -120,7 +121,7 @@ def declare_cycle(m: Machine, s: State, scope: Scope) -> None:
             for g in PodGroup
         )
 
-    if scope.failures and scope.min_count > 1:
+    with reachable_if(m, scope.failures > 0 and scope.min_count > 1):
 
         @m.always
         def partial_gang_is_queued() -> Expr:
@@ -144,7 +145,7 @@ def declare_cycle(m: Machine, s: State, scope: Scope) -> None:
             """
             return any_((s.running(g) > 0) & (s.running(g) < s.min_count) & (s.binding(g) == 0) for g in PodGroup)
 
-    if scope.misfits:
+    with reachable_if(m, scope.misfits > 0):
 
         @m.step
         def mixed_groups_are_not_judged() -> Expr:
@@ -197,7 +198,7 @@ def declare_conditions(m: Machine, s: State, scope: Scope) -> None:
             for g in PodGroup
         )
 
-    if scope.misfits:
+    with reachable_if(m, scope.misfits > 0):
 
         @m.step
         def scheduler_error_means_misfit() -> Expr:

@@ -85,8 +85,7 @@ class State:
     """The variables.
 
     The API server has a group's ``object`` and ``seen`` pods. The cache counts pods as ``scheduled`` if they are
-    ``assumed`` (being bound) or ``bound``. Assumed pods are ``waiting`` at Permit only with ``late`` in the current
-    edition.
+    ``assumed`` (being bound) or ``bound``. Assumed pods may be ``waiting`` at Permit in the current edition.
 
     During a cycle, ``todo`` of the ``queued`` pods remain to be evaluated and ``proposed`` ones have a node in the
     ``snapshot``, which has ``counted`` scheduled pods of the group and may have ``leaving`` victims.
@@ -112,7 +111,7 @@ class State:
         self.done = m.variable("done", PodGroup, bool, init=False)
         self.scheduled = m.variable("scheduled", PodGroup, count, init=0)
         self.assumed = m.variable("assumed", (PodGroup, Node), count, init=0)
-        self.waiting = m.variable("waiting", (PodGroup, Node), count, init=0) if scope.permit else None
+        self.waiting = m.variable("waiting", (PodGroup, Node), count, init=0) if scope.has_permit else None
         self.bound = m.variable("bound", (PodGroup, Node), count, init=0)
         self.proposed = m.variable("proposed", (PodGroup, Node), count, init=0)
         self.nominated = m.variable("nominated", (PodGroup, Node), count, init=0)

@@ -9,6 +9,7 @@ all are created.
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, implies, ite, require, sum_
+from specs._support.legacy import is_legacy, pruned_if_legacy
 from specs._support.parameters import check_each, check_size
 from specs.kueue.properties import declare
 from specs.kueue.shares import Cohort, Gates, Stage, Strategy, Workload
@@ -26,6 +27,7 @@ def kueue(
     weightless_alike: bool = False,
     preemptors: int = 1,
     repaired: bool = False,
+    legacy: bool = False,
 ) -> Machine:
     """Kueue's preemption for fair sharing within a cohort.
 
@@ -43,7 +45,7 @@ def kueue(
     m = Machine("kueue", doc="Kueue's fair sharing within a cohort")
     check_size("preemptors", preemptors, most=2)
     gates = Gates(sticky_head, preemptor_first, weightless_alike)
-    c = Cohort(m, nominal, weight, queue, size, priority, strategy, gates, preemptors)
+    c = Cohort(m, nominal, weight, queue, size, priority, strategy, gates, preemptors, is_legacy(legacy))
     m.attach(c)
 
     @m.action
@@ -78,14 +80,12 @@ def kueue(
         c.preemptor[w] = True
         c.stage.next = Stage.TARGETS
 
-    if c.has_ranks:
-
-        @m.action
-        def take_own_target(t: Workload) -> None:
-            """A lower-priority workload in the preemptor's ClusterQueue becomes a target, which lowers that queue's
-            share."""
-            require(c.stage == Stage.TARGETS, c.is_too_much(), c.admitted[t], ~c.target[t], c.is_own_target(t))
-            c.target[t] = True
+    @m.action(must_fire=c.has_ranks)
+    def take_own_target(t: Workload) -> None:
+        """A lower-priority workload in the preemptor's ClusterQueue becomes a target, which lowers that queue's
+        share."""
+        require(c.stage == Stage.TARGETS, c.is_too_much(), c.admitted[t], ~c.target[t], c.is_own_target(t))
+        c.target[t] = True
 
     @m.action
     def take_fair_target(t: Workload) -> None:
@@ -130,7 +130,7 @@ def kueue(
     if preemptors > 1:
         _end_cycle(m, c)
     declare(m, c)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _preempt(m: Machine, c: Cohort, repaired: bool) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, any_, implies, ite, sum_
+from specs._support.reachability import reachable_if
 from specs.kueue.shares import Cohort, Stage, Workload
 
 
@@ -39,7 +40,7 @@ def declare(m: Machine, c: Cohort) -> None:
         it was selected (kueue#14543)."""
         return implies(any_(chosen(t) for t in Workload), c.stays_fair())
 
-    if c.has_ranks:
+    with reachable_if(m, c.has_ranks):
 
         @m.step
         def own_victims_are_less_important() -> Expr:

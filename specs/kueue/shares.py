@@ -74,7 +74,9 @@ class Cohort:
         strategy: Strategy,
         gates: Gates,
         preemptors: int,
+        legacy: bool = False,
     ) -> None:
+        self._has_zero_by_zero = 0 in weight and not legacy
         self.preemptors = preemptors
         self.total = sum(nominal)
         self.strategy = strategy
@@ -139,7 +141,10 @@ class Cohort:
         mine, other = self.borrowed(q, plus), self.borrowed(r, more)
         both_zero = (self.weight[q] == 0) & (self.weight[r] == 0)
         unweighted = lift(True) if self.gates.weightless_alike else mine <= other
-        return ite(both_zero, unweighted, mine * self.weight[r] <= other * self.weight[q])
+        weighted = mine * self.weight[r] <= other * self.weight[q]
+        if self._has_zero_by_zero:  # a queue that borrows nothing has the share 0, even with weight 0
+            weighted = weighted & ((other > 0) | (mine == 0))
+        return ite(both_zero, unweighted, weighted)
 
     def share_is_less(self, q: Queue, plus: Expr | int, r: Queue, more: Expr | int) -> Expr:
         """Whether the weighted share of ``q`` is less than that of ``r``."""

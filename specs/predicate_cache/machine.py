@@ -7,6 +7,7 @@ This follows an account of a training job that never started (Volcano issue 2937
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, any_, implies, ite, require
+from specs._support.legacy import pruned_if_legacy
 from specs.predicate_cache.parameters import Annotation, Constraint, Edition, First, Scope, Workload, scope
 from specs.predicate_cache.properties import declare
 from specs.predicate_cache.state import Checked, Job, Node, Phase, Replica, State, TaskGroup
@@ -23,6 +24,7 @@ def predicate_cache(
     workers: int = 2,
     room: int = 1,
     repaired: bool = False,
+    legacy: bool = False,
 ) -> Machine:
     """Volcano's predicate error cache: within a session, tasks with the same key share node errors.
 
@@ -38,7 +40,7 @@ def predicate_cache(
     _statement(m, s, may_fail=checked.may_fail)
     finish = _finish(m, s)
     declare(m, s, checked, room, finish, training=workload is Workload.TRAINING)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _session(m: Machine, s: State) -> None:
@@ -133,20 +135,18 @@ def _statement(m: Machine, s: State, may_fail: bool) -> None:
         s.phase[j] = Phase.BOUND
         s.turn.next = None
 
-    if may_fail:
+    @m.action(must_fire=may_fail)
+    def discard(j: Job) -> None:
+        """A task has no feasible node. The statement is discarded and the job stays Pending.
 
-        @m.action
-        def discard(j: Job) -> None:
-            """A task has no feasible node. The statement is discarded and the job stays Pending.
-
-            Design rule: T3.
-            """
-            require(s.turn == j, ~s.task.is_none(), s.all_checked())
-            require(all_(s.checked[n] != Checked.FITS for n in Node))
-            s.phase[j] = Phase.TRIED
-            s.turn.next = None
-            _release(s, j)
-            _next_task(s)
+        Design rule: T3.
+        """
+        require(s.turn == j, ~s.task.is_none(), s.all_checked())
+        require(all_(s.checked[n] != Checked.FITS for n in Node))
+        s.phase[j] = Phase.TRIED
+        s.turn.next = None
+        _release(s, j)
+        _next_task(s)
 
 
 def _finish(m: Machine, s: State) -> object:

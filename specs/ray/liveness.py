@@ -17,14 +17,14 @@ class Assumed:
 
     def loops(self) -> list[Fairness]:
         """Assume that loops start, do their mandatory steps and end."""
-        names = ("begin_loop", "next_phase")
+        names = ("begin_loop", "next_phase", "restart_autoscaler")
         rows = ("allocated", "launch_failed", "terminated", "ray_running", "ray_stopped", "termination_failed", "adopt")
-        steps = ("queue_instance", "terminate", "launch")
+        steps = ("queue_instance", "terminate", "launch", "readopt")
         # A loop cannot end before it enforces a lowered maximum, even by an invalid transition.
         over = ("cancel_queued", "terminate_unstarted", "drain_over_maximum", "drain_unstarted", "drain_again")
         every = (*rows, *steps, *over, "ray_stopping", "ray_node_missing", "drain_rejected", "install_failed")
         return [
-            *(weak(self.actions[n]) for n in names),
+            *(weak(self.actions[n]) for n in names if n in self.actions),
             *(weak(each(self.actions[n])) for n in every if n in self.actions),
         ]
 
@@ -46,13 +46,15 @@ def declare_liveness(m: Machine, s: State) -> None:
 
         Design rules: R11, R15.
         """
-        return among(s.status[i], *TO_TERMINATE, Status.TERMINATING), s.status[i] == Status.TERMINATED
+        return among(s.status[i], *TO_TERMINATE, Status.TERMINATING), s.or_forgotten(
+            i, s.status[i] == Status.TERMINATED
+        )
 
     @m.leads_to(fairness=[*assumed.loops(), *assumed.often("launch_instance", "request_timed_out", "request_given_up")])
     def requests_are_answered(i: Instance) -> tuple[Expr, Expr]:
         """A requested instance is eventually allocated or given up (ray#65694)."""
         ends = (Status.ALLOCATED, Status.ALLOCATION_FAILED, Status.TERMINATED)
-        return s.status[i] == Status.REQUESTED, among(s.status[i], *ends)
+        return s.status[i] == Status.REQUESTED, s.or_forgotten(i, among(s.status[i], *ends))
 
     # With losses, timers that never fire leave lost instances' rows forever, and free ones can beat every boot.
     unsettled = (s.scope.vanish or s.scope.crash) and s.scope.timers is not Timers.SLOW

@@ -10,6 +10,8 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
 from model.language import Expr, Machine, ite, require
+from specs._support.legacy import is_legacy, kept, pruned_if_legacy
+from specs.ray.crashes import declare_crashes
 from specs.ray.liveness import declare_liveness
 from specs.ray.parameters import Edition, Scope, Timers
 from specs.ray.properties import declare_properties
@@ -48,6 +50,8 @@ def ray(
     split: bool = False,
     types: int = 1,
     max_nodes: int = 0,
+    autoscaler_crashes: int = 0,
+    legacy: bool = False,
 ) -> Machine:
     """Ray's autoscaler v2: the instance life cycle and reconcile loop, with an unreliable cloud provider.
 
@@ -60,6 +64,7 @@ def ray(
     Optional events: ``timers`` expire, instances ``vanish``, Ray nodes ``crash``, an operator ``drains`` them, Ray has
     a ``late_start``, ``errors`` abort a loop, and the user may ``reconfigure`` the maximum or call
     ``request_resources`` for up to that many nodes. ``split``: the cluster changes while a loop works on its snapshot.
+    ``autoscaler_crashes``: how often the autoscaler itself may crash. Only KubeRay restarts it.
     ``repaired`` applies the fixes that the findings suggest. Raises ValueError for invalid sizes.
     """
     scope = Scope(
@@ -85,15 +90,19 @@ def ray(
         split,
         types,
         max_nodes,
+        autoscaler_crashes,
+        is_legacy(legacy),
     )
     m = Machine("ray", doc="Ray's autoscaler v2: instance records, reconciled with the cloud and the GCS")
     s = State(m, scope)
     m.attach(s)
     declare_world(m, s)
     _loop(m, s)
+    if autoscaler_crashes:
+        declare_crashes(m, s)
     declare_properties(m, s)
     declare_liveness(m, s)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 class Phases:
@@ -107,7 +116,7 @@ class Phases:
         s = self._state
         left = s.loop != Loop.REST
         for phase, actions in self._must.items():
-            for action in actions:
+            for action in kept(self._machine, actions, s.scope.legacy):
                 left = left & ~((s.loop == phase) & self._machine.enabled(action))
         return left
 

@@ -63,6 +63,8 @@ class Scope:
     split: bool
     types: int
     max_nodes: int
+    autoscaler_crashes: int = 0
+    legacy: bool = False
 
     def __post_init__(self) -> None:
         check_size("instances", self.instances, most=MAX_INSTANCES)
@@ -74,6 +76,7 @@ class Scope:
         check_size("max_concurrent_launches", self.max_concurrent_launches, most=MAX_INSTANCES)
         check_size("upscaling_speed", self.upscaling_speed, least=0, most=MAX_INSTANCES)
         check_size("late_launches", self.late_launches, least=0, most=3)
+        check_size("autoscaler_crashes", self.autoscaler_crashes, least=0, most=3)
         most_nodes = self.types * self.max_workers
         check_size("max_nodes", self.max_nodes, least=0, most=most_nodes)
         check_size("request_resources", self.request_resources, least=0, most=self.max_nodes or most_nodes)
@@ -86,7 +89,7 @@ class Scope:
             raise ValueError("types=2 requires late_launches=0, reconfigure=false and split=false")
         if self.max_nodes and self.types == 1:
             raise ValueError("max_nodes requires types=2: with one type, max_workers is also the cluster maximum")
-        if self.late_launches and self.timers is not Timers.FREE:
+        if self.late_launches and self.timers is not Timers.FREE and not self.restarts:
             raise ValueError("late_launches requires timers=free: otherwise no launch can succeed after its timeout")
         if self.split and self.timers is Timers.FREE:
             raise ValueError("split requires timers=off or slow: with free timers, unread events are unbounded")
@@ -95,6 +98,11 @@ class Scope:
     def all_nodes(self) -> int:
         """The maximum of all groups together."""
         return self.max_nodes or self.types * self.max_workers
+
+    @property
+    def restarts(self) -> bool:
+        """Whether the autoscaler may crash and be restarted."""
+        return self.autoscaler_crashes > 0 and self.kuberay
 
     @property
     def timeouts(self) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies
+from specs._support.reachability import reachable_if
 from specs.ray.life_cycle import HAS_CLOUD_INSTANCE, STARTS, TO_TERMINATE, Status, published
 from specs.ray.parameters import Scope, Timers
 from specs.ray.state import Instance, Loop, Node, Order, State
@@ -14,7 +15,7 @@ ACTIVE = (Status.REQUESTED, Status.RAY_INSTALLING, Status.RAY_STOP_REQUESTED, St
 def declare_properties(m: Machine, s: State) -> None:
     """Declare all properties."""
     for source, targets in published(s.scope.edition).items():
-        if can_be(s.scope, source):
+        with reachable_if(m, can_be(s.scope, source)):
             _is_left_as_published(m, source, s, tuple(t for t in targets if can_be(s.scope, t)))
     _rows(m, s)
     _loop(m, s)
@@ -35,7 +36,10 @@ def _is_left_as_published(m: Machine, source: Status, s: State, targets: tuple[S
 
     def legal() -> Expr:
         return all_(
-            implies((s.status[i] == source) & (after(s.status[i]) != source), among(after(s.status[i]), *allowed))
+            implies(
+                (s.status[i] == source) & (after(s.status[i]) != source),
+                _or_restart(s, among(after(s.status[i]), *allowed)),
+            )
             for i in Instance
         )
 
@@ -43,6 +47,11 @@ def _is_left_as_published(m: Machine, source: Status, s: State, targets: tuple[S
     names = " or ".join(each.name for each in allowed)
     legal.__doc__ = f"{source.name} is followed only by {names}.\n\nDesign rule: R11."
     m.step(legal)
+
+
+def _or_restart(s: State, condition: Expr) -> Expr:
+    """Whether ``condition`` holds, or the step is a restart, which clears all rows."""
+    return condition | (~s.alive & after(s.alive)) if s.scope.restarts else condition
 
 
 def _enters(s: State, i: Instance, *statuses: Status) -> Expr:
@@ -79,7 +88,7 @@ def _rows(m: Machine, s: State) -> None:
 
         Design rule: R16.
         """
-        return all_(implies(s.cloud[i], among(s.status[i], *HAS_CLOUD_INSTANCE)) for i in Instance)
+        return all_(implies(s.cloud[i], s.or_forgotten(i, among(s.status[i], *HAS_CLOUD_INSTANCE))) for i in Instance)
 
 
 def _enters_active(s: State, i: Instance) -> Expr:
@@ -113,7 +122,7 @@ def _loop(m: Machine, s: State) -> None:
             """
             return implies(
                 (s.loop == Loop.REST) & (after(s.loop) == Loop.REST),
-                all_(after(s.status[i]) == s.status[i] for i in Instance),
+                _or_restart(s, all_(after(s.status[i]) == s.status[i] for i in Instance)),
             )
 
     if s.scope.split:
@@ -126,21 +135,22 @@ def _loop(m: Machine, s: State) -> None:
             """
             return s.seen_pending + count_(s.seen_node[i] == Node.BUSY for i in Instance) <= s.scope.jobs
 
-        if s.scope.jobs < s.scope.all_nodes and not (s.scope.min_workers or s.scope.request_resources):
+        if not (s.scope.min_workers or s.scope.request_resources):
+            with reachable_if(m, s.scope.jobs < s.scope.all_nodes):
 
-            @m.step
-            def queued_for_a_job_that_may_be() -> Expr:
-                """No instance is queued when there is already one for every possible job, whatever the snapshot shows.
+                @m.step
+                def queued_for_a_job_that_may_be() -> Expr:
+                    """No instance is queued when there is already one for every possible job, in any snapshot.
 
-                Design rules: R5, R18.
-                """
-                return all_(
-                    implies(
-                        (s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED),
-                        s.counted() < s.scope.jobs,
+                    Design rules: R5, R18.
+                    """
+                    return all_(
+                        implies(
+                            (s.status[i] == Status.ABSENT) & (after(s.status[i]) == Status.QUEUED),
+                            s.counted() < s.scope.jobs,
+                        )
+                        for i in Instance
                     )
-                    for i in Instance
-                )
 
     @m.always
     def releases_before_launches() -> Expr:

@@ -303,4 +303,30 @@ _REACHABLE = (
     ),
 )
 
-SEEDED: Final = (*_TABLE, *_LOOP, *_LIMITS, *_ONE_MORE, *_REACHABLE)
+_RESTARTS: Final = {**CALM, "jobs": 1, "kuberay": True, "autoscaler_crashes": 1}
+
+_CRASHES: Final = (
+    _mutant(
+        "loops_after_its_crash",
+        "R3: loops go on after the crash",
+        "no_scaling_after_a_crash",
+        drop_guard("begin_loop", "s.alive"),
+        parameters=_RESTARTS,
+    ),
+    _mutant(
+        "restart_forgets_instances",
+        "R3: the new process ignores the instances of the old one",
+        "restart_leaks_no_instance",
+        disabled("readopt"),
+        parameters=_RESTARTS,
+    ),
+    _mutant(
+        "never_restarted",
+        "R3: the container is not restarted",
+        "crashed_autoscaler_comes_back",
+        disabled("restart_autoscaler"),
+        parameters=_RESTARTS,
+    ),
+)
+
+SEEDED: Final = (*_TABLE, *_LOOP, *_LIMITS, *_ONE_MORE, *_REACHABLE, *_CRASHES)

@@ -50,7 +50,7 @@ class State:
     """The variables.
 
     Instance manager: each row's ``status``, and ``tries``, its launches that timed out. Subscribers: ``order``.
-    ``chosen`` counts the current phase's choices so far: idle nodes, then launches.
+    ``chosen`` counts the current phase's choices so far: idle nodes, then launches. ``alive``: the process runs.
 
     Environment: ``cloud``, whether the cloud lists the row's instance; ``node``, its Ray node; ``extra``, cloud
     instances without a row; ``late``, abandoned launches that may still succeed; ``pending``, jobs that wait for a
@@ -81,6 +81,11 @@ class State:
             self.second = m.constant("second", Instance, [0] * (scope.instances - half) + [1] * half)
             self.extra_second = m.scalar("extra_second", self.extra.domain, init=0)
             self.chosen_second = m.scalar("chosen_second", self.chosen.domain, init=0)
+        if scope.autoscaler_crashes:
+            self.alive = m.scalar("alive", bool, init=True)
+            self.crashes_left = m.scalar(
+                "crashes_left", range(scope.autoscaler_crashes + 1), init=scope.autoscaler_crashes
+            )
         self.seen_cloud, self.seen_node = self.cloud, self.node
         self.seen_extra, self.seen_pending = self.extra, self.pending
         if scope.split:
@@ -165,6 +170,10 @@ class State:
     def has_cloud(self, i: Instance) -> Expr:
         """Whether the row names an instance of the cloud."""
         return among(self.status[i], *HAS_CLOUD_INSTANCE)
+
+    def or_forgotten(self, i: Instance, condition: Expr) -> Expr:
+        """Whether ``condition`` holds, or a restart has cleared the row."""
+        return condition | (self.status[i] == Status.ABSENT) if self.scope.restarts else condition
 
     def counts(self, i: Instance) -> Expr:
         """Whether the scheduler sees the row at all."""

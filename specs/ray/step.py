@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from model.language import Expr, Machine, all_, among, choose, implies, ite, require
+from model.language import Expr, Machine, all_, among, any_, choose, implies, ite, require
+from specs._support.legacy import kept
+from specs._support.reachability import reachable_if
 from specs.ray.life_cycle import NOT_RUNNING_RAY, TO_TERMINATE, Status
 from specs.ray.parameters import Timers
 from specs.ray.state import Instance, Loop, Node, Order, State
@@ -12,9 +14,9 @@ from specs.ray.sync import Actions
 def declare_stuck(m: Machine, s: State) -> Actions:
     """Declare timeouts and the loss of nodes from the GCS. Return the mandatory actions."""
     must: Actions = []
-    if s.scope.current and s.scope.crash:
+    if s.scope.current:
 
-        @m.action
+        @m.action(must_fire=s.scope.crash)
         def ray_node_missing(i: Instance) -> None:
             """The GCS no longer lists the instance's node, so the record becomes RAY_STOPPED (ray#63424)."""
             waits = (Status.RAY_RUNNING, Status.RAY_STOP_REQUESTED, Status.RAY_STOPPING)
@@ -25,7 +27,7 @@ def declare_stuck(m: Machine, s: State) -> Actions:
         must.append(ray_node_missing)
     if s.scope.timeouts:
         _requests_time_out(m, s)
-        _others_time_out(m, s, must)
+        _others_time_out(m, s, kept(m, must, s.scope.legacy))
     return must
 
 
@@ -117,9 +119,9 @@ def _others_time_out(m: Machine, s: State, first: Actions) -> None:
 
 def declare_scale(m: Machine, s: State) -> Actions:
     """Declare the scheduler's decisions, one row at a time. Return the mandatory ones."""
-    must: Actions = []
-    if s.scope.reconfigure or (s.scope.late_launches and s.scope.max_workers < s.scope.instances):
-        must.extend(_terminate_over_maximum(m, s))
+    adopts_too_many = s.scope.late_launches > 0 and s.scope.max_workers < s.scope.instances
+    with reachable_if(m, s.scope.reconfigure or adopts_too_many):
+        must = _terminate_over_maximum(m, s)
 
     @m.action
     def queue_instance(i: Instance) -> None:
@@ -160,34 +162,50 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
     drained = [x for x in NOT_RUNNING_RAY if x not in (*unstarted, Status.QUEUED, Status.RAY_STOP_REQUESTED)]
     first = [Status.QUEUED, *unstarted, *([] if scope.repaired else drained)]
 
+    def is_in_excess(i: Instance) -> Expr:
+        return (s.counted_of(i) - s.chosen_of(i) > s.most) | (s.counted() - s.chosen > scope.all_nodes)
+
     def over() -> Expr:
+        if scope.types > 1:
+            return (s.loop == Loop.SCALE) & any_(is_in_excess(j) for j in Instance)
         return (s.loop == Loop.SCALE) & (s.counted() - s.chosen > s.most)
 
-    def chosen() -> None:
+    def require_excess(i: Instance) -> None:
+        if scope.types > 1:
+            require(is_in_excess(i))
+
+    def goes_before(j: Instance, is_other_idle: Expr) -> Expr:
+        is_idle = (s.status[j] == Status.RAY_RUNNING) & (s.seen_node[j] == Node.IDLE)
+        return among(s.status[j], *first) | (is_idle & ~is_other_idle)
+
+    def chosen(i: Instance) -> None:
         """The row still counts, but not in this decision."""
-        s.chosen.next = s.chosen + (0 if scope.repaired else 1)
+        s.choose(i, counts=not scope.repaired)
 
     def drain_again(i: Instance) -> None:
         """The cluster exceeds its maximum, and a row whose drain was already requested is chosen again, because it
         counts as not running Ray.
         """
         require(over(), s.status[i] == Status.RAY_STOP_REQUESTED, s.chosen == 0)
+        require_excess(i)
         s.order[i] = Order.FORCED
-        chosen()
+        chosen(i)
 
     def cancel_queued(i: Instance) -> None:
         """The cluster exceeds its maximum, so a queued instance is cancelled. Ray 2.48 drains it (ray#59219)."""
         require(over(), s.status[i] == Status.QUEUED)
+        require_excess(i)
         s.status[i] = Status.TERMINATED if scope.current else Status.RAY_STOP_REQUESTED
         s.order[i] = Order.NONE if scope.current else Order.FORCED
         s.tries[i] = 0
         if not scope.current:
-            chosen()
+            chosen(i)
 
     @m.action
     def terminate_unstarted(i: Instance) -> None:
         """The cluster exceeds its maximum, so an instance that does not run Ray yet is terminated (ray#50868)."""
         require(over(), among(s.status[i], *unstarted))
+        require_excess(i)
         s.status[i] = Status.TERMINATING
         s.order[i] = Order.ASKED
 
@@ -196,9 +214,10 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
         neither queued nor allocated is treated as running.
         """
         require(over(), among(s.status[i], *drained))
+        require_excess(i)
         s.status[i] = Status.RAY_STOP_REQUESTED
         s.order[i] = Order.FORCED
-        chosen()
+        chosen(i)
 
     @m.action
     def drain_over_maximum(i: Instance) -> None:
@@ -207,18 +226,23 @@ def _terminate_over_maximum(m: Machine, s: State) -> Actions:
 
         Design rules: R1, R5.
         """
-        require(over(), s.status[i] == Status.RAY_RUNNING, all_(~among(s.status[j], *first) for j in Instance))
+        require(over(), s.status[i] == Status.RAY_RUNNING)
+        require_excess(i)
         idle = s.seen_node[i] == Node.IDLE
-        require(idle | all_((s.status[j] != Status.RAY_RUNNING) | (s.seen_node[j] != Node.IDLE) for j in Instance))
+        if scope.types == 1:
+            require(all_(~among(s.status[j], *first) for j in Instance))
+            require(idle | all_((s.status[j] != Status.RAY_RUNNING) | (s.seen_node[j] != Node.IDLE) for j in Instance))
+        else:
+            require(~any_(is_in_excess(j) & goes_before(j, idle) for j in Instance))
         s.status[i] = Status.RAY_STOP_REQUESTED
         s.order[i] = Order.FORCED
-        chosen()
+        chosen(i)
 
     must: Actions = [terminate_unstarted, drain_over_maximum]
-    if scope.reconfigure:  # otherwise the excess rows were adopted, and the queued ones were needed earlier
+    with reachable_if(m, scope.reconfigure):
         must.append(m.action(cancel_queued))
-    if scope.reconfigure and not scope.repaired:
-        must.extend((m.action(drain_unstarted), m.action(drain_again)))
+        if not scope.repaired:
+            must.extend((m.action(drain_unstarted), m.action(drain_again)))
     return must
 
 

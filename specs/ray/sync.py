@@ -22,6 +22,8 @@ def declare_begin(m: Machine, s: State) -> None:
         Design rules: R4, R5.
         """
         require(s.loop == Loop.REST)
+        if s.scope.autoscaler_crashes:
+            require(s.alive)
         s.loop.next = Loop.SYNC
         s.read_inputs()
         for i in Instance:
@@ -77,20 +79,33 @@ def _cloud(m: Machine, s: State) -> Actions:
         s.status[i] = Status.TERMINATED
         s.order[i] = Order.NONE
 
-    actions: Actions = [allocated, launch_failed, terminated]
-    if s.scope.late_launches:
+    @m.action(must_fire=s.scope.late_launches > 0 or s.scope.restarts)
+    def adopt(i: Instance) -> None:
+        """A cloud instance that no request is waiting for gets a record of its own.
+
+        Design rule: R4.
+        """
+        require(s.loop == Loop.SYNC, s.status[i] == Status.ABSENT, s.seen_extra > 0, s.requested() == 0)
+        if s.scope.types > 1:
+            require(s.seen_extra_for(i) > 0)
+        if s.scope.restarts:
+            require(~s.seen_cloud[i])
+        s.status[i] = Status.ALLOCATED
+        s.name_extra(i)
+
+    actions: Actions = [allocated, launch_failed, terminated, adopt]
+    if s.scope.restarts:
 
         @m.action
-        def adopt(i: Instance) -> None:
-            """A cloud instance that no request is waiting for gets a record of its own.
+        def readopt(i: Instance) -> None:
+            """After a restart, an instance of the earlier process gets a new record, whatever was requested for it.
 
-            Design rule: R4.
+            Design rule: R3.
             """
-            require(s.loop == Loop.SYNC, s.status[i] == Status.ABSENT, s.seen_extra > 0, s.requested() == 0)
+            require(s.loop == Loop.SYNC, s.status[i] == Status.ABSENT, s.seen_cloud[i])
             s.status[i] = Status.ALLOCATED
-            s.name_extra(i)
 
-        actions.append(adopt)
+        actions.append(readopt)
     return actions
 
 

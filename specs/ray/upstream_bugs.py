@@ -163,11 +163,7 @@ _TABLE = (
         "allocated_is_left_as_published",
         with_update("terminate_unstarted", "status", lambda _: Status.RAY_STOP_REQUESTED),
         parameters={**_RECONFIGURED, "kuberay": True},
-        consequences=(
-            "running_rows_have_a_node",
-            "needed_nodes_are_not_idle",
-            "everything_can_end",
-        ),
+        consequences=("needed_nodes_are_not_idle",),
     ),
     _report(
         "ray#60412",
@@ -176,10 +172,6 @@ _TABLE = (
         "ray_installing_is_left_as_published",
         rewritten("terminate_unstarted", _drains_installing, "terminate_unstarted drains RAY_INSTALLING rows"),
         parameters=_RECONFIGURED,
-        consequences=(
-            "running_rows_have_a_node",
-            "everything_can_end",
-        ),
     ),
     _report(
         "ray#53938",

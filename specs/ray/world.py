@@ -131,6 +131,7 @@ def _ray(m: Machine, s: State) -> None:
         Design rule: R12.
         """
         begins = s.status[i] == (Status.ALLOCATED if s.scope.kuberay else Status.RAY_INSTALLING)
+        begins = s.or_forgotten(i, begins)
         require(_outside(s), s.cloud[i], s.node[i] == Node.NONE, begins)
         if not s.scope.kuberay:
             require(s.order[i] == Order.ASKED)

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Machine, all_, any_, require, sum_
+from specs._support.legacy import pruned_if_legacy
 from specs._support.parameters import check_size
 from specs.volcano.events import declare_events
 from specs.volcano.parameters import Edition, Events, Layout, Sizes, scope
@@ -37,6 +38,7 @@ def volcano(
     scale_ups: int = 0,
     bind_failures: int = 0,
     slow_ends: int = 0,
+    legacy: bool = False,
 ) -> Machine:
     """Volcano's allocate action with the proportion, namespace fair share, DRF and gang plugins.
 
@@ -86,7 +88,7 @@ def volcano(
         finish = _life(m, s)
         life = Life(finish, declare_events(m, s, events))
     declare(m, s, events, life)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _session(m: Machine, s: State, events: Events) -> None:
@@ -172,22 +174,20 @@ def _statement(m: Machine, s: State) -> None:
         s.phase[q, n, j] = Phase.RUNNING
         s.turn[q, n, j] = False
 
-    if not s.scope.static:  # there a queue is overused before a task does not fit
+    @m.action(must_fire=not s.scope.static)  # there a queue is overused before a task does not fit
+    def discard(q: Queue, n: Namespace, j: Job) -> None:
+        """A task does not fit or, in the current edition, no task is left. The statement is discarded, and the job
+        is not retried in this session.
 
-        @m.action
-        def discard(q: Queue, n: Namespace, j: Job) -> None:
-            """A task does not fit or, in the current edition, no task is left. The statement is discarded, and the job
-            is not retried in this session.
-
-            Design rule: V4.
-            """
-            require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j))
-            require(~s.fits(q, n) | ~s.has_task(q, n, j) if s.loses else ~s.fits(q, n))
-            if s.slow:
-                require(~s.will_fit(q))
-            s.undo(q, n, j)
-            s.tried[q, n, j] = True
-            s.turn[q, n, j] = False
+        Design rule: V4.
+        """
+        require(s.turn[q, n, j], s.placed(q, n, j) < s.goal(q, n, j))
+        require(~s.fits(q, n) | ~s.has_task(q, n, j) if s.loses else ~s.fits(q, n))
+        if s.slow:
+            require(~s.will_fit(q))
+        s.undo(q, n, j)
+        s.tried[q, n, j] = True
+        s.turn[q, n, j] = False
 
 
 def _life(m: Machine, s: State) -> Callable[..., Any]:

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from model.language import Expr, Machine, after, all_, any_, each, implies, strong, sum_
+from specs._support.reachability import reachable_if
 from specs.volcano.parameters import Edition, Events
 from specs.volcano.state import Job, Namespace, Phase, Queue, Session, State
 
@@ -27,6 +28,8 @@ def declare(m: Machine, s: State, events: Events, life: Life | None) -> None:
     _declare_orders(m, s, events)
     if events.quota_changes:
         _declare_weights(m, s)
+    with reachable_if(m, life is not None):
+        _declare_work_conservation(m, s)
     _declare_progress(m, s, life)
 
 
@@ -151,7 +154,7 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
                 for k in Namespace
             )
 
-    if len(s.scope.sizes) > 1:
+    with reachable_if(m, len(s.scope.sizes) > 1):
 
         @m.step
         def turns_follow_queue_shares() -> Expr:
@@ -164,7 +167,7 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
                 implies(gets_turn(q, n, j), s.queue_is_first(q, n)) for q in Queue for n in Namespace for j in Job
             )
 
-    if s.scope.some_job_has_extras:
+    with reachable_if(m, s.scope.some_job_has_extras):
 
         @m.step
         def ready_jobs_come_last() -> Expr:
@@ -180,7 +183,7 @@ def _declare_orders(m: Machine, s: State, events: Events) -> None:
                 for i in Job
             )
 
-    if events.drains:
+    with reachable_if(m, events.drains > 0):
 
         @m.step
         def broken_gangs_come_first() -> Expr:
@@ -225,6 +228,25 @@ def _declare_weights(m: Machine, s: State) -> None:
         return implies(s.session == Session.OPEN, all_(after(s.weight[n]) == s.weight[n] for n in Namespace))
 
 
+def _declare_work_conservation(m: Machine, s: State) -> None:
+    @m.step
+    def no_job_that_fits_is_left_out() -> Expr:
+        """When a session closes, no waiting gang fits the free resources, unless its queue is overused (volcano#5044).
+
+        Design rule: V4.
+        """
+        closes = (s.session == Session.OPEN) & (after(s.session) != Session.OPEN)
+        return implies(
+            closes,
+            all_(
+                implies(s.wants(q, n, j) & ~s.is_overused(q) & ~s.is_ready(q, n, j), ~s.gang_fits(q, n, j))
+                for q in Queue
+                for n in Namespace
+                for j in Job
+            ),
+        )
+
+
 def _declare_progress(m: Machine, s: State, life: Life | None) -> None:
     if life is None:
 
@@ -245,23 +267,6 @@ def _declare_progress(m: Machine, s: State, life: Life | None) -> None:
             return s.session == Session.OVER
 
         return
-
-    @m.step
-    def no_job_that_fits_is_left_out() -> Expr:
-        """When a session closes, no waiting gang fits the free resources, unless its queue is overused (volcano#5044).
-
-        Design rule: V4.
-        """
-        closes = (s.session == Session.OPEN) & (after(s.session) != Session.OPEN)
-        return implies(
-            closes,
-            all_(
-                implies(s.wants(q, n, j) & ~s.is_overused(q) & ~s.is_ready(q, n, j), ~s.gang_fits(q, n, j))
-                for q in Queue
-                for n in Namespace
-                for j in Job
-            ),
-        )
 
     @m.terminal
     def all_done() -> Expr:

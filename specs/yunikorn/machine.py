@@ -51,6 +51,8 @@ def yunikorn(
     autoscaler: bool = by_edition(current=False),
     recovery: Recovery = by_edition(current=Recovery.KEPT),
     repaired: bool = by_edition(current=False),
+    strict_order: bool = by_edition(seed=False),
+    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's gang scheduling: the design document of 2020/21, or the current core and shim.
 

@@ -13,6 +13,7 @@ from tables import assert_same_counts
 
 from model.explore import explore
 from model.language import Machine, PropertyKind
+from model.language.properties import DOES_NOT_APPLY
 from model.semantics import Semantics
 from model.verdict import Outcome, Verdict
 from specs.autoscaled_gang import Policy, autoscaled_gang
@@ -101,7 +102,7 @@ def test_explorer_agrees_with_the_meaning(parameters: dict[str, Any]) -> None:
     machine = autoscaled_gang(**parameters)
     slow, fast = assert_same_counts(machine)
     assert slow.violated == lengths(fast)
-    unsaid = {p.name for p in fast.properties if p.outcome is Outcome.VACUOUS}
+    unsaid = {p.name for p in fast.properties if p.outcome is Outcome.VACUOUS or p.how == DOES_NOT_APPLY}
     never = {p.name for p in machine.properties if p.kind is PropertyKind.SOMETIMES} - slow.reached.keys()
     assert unsaid == (slow.unreached_premises | never) - slow.violated.keys()
 
@@ -220,7 +221,7 @@ def test_every_allowed_transition_is_taken(vanish: bool) -> None:
     [
         ({"kuberay": True}, {"install_ray"}),
         ({"retries": 0}, {"launch_failed"}),
-        ({"apps": 1}, {"drain_refused"}),
+        ({"apps": 1}, set()),
         ({"vanish": True}, set()),
         ({}, {"instance_vanishes"}),
     ],

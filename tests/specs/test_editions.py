@@ -65,7 +65,7 @@ def test_a_spec_without_editions() -> None:
     [
         (
             ["style=hard"],
-            "yunikorn: style is for edition=current; edition=seed has policy, reject_fair, gate instead",
+            "yunikorn: style is for edition=current; edition=seed has policy, reject_fair, gate, strict_order instead",
         ),
         (
             ["edition=current", "policy=fair"],
@@ -73,7 +73,8 @@ def test_a_spec_without_editions() -> None:
         ),
         (
             ["deletions=0"],
-            "yunikorn: deletions is for edition=current; edition=seed has policy, reject_fair, gate instead",
+            "yunikorn: deletions is for edition=current; "
+            "edition=seed has policy, reject_fair, gate, strict_order instead",
         ),
         (["edition=current", "size=2,2"], "yunikorn: size must be an integer from 1 to 6, not (2, 2)"),
         (["edition=old"], "yunikorn: edition must be one of design, current, not 'old'"),

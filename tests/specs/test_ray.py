@@ -99,7 +99,9 @@ def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edi
         ("TERMINATED", "ABSENT"),
     }
     table = {(e["from"], e["to"]): e for e in EDGES if edition.value in e["editions"].split()}
-    assert found - places <= table.keys()
+    # ray#60412: once a late launch exceeds the maximum, 2.48 drains an instance that does not run Ray.
+    invalid = {("RAY_INSTALLING", "RAY_STOP_REQUESTED")} if edition is Edition.SEED else set()
+    assert found - places - table.keys() == invalid
     missing = table.keys() - found
     assert missing == {pair for pair, e in table.items() if edition.value in e["not_shown_in"].split()}
     assert all(len(table[pair]["why"]) > 20 for pair in missing)
@@ -113,6 +115,7 @@ def test_every_transition_is_in_the_table_and_every_edge_is_shown_or_excused(edi
     [
         ("reconfigure=true", "requested_is_left_as_published", "drain_unstarted"),
         ("reconfigure=true", "every_choice_moves_a_row", "drain_again"),
+        ("timers=free late_launches=1 max_workers=1", "every_choice_moves_a_row", "drain_again"),
         ("drains=true", "ray_installing_is_left_as_published", "ray_stopping"),
         ("min_workers=1", "idle_termination_keeps_minimum", "terminate_idle"),
         ("timers=free late_start=true errors=true", "allocation_timeout_is_left_as_published", "ray_running"),

@@ -23,7 +23,7 @@ RULES = Rules(
         ray(edition=Edition.SEED),
         ray(timers=Timers.FREE, late_launches=1, late_start=True, errors=True),
         ray(reconfigure=True, drains=True, request_resources=1, min_workers=1),
-        ray(split=True),
+        ray(split=True, kuberay=True, autoscaler_crashes=1),
         ray(types=2, max_workers=1, max_nodes=1),
         ray(vanish=False, crash=False),
         ray(split=True, jobs=1),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import re
 from pathlib import Path
 from typing import Any
@@ -12,12 +13,14 @@ from hypothesis import strategies as st
 from samples import one_in
 from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
 
+import gangproof
 import specs.yunikorn.seed
 from model.explore import explore
 from model.language import Machine, PropertyKind
 from model.semantics import Semantics, State
 from model.trace import Trace, named_state
 from model.verdict import Outcome
+from reference import cluster
 from specs._support.loading import SpecLoadError, load_spec
 from specs.yunikorn.seed import Gate, Policy, Queues, Timers, yunikorn_seed
 from specs.yunikorn.seed.parameters import scope
@@ -32,7 +35,7 @@ STUCK = "no_starving_gangs"
 
 def test_the_table_is_read() -> None:
     assert {"(default)", "policy=fair reject_fair=false", "queues=two_leaves gate=none"} < ROWS.keys()
-    assert len(ROWS) == 20
+    assert len(ROWS) == 22
 
 
 @pytest.mark.parametrize("parameters", one_in(6, ROWS))
@@ -59,7 +62,7 @@ def test_the_interpreter_agrees(parameters: str) -> None:
     machine = load("yunikorn", parameters, "edition=seed")
     slow, fast = assert_same_counts(machine)
     assert slow.violated == violated(fast)
-    assert slow.unreached_premises == set()
+    assert not slow.unreached_premises & {p.name for p in machine.properties if p.must_apply}
     assert slow.reached.keys() == {p.name for p in fast.properties if p.kind == "sometimes"}
 
 
@@ -113,7 +116,26 @@ def test_the_default_kills_completes_and_cleans_up() -> None:
     assert reached["an_application_is_killed"] == 6
     # each: submit, three placeholders, one replaced, confirmed and finished; two cleaned up; completed
     assert reached["every_accepted_application_completes"] == 22
-    assert min(verdict.coverage.actions.values()) > 0
+    assert [name for name, count in verdict.coverage.actions.items() if not count] == ["reject_oversized"]
+
+
+@pytest.mark.parametrize("strict", [False, True])
+@pytest.mark.parametrize("sizes", itertools.permutations((1, 2, 3)))
+def test_the_spec_admits_the_gangs_that_the_reference_scheduler_does(sizes: tuple[int, ...], strict: bool) -> None:
+    names, pod, whole = ("app1", "app2", "app3"), cluster.Resources(vcore=1), cluster.Resources(vcore=4)
+    run = gangproof.run(yunikorn_seed(apps=3, size=sizes, nodes=1, capacity=9, strict_order=strict))
+    while steps := [each for each in run.enabled() if each.startswith(("submit", "allocate_placeholder"))]:
+        run = run.do(steps[0])
+    given = cluster.Cluster(
+        nodes=(cluster.Node("node1", cluster.Resources(vcore=9)),),
+        queues=cluster.QueueTree(cluster.Queue("root", children=(cluster.Queue("root.a", whole),))),
+        applications=tuple(
+            cluster.Application(name, "root.a", (cluster.TaskGroup("pods", size, pod),), submitted=i)
+            for i, (name, size) in enumerate(zip(names, sizes, strict=True))
+        ),
+    )
+    admitted = gangproof.schedule(given, policy="yunikorn", options={"strict": strict}).placement.admitted
+    assert {name for name in names if run.value(f"asks[{name}]") == 0} == set(admitted)
 
 
 # ---- any small scope
@@ -243,4 +265,5 @@ def test_the_machine_has_its_parameters() -> None:
         "queues": "one_leaf",
         "leaf_quota": 0,
         "timers": "slow",
+        "strict_order": False,
     }

@@ -27,6 +27,7 @@ from model.explore.search.search import Search
 from model.explore.traces.recover import Recovery
 from model.explore.traces.steps import Steps
 from model.language import Property
+from model.language.properties import DOES_NOT_APPLY
 from model.lowering.lower import LiveClaim
 from model.semantics import Semantics
 from model.semantics.liveness import demands
@@ -117,6 +118,8 @@ class Liveness:
         if worst is not None:
             return PropertyVerdict(p.name, kind, Outcome.VIOLATED, _describe(worst), worst.trace, _note(worst, doubts))
         if p.trigger is not None and not triggered:
+            if not p.must_apply:
+                return PropertyVerdict(p.name, kind, Outcome.HOLDS, DOES_NOT_APPLY)
             return PropertyVerdict(p.name, kind, Outcome.VACUOUS, f"premise never true: {p.premises[0]!r}")
         how = f"in every fair run through {self._of}"
         if at_once:

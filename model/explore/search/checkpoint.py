@@ -37,6 +37,7 @@ from model.explore.packing import PackedProgram
 from model.explore.search.initial import initial_batches
 from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
+from model.language import Machine
 from model.language import digest as digests
 
 _MAGIC: Final = b"gangproof checkpoint "
@@ -229,6 +230,15 @@ def read(path: Path, search: Search) -> None:
         raise CheckpointError(f"the checkpoint {path} cannot be read: {error.strerror}") from None
 
 
+def is_checkpoint_of(path: Path, machine: Machine) -> bool:
+    """Return whether ``path`` is a readable checkpoint with the digest of ``machine``."""
+    try:
+        with path.open("rb") as file:
+            return _read_header(path, file)["machine"] in digests.accepted_digests(machine)
+    except (CheckpointError, OSError):
+        return False
+
+
 def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
     first = file.readline(len(_MAGIC_LINE) + 20)
     if not first.startswith(_MAGIC):
@@ -248,7 +258,8 @@ def _read_header(path: Path, file: BinaryIO) -> dict[str, Any]:
 def _mismatch(header: dict[str, Any], search: Search) -> str | None:
     """Why the checkpoint does not match ``search``, as text to follow the file name; None if it matches."""
     mine = identity(search.program)
-    if (header["spec"], header["parameters"]) != (mine["spec"], mine["parameters"]):
+    # A spec may have gained parameters since. The digest shows whether they make a difference.
+    if header["spec"] != mine["spec"] or not header["parameters"].items() <= mine["parameters"].items():
         return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
     if header["machine"] not in digests.accepted_digests(search.program.machine):
         return f"is stale: the spec {mine['spec']} has changed since it was written"

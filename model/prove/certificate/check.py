@@ -6,6 +6,7 @@ checks in a separate process.
 
 from __future__ import annotations
 
+import copy
 import enum
 import queue
 import subprocess
@@ -18,6 +19,7 @@ from pathlib import Path
 from typing import Final
 
 from gangproof._notebook import Viewed
+from model.errors import FileError
 from model.json_types import CertificateJson
 from model.language import Machine
 from model.lowering.lower import Program, lower
@@ -57,6 +59,7 @@ class Checked(Viewed):
     passed: int
     solver: str | None
     seconds: float
+    warnings: tuple[str, ...] = ()
 
     def to_json(self) -> CertificateJson:
         """The JSON of ``gangproof verify-certificate``."""
@@ -87,7 +90,7 @@ def check_certificate(certified: Certified, machine: Machine, time_limit: float 
     ) -> Checked:
         return Checked(certified, answer, problem, lemmas, checks, passed, solver, deadline.spent)
 
-    program = lower(machine.with_auxiliary())
+    program = _program(certified, machine)
     other = _of_another(certified, program)
     if other is not None:
         return answer(Answer.REFUSED, other, 0, 0, 0, None)
@@ -100,6 +103,17 @@ def check_certificate(certified: Certified, machine: Machine, time_limit: float 
         return answer(Answer.REFUSED, differs, lemmas, count, 0, None)
     solved = solve(expected, deadline)
     return answer(solved.answer, solved.problem, lemmas, count, solved.passed, solved.solver)
+
+
+def is_certificate_of(certified: Certified, machine: Machine) -> bool:
+    """Return whether the certificate states the transitions and properties of ``machine``. Nothing is solved."""
+    program = _program(certified, machine)
+    if _of_another(certified, program) is not None:
+        return False
+    try:
+        return _difference(certified, certificate(program, certified.invariant(machine))) is None
+    except FileError:  # a lemma has a cell that the machine lacks
+        return False
 
 
 @dataclass(frozen=True, slots=True)
@@ -128,6 +142,13 @@ def solve(commands: Sequence[Part], deadline: Deadline) -> Solved:
                 raise RuntimeError(f"cvc5 answers {found!r} to the check: {name}")
             passed += 1
         return Solved(Answer.VERIFIED, None, passed, solver.version)
+
+
+def _program(certified: Certified, machine: Machine) -> Program:
+    """Leave out the parameters that the spec has gained since. If they make a difference, the transitions differ."""
+    stated = copy.copy(machine.with_auxiliary())
+    stated.parameters = dict(list(machine.parameters.items())[: len(certified.parameters)])
+    return lower(stated)
 
 
 def _of_another(certified: Certified, program: Program) -> str | None:

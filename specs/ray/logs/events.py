@@ -156,8 +156,9 @@ def _steps(machine: Machine, scalings: Sequence[_Scaling]) -> Iterator[Record]:
             raise each.event.error("message", "a cause that the spec has: idle, or a maximum")
     is_first = True
     for each in sorted(scalings, key=lambda each: list(_ACTIONS).index(each.cause)):
-        patterns = tuple(Pattern(a.name) for a in machine.actions if a.name in _ACTIONS[each.cause])
-        if not patterns:
+        actions = [a for a in machine.actions if a.name in _ACTIONS[each.cause]]
+        patterns = tuple(Pattern(a.name) for a in actions)
+        if not any(a.must_fire for a in actions) and not machine.parameters["autoscaler_crashes"]:
             raise each.event.error("message", "no nodes over the maximum; if it was lowered, set reconfigure=true")
         if each.count > machine.parameters["instances"]:
             raise each.event.error("message", f"at most instances={machine.parameters['instances']} nodes")

@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, require
+from specs._support.legacy import is_legacy, pruned_if_legacy
 from specs._support.parameters import check_each, check_size
 from specs.volcano.reclaim.properties import declare
 from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Rules, Stage, State
@@ -29,6 +30,7 @@ def volcano_reclaim(
     needs: Needs = Needs.STARVING,
     preempt: bool = False,
     repaired: bool = False,
+    legacy: bool = False,
 ) -> Machine:
     """Volcano's reclaim action: a queue below its deserved share evicts tasks of other queues.
 
@@ -53,9 +55,9 @@ def volcano_reclaim(
     finish = _jobs(m, s)
     _session(m, s)
     _turns(m, s)
-    declare_statements(m, s)
+    declare_statements(m, s, is_legacy(legacy))
     declare(m, s, [*_nodes(m, s), finish])
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _jobs(m: Machine, s: State) -> Callable[..., Any]:

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, after, all_, any_, each, implies, ite, strong, sum_
+from specs._support.reachability import reachable_if
 from specs.volcano.reclaim.state import Job, Needs, Node, Phase, Queue, Stage, State
 
 
@@ -13,7 +14,7 @@ def declare(m: Machine, s: State, fair: list[Callable[..., Any]]) -> None:
     """Declare all properties. ``fair`` lists the fair actions between sessions."""
     _declare_safety(m, s)
     _declare_evictions(m, s)
-    if s.queues > 1:
+    with reachable_if(m, s.queues > 1):
         _declare_enqueue(m, s)
     _declare_progress(m, s, fair)
 

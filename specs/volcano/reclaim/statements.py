@@ -12,15 +12,15 @@ from specs.volcano.reclaim.state import Job, Line, Node, Queue, Stage, State
 _Action = Callable[..., Any]
 
 
-def declare_statements(m: Machine, s: State) -> None:
+def declare_statements(m: Machine, s: State, legacy: bool = False) -> None:
     """The actions of a turn."""
     allocate, pipeline = _placing(m, s)
-    evict = _reclaiming(m, s) if s.queues > 1 else None
+    evict = _reclaiming(m, s)
     preempt = _preempting(m, s) if s.rules.preempt else None
 
     def has_step(q: Queue, j: Job, n: Node) -> Expr:
         found = m.enabled(allocate, q, j, n) | m.enabled(pipeline, q, j, n)
-        if evict is not None:
+        if s.queues > 1 or not legacy:
             found |= any_(
                 m.enabled(evict, q, j, p, i, n) & victims.must_be_given(s, p, i, n) for p in Queue for i in Job
             )
@@ -81,7 +81,7 @@ def _evict(s: State, q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
 
 
 def _reclaiming(m: Machine, s: State) -> _Action:
-    @m.action
+    @m.action(must_fire=s.queues > 1)
     def evict(q: Queue, j: Job, p: Queue, i: Job, n: Node) -> None:
         """Reclaim selects a victim for a starving job whose queue is below its deserved share. The victim is in another
         queue, on a node without room, and every plugin allows it: gang allows tasks beyond minAvailable, and capacity
@@ -113,9 +113,9 @@ def _preempting(m: Machine, s: State) -> _Action:
         _evict(s, q, j, q, i, n)
 
     # A starving job of minAvailable 1 evicts only if nothing is free, and frees no more than it takes.
-    if not s.rules.repaired and s.minimum > 1:
+    if not s.rules.repaired:
 
-        @m.action
+        @m.action(must_fire=s.minimum > 1)
         def pipeline_alone(q: Queue, j: Job, n: Node) -> None:
             """Preempt's second pass runs within each job that starved. It finds no victim among equal tasks, but
             pipelines and commits each task that needs none, even if the gang cannot start (volcano#3291)."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from model.language import Expr, Machine, Operand, among, any_, count_, ite, require, when
 from model.language.expressions import lift
+from specs._support.reachability import require_of_parameters
 from specs.yunikorn.current.moves import (
     after_last_placeholder,
     after_replacement,
@@ -66,68 +67,63 @@ def declare_cycle(m: Machine, s: State) -> None:
         s.told[a, p] = True
         use(s, a, n, scope.placeholder)
 
-    if scope.replaceable:
+    @m.action(must_fire=scope.replaceable)
+    def replace_on_same_node(a: App, p: Member, n: Node) -> None:
+        """A real ask claims an unreleased placeholder of its task group, on a node that accepts the pod. The ask is
+        parked behind the placeholder, which the shim is asked to release. The application's state is not checked.
 
-        @m.action
-        def replace_on_same_node(a: App, p: Member, n: Node) -> None:
-            """A real ask claims an unreleased placeholder of its task group, on a node that accepts the pod. The ask is
-            parked behind the placeholder, which the shim is asked to release. The application's state is not checked.
+        Design rules: Y14, Y15, Y16, Y17.
+        """
+        require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, s.serves(n))
+        require(~s.over(a))
+        require_of_parameters(fits_placeholder=scope.replaceable)
+        s.real_asks.take(a, p)
+        s.linked[a, p, n] = True
+        s.mark[a, p] = Reason.REPLACED
+        s.release[a, p] = Reason.REPLACED
 
-            Design rules: Y14, Y15, Y16, Y17.
-            """
-            require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, s.serves(n))
-            require(~s.over(a))
-            s.real_asks.take(a, p)
-            s.linked[a, p, n] = True
-            s.mark[a, p] = Reason.REPLACED
-            s.release[a, p] = Reason.REPLACED
+    @m.action(must_fire=scope.replaceable and scope.nodes > 1)
+    def replace_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
+        """No placeholder's node accepts the real pod (ports, affinity or a cordon), so it goes to a node
+        without such a placeholder. That node counts the pod before the confirmation, and the queue does not.
 
-        if scope.nodes > 1:
+        Design rules: Y16, Y17, Y18.
+        """
+        require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, n != k)
+        require(s.fits_node(k, scope.real_size), ~s.over(a), ~has_free_placeholder(s, a, p, k))
+        require_of_parameters(fits_placeholder=scope.replaceable)
+        s.real_asks.take(a, p)
+        s.linked[a, p, k] = True
+        s.node_used[k] += scope.real
+        s.mark[a, p] = Reason.REPLACED
+        s.release[a, p] = Reason.REPLACED
 
-            @m.action
-            def replace_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
-                """No placeholder's node accepts the real pod (ports, affinity or a cordon), so it goes to a node
-                without such a placeholder. That node counts the pod before the confirmation, and the queue does not.
+    @m.action(must_fire=not scope.replaceable)
+    def cancel_smaller_placeholder(a: App, p: Member) -> None:
+        """A real ask is larger than the group's placeholders, so a placeholder is released as timed out.
 
-                Design rules: Y16, Y17, Y18.
-                """
-                require(s.real_asks.of(a, p) > 0, s.placed[a, p, n], s.mark[a, p] == Reason.NONE, n != k)
-                require(s.fits_node(k, scope.real_size), ~s.over(a), ~has_free_placeholder(s, a, p, k))
-                s.real_asks.take(a, p)
-                s.linked[a, p, k] = True
-                s.node_used[k] += scope.real
-                s.mark[a, p] = Reason.REPLACED
-                s.release[a, p] = Reason.REPLACED
+        Design rules: Y16, Y24.
+        """
+        require(s.real_asks.of(a, p) > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, s.mark[a, p] == Reason.NONE)
+        require_of_parameters(exceeds_placeholder=not scope.replaceable)
+        s.mark[a, p] = Reason.TIMEOUT
+        s.release[a, p] = Reason.TIMEOUT
 
-    else:
+    @m.action(must_fire=scope.some_pod_has_no_placeholder)
+    def allocate_real(a: App, n: Node) -> None:
+        """A real ask is allocated normally, because the group's counters show no placeholder left.
 
-        @m.action
-        def cancel_smaller_placeholder(a: App, p: Member) -> None:
-            """A real ask is larger than the group's placeholders, so a placeholder is released as timed out.
-
-            Design rules: Y16, Y24.
-            """
-            require(s.real_asks.of(a, p) > 0, s.placeholder[a, p] == Placeholder.ALLOCATED, s.mark[a, p] == Reason.NONE)
-            s.mark[a, p] = Reason.TIMEOUT
-            s.release[a, p] = Reason.TIMEOUT
-
-    if scope.some_pod_has_no_placeholder:
-
-        @m.action
-        def allocate_real(a: App, n: Node) -> None:
-            """A real ask is allocated normally, because the group's counters show no placeholder left.
-
-            Design rule: Y16.
-            """
-            g = s.groups.chosen()
-            require(s.real_asks[a, g] > 0, ~s.can_replace(a, g), ~s.over(a), s.fits_node(n, scope.real_size))
-            require(**s.fits_queues(a, scope.real))
-            if scope.max_apps:
-                require(may_run(a))
-            move(s, a, by_run(s.core[a]), allocates=True)
-            s.real_asks[a, g] -= 1
-            s.reals[a, n] += 1
-            use(s, a, n, scope.real)
+        Design rule: Y16.
+        """
+        g = s.groups.chosen()
+        require(s.real_asks[a, g] > 0, ~s.can_replace(a, g), ~s.over(a), s.fits_node(n, scope.real_size))
+        require(**s.fits_queues(a, scope.real))
+        if scope.max_apps:
+            require(may_run(a))
+        move(s, a, by_run(s.core[a]), allocates=True)
+        s.real_asks[a, g] -= 1
+        s.reals[a, n] += 1
+        use(s, a, n, scope.real)
 
 
 def has_free_placeholder(s: State, a: App, p: Member, n: Node) -> Expr:
@@ -210,9 +206,9 @@ def removed(s: State, a: App, p: Member, n: Node) -> None:
     require(handled(s, a, p, Reason.TIMEOUT, Reason.PREEMPTED, Reason.STOPPED), s.placed[a, p, n])
     failed = (s.core[a] == Core.FAILING) & (s.allocated(a) == 1)
     move(s, a, left_by_placeholder(s, a), Core.COMPLETED, Core.FAILED)
-    if scope.adversary:
+    if scope.adversary or not scope.legacy:
         unpark(s, a, p, failed)
-    if scope.loses_placeholders:
+    if scope.loses_placeholders or not scope.legacy:
         known = True if s.forgotten is None else ~s.forgotten[a, p]
         s.due_ask[a] = (s.confirm[a, p] != Reason.TIMEOUT) & known
     forget(s, a, p)
@@ -261,43 +257,37 @@ def declare_confirmations(m: Machine, s: State) -> None:
     scope = s.scope
     less = scope.placeholder - scope.real
 
-    if scope.replaceable:
+    @m.action(must_fire=scope.replaceable)
+    def confirm_on_same_node(a: App, p: Member, n: Node) -> None:
+        """The real pod replaces its placeholder, and any surplus resources are freed.
 
-        @m.action
-        def confirm_on_same_node(a: App, p: Member, n: Node) -> None:
-            """The real pod replaces its placeholder, and any surplus resources are freed.
+        Design rules: Y18, Y19.
+        """
+        require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, n])
+        move_by_replacement(s, a)
+        swap_on_same_node(s, a, p, n)
 
-            Design rules: Y18, Y19.
-            """
-            require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, n])
-            move_by_replacement(s, a)
-            swap_on_same_node(s, a, p, n)
+    @m.action(must_fire=scope.replaceable and scope.nodes > 1)
+    def confirm_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
+        """The placeholder leaves its node. The real pod is already on the other node.
 
-        if scope.nodes > 1:
+        Design rules: Y18, Y19.
+        """
+        require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, k], n != k)
+        move_by_replacement(s, a)
+        swap(s, a, p)
+        s.placed[a, p, n] = False
+        s.linked[a, p, k] = False
+        s.reals[a, k] += 1
+        leave_node(s, n, scope.placeholder_size)
+        if less:
+            s.due_queue[a] += less
 
-            @m.action
-            def confirm_on_other_node(a: App, p: Member, n: Node, k: Node) -> None:
-                """The placeholder leaves its node. The real pod is already on the other node.
-
-                Design rules: Y18, Y19.
-                """
-                require(handled(s, a, p, Reason.REPLACED), s.placed[a, p, n], s.linked[a, p, k], n != k)
-                move_by_replacement(s, a)
-                swap(s, a, p)
-                s.placed[a, p, n] = False
-                s.linked[a, p, k] = False
-                s.reals[a, k] += 1
-                leave_node(s, n, scope.placeholder_size)
-                if less:
-                    s.due_queue[a] += less
-
-        if scope.node_removals and scope.nodes > 1:
-
-            @m.action
-            def confirm_without_real_pod(a: App, p: Member, n: Node) -> None:
-                """A replacement is confirmed after the real pod's node was removed. The placeholder is removed, unless
-                the missing real pod crashes the core (YUNIKORN-3379)."""
-                replaced_by_nothing(s, a, p, n, s.has_link(a, p) if scope.repaired else True)
+    @m.action(must_fire=scope.replaceable and scope.node_removals > 0 and scope.nodes > 1)
+    def confirm_without_real_pod(a: App, p: Member, n: Node) -> None:
+        """A replacement is confirmed after the real pod's node was removed. The placeholder is removed, unless
+        the missing real pod crashes the core (YUNIKORN-3379)."""
+        replaced_by_nothing(s, a, p, n, s.has_link(a, p) if scope.repaired else True)
 
     @m.action
     def confirm_removal(a: App, p: Member, n: Node) -> None:
@@ -308,23 +298,19 @@ def declare_confirmations(m: Machine, s: State) -> None:
         """
         removed(s, a, p, n)
 
-    if scope.deletions:
+    @m.action(must_fire=scope.deletions > 0)
+    def confirm_ask_removal(a: App, p: Member) -> None:
+        """A pending placeholder's ask is removed because its pod is gone. The group's counters do not change.
 
-        @m.action
-        def confirm_ask_removal(a: App, p: Member) -> None:
-            """A pending placeholder's ask is removed because its pod is gone. The group's counters do not change.
+        Design rule: Y25.
+        """
+        ask_removed(s, a, p, nothing_else(s, a) & (s.allocated(a) == 0))
 
-            Design rule: Y25.
-            """
-            ask_removed(s, a, p, nothing_else(s, a) & (s.allocated(a) == 0))
-
-    if scope.can_time_out or scope.duplicates:
-
-        @m.action
-        def ignore_confirmation(a: App, p: Member) -> None:
-            """The core ignores a confirmation for a placeholder that is already gone or whose ask was dropped
-            (YUNIKORN-528)."""
-            found_no_more(s, a, p, s.placeholder[a, p] == Placeholder.ALLOCATED)
+    @m.action(must_fire=scope.can_time_out or scope.duplicates > 0)
+    def ignore_confirmation(a: App, p: Member) -> None:
+        """The core ignores a confirmation for a placeholder that is already gone or whose ask was dropped
+        (YUNIKORN-528)."""
+        found_no_more(s, a, p, s.placeholder[a, p] == Placeholder.ALLOCATED)
 
     @m.action
     def node_step(n: Node) -> None:
@@ -346,17 +332,15 @@ def declare_confirmations(m: Machine, s: State) -> None:
         s.parent_used.next -= s.due_queue[a]
         s.due_queue[a] = 0
 
-    if scope.loses_placeholders:
-
-        @m.action
-        def ask_step(a: App) -> None:
-            """After a removal other than a timeout, the placeholder's ask is removed too. An Accepted application with
-            nothing left becomes Completing, and a Completing one stays so. If a placeholder timeout already dropped all
-            asks, the state does not change (YUNIKORN-724)."""
-            require(s.due_ask[a], s.due_queue[a] == 0, s.no_node_due())
-            done = idle_for_good(s, a) & (s.allocated(a) == 0) & (s.core[a] != Core.COMPLETING)
-            move(s, a, ite(done, by_complete(s.core[a]), s.core[a]))
-            s.due_ask[a] = False
+    @m.action(must_fire=scope.loses_placeholders)
+    def ask_step(a: App) -> None:
+        """After a removal other than a timeout, the placeholder's ask is removed too. An Accepted application with
+        nothing left becomes Completing, and a Completing one stays so. If a placeholder timeout already dropped all
+        asks, the state does not change (YUNIKORN-724)."""
+        require(s.due_ask[a], s.due_queue[a] == 0, s.no_node_due())
+        done = idle_for_good(s, a) & (s.allocated(a) == 0) & (s.core[a] != Core.COMPLETING)
+        move(s, a, ite(done, by_complete(s.core[a]), s.core[a]))
+        s.due_ask[a] = False
 
 
 def declare_pods(m: Machine, s: State) -> None:

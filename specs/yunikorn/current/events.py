@@ -137,16 +137,14 @@ def _declare_node_removal(m: Machine, s: State) -> None:
                 s.leaf_used[q] -= scope.real
         s.node_used[n] -= scope.real
 
-    if scope.nodes > 1:
-
-        @m.action
-        def unpark_real_pod_of_node(a: App, p: Member, n: Node) -> None:
-            """A real pod parked on the node, with its placeholder elsewhere, becomes pending again. The placeholder
-            stays released (YUNIKORN-854)."""
-            require(s.leaving[n], s.linked[a, p, n], ~s.placed[a, p, n])
-            s.linked[a, p, n] = False
-            s.real_asks.add(a, p, 1)
-            s.node_used[n] -= scope.real
+    @m.action(must_fire=scope.nodes > 1)
+    def unpark_real_pod_of_node(a: App, p: Member, n: Node) -> None:
+        """A real pod parked on the node, with its placeholder elsewhere, becomes pending again. The placeholder
+        stays released (YUNIKORN-854)."""
+        require(s.leaving[n], s.linked[a, p, n], ~s.placed[a, p, n])
+        s.linked[a, p, n] = False
+        s.real_asks.add(a, p, 1)
+        s.node_used[n] -= scope.real
 
     @m.action
     def node_removed(n: Node) -> None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import Final
 
 from model.language import Expr, Machine, Operand, after, all_, among, implies
+from specs._support.reachability import reachable_if
 from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.current.state import App, Core, Member, Shim, State, Task
 
@@ -67,7 +68,7 @@ def declare_life_cycles(m: Machine, s: State) -> None:
         """
         return leaves(Core.NEW)
 
-    if not scope.oversized:
+    with reachable_if(m, not scope.oversized):
         _declare_core(m, s, leaves)
 
     @m.step
@@ -121,14 +122,14 @@ def _declare_core(m: Machine, s: State, leaves: Callable[..., Expr]) -> None:
         """
         return leaves(Core.COMPLETING)
 
-    if scope.can_time_out and scope.style is Style.SOFT:
+    with reachable_if(m, scope.can_time_out and scope.style is Style.SOFT):
 
         @m.step
         def resuming_is_left_as_published() -> Expr:
             """Resuming is followed only by Accepted (YUNIKORN-582)."""
             return leaves(Core.RESUMING)
 
-    if scope.can_time_out and scope.style is Style.HARD:
+    with reachable_if(m, scope.can_time_out and scope.style is Style.HARD):
 
         @m.step
         def failing_is_left_as_published() -> Expr:

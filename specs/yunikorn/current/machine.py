@@ -7,6 +7,8 @@ document, and IDs such as YUNIKORN-1900 are upstream reports.
 from __future__ import annotations
 
 from model.language import Machine
+from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.reachability import reachable_if
 from specs.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs.yunikorn.current.events import declare_events
 from specs.yunikorn.current.life_cycle import declare_life_cycles
@@ -59,6 +61,7 @@ def yunikorn_current(
     autoscaler: bool = False,
     recovery: Recovery = Recovery.KEPT,
     repaired: bool = False,
+    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's gang scheduling as implemented: core and shim exchange messages, with Soft and Hard timeouts.
 
@@ -102,13 +105,14 @@ def yunikorn_current(
         autoscaler,
         recovery,
         repaired,
+        is_legacy(legacy),
     )
     m = Machine("yunikorn", doc="YuniKorn gang scheduling, as implemented in 2026")
     s = State(m, scope)
     m.attach(s)
     declare_submission(m, s)
     declare_expiry(m, s)
-    if not scope.oversized:
+    with reachable_if(m, not scope.oversized):
         declare_reservation(m, s)
         declare_cycle(m, s)
         declare_confirmations(m, s)
@@ -123,6 +127,6 @@ def yunikorn_current(
         declare_progress(m, s)
     declare_life_cycles(m, s)
     declare_admission(m, s)
-    if scope.oversized:
+    with reachable_if(m, scope.oversized):
         declare_rejection(m, s)
-    return m
+    return pruned_if_legacy(m, legacy)

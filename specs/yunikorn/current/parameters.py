@@ -82,6 +82,7 @@ class Scope:
     autoscaler: bool
     recovery: Recovery
     repaired: bool
+    legacy: bool = False
 
     def __post_init__(self) -> None:
         check_size("apps", self.apps, most=MAX_APPS)
@@ -185,7 +186,8 @@ class Scope:
     @property
     def forgets_asks(self) -> bool:
         """Whether a timeout may drop the ask of a placeholder whose loss the shim reports later."""
-        return self.loses_placeholders and self.can_time_out and self.style is Style.SOFT
+        resumes = self.timers is not Timers.OFF and self.style is Style.SOFT
+        return resumes and (self.loses_placeholders or not self.legacy)
 
     @property
     def adversary(self) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, among, any_, implies
+from specs._support.reachability import reachable_if
 from specs.yunikorn.current.state import App, Core, State
 
 NO_HELP = (
@@ -52,7 +53,7 @@ def declare_progress(m: Machine, s: State) -> None:
         """
         return all_(s.over(a) for a in App)
 
-    if s.scope.room_for_a_gang:
+    with reachable_if(m, s.scope.room_for_a_gang):
 
         @m.always
         def no_starving_gangs() -> Expr:

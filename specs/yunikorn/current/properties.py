@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, after, all_, among, any_, count_, implies, ite, sum_
+from specs._support.reachability import reachable_if
 from specs.yunikorn.current.groups import Group
 from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.current.state import (
@@ -94,7 +95,7 @@ def declare_placeholders(m: Machine, s: State) -> None:
     """Each placeholder is released once, and each parked pod has one."""
     scope = s.scope
 
-    if scope.replaceable:
+    with reachable_if(m, scope.replaceable):
 
         @m.always
         def parked_pod_has_its_placeholder() -> Expr:
@@ -373,7 +374,7 @@ def declare_timeouts(m: Machine, s: State) -> None:
             """
             return all_(~s.real_timed_out[a] for a in App)
 
-    if s.scope.can_time_out:
+    with reachable_if(m, s.scope.can_time_out):
 
         @m.always
         def reservation_ends_with_its_time() -> Expr:

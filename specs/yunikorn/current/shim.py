@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from model.language import Expr, Machine, Operand, all_, among, any_, count_, implies, ite, require, when
+from specs._support.reachability import require_of_parameters
 from specs.yunikorn.current.moves import by_run, move
 from specs.yunikorn.current.parameters import Style
 from specs.yunikorn.current.state import App, Core, Member, Placeholder, Reason, Shim, State, Task
@@ -21,39 +22,37 @@ def declare_submission(m: Machine, s: State) -> None:
         require(s.shim[a] == Shim.NEW, all_(implies(b < a, s.shim[b] != Shim.NEW) for b in App))
         s.shim[a] = Shim.SUBMITTED
 
-    if scope.oversized:
+    @m.action(must_fire=scope.oversized)
+    def reject_application(a: App) -> None:
+        """The core rejects the application, because its placeholderAsk exceeds a maximum on its queue path.
 
-        @m.action
-        def reject_application(a: App) -> None:
-            """The core rejects the application, because its placeholderAsk exceeds a maximum on its queue path.
+        Design rule: Y5.
+        """
+        require(s.shim[a] == Shim.SUBMITTED, s.core[a] == Core.NEW)
+        require_of_parameters(exceeds_maximum=scope.oversized)
+        s.core[a] = Core.REJECTED
+        s.shim[a] = Shim.REJECTED
 
-            Design rule: Y5.
-            """
-            require(s.shim[a] == Shim.SUBMITTED, s.core[a] == Core.NEW)
-            s.core[a] = Core.REJECTED
-            s.shim[a] = Shim.REJECTED
+    @m.action(must_fire=scope.oversized)
+    def fail_rejected_application(a: App) -> None:
+        """The pods of a rejected application fail.
 
-        @m.action
-        def fail_rejected_application(a: App) -> None:
-            """The pods of a rejected application fail.
+        Design rule: Y5.
+        """
+        require(s.shim[a] == Shim.REJECTED)
+        s.shim[a] = Shim.FAILED
+        s.ended[a] += s.unsubmitted[a]
+        s.unsubmitted[a] = 0
 
-            Design rule: Y5.
-            """
-            require(s.shim[a] == Shim.REJECTED)
-            s.shim[a] = Shim.FAILED
-            s.ended[a] += s.unsubmitted[a]
-            s.unsubmitted[a] = 0
+    @m.action(must_fire=not scope.oversized)
+    def accept_application(a: App) -> None:
+        """The core adds the application to its queue and notifies the shim.
 
-    else:
-
-        @m.action
-        def accept_application(a: App) -> None:
-            """The core adds the application to its queue and notifies the shim.
-
-            Design rule: Y5.
-            """
-            require(s.shim[a] == Shim.SUBMITTED)
-            s.shim[a] = Shim.ACCEPTED
+        Design rule: Y5.
+        """
+        require(s.shim[a] == Shim.SUBMITTED)
+        require_of_parameters(fits_maximum=not scope.oversized)
+        s.shim[a] = Shim.ACCEPTED
 
 
 def runs_with_an_ask(s: State, a: App, taken: Operand = True) -> None:
@@ -183,43 +182,39 @@ def declare_messages(m: Machine, s: State) -> None:
         s.release[a, p] = Reason.NONE
         s.shim[a] = ite(among(s.shim[a], Shim.ACCEPTED, Shim.RESERVING), Shim.RUNNING, s.shim[a])
 
-    if scope.can_time_out and scope.style is Style.SOFT:
+    @m.action(must_fire=scope.can_time_out and scope.style is Style.SOFT)
+    def hear_resuming(a: App) -> None:
+        """The shim learns of a Soft placeholder timeout and abandons the reservation.
 
-        @m.action
-        def hear_resuming(a: App) -> None:
-            """The shim learns of a Soft placeholder timeout and abandons the reservation.
+        Design rule: Y23.
+        """
+        s.updates[a].receive(state=Core.RESUMING)
+        s.shim[a] = ite(s.shim[a] == Shim.RESERVING, Shim.RESUMING, s.shim[a])
 
-            Design rule: Y23.
-            """
-            s.updates[a].receive(state=Core.RESUMING)
-            s.shim[a] = ite(s.shim[a] == Shim.RESERVING, Shim.RESUMING, s.shim[a])
+    @m.action(must_fire=scope.can_time_out and scope.style is Style.SOFT)
+    def resumed(a: App) -> None:
+        """All placeholder pods are gone, so the real pods can be submitted.
 
-        @m.action
-        def resumed(a: App) -> None:
-            """All placeholder pods are gone, so the real pods can be submitted.
+        Design rule: Y23.
+        """
+        require(s.shim[a] == Shim.RESUMING)
+        require(all_(among(s.task[a, p], Task.COMPLETED, Task.FAILED) for p in Member))
+        s.shim[a] = Shim.RUNNING
 
-            Design rule: Y23.
-            """
-            require(s.shim[a] == Shim.RESUMING)
-            require(all_(among(s.task[a, p], Task.COMPLETED, Task.FAILED) for p in Member))
-            s.shim[a] = Shim.RUNNING
+    @m.action(must_fire=scope.can_time_out and scope.style is Style.HARD)
+    def hear_failed(a: App) -> None:
+        """The shim learns that the application is Failing, then Failed. Unsubmitted pods fail, and the remaining
+        placeholder pods are deleted.
 
-    if scope.can_time_out and scope.style is Style.HARD:
-
-        @m.action
-        def hear_failed(a: App) -> None:
-            """The shim learns that the application is Failing, then Failed. Unsubmitted pods fail, and the remaining
-            placeholder pods are deleted.
-
-            Design rules: Y23, Y27.
-            """
-            message = s.updates[a].receive()
-            require(among(message.state, Core.FAILING, Core.FAILED))
-            active = among(s.shim[a], Shim.SUBMITTED, Shim.ACCEPTED, Shim.RESERVING, Shim.RUNNING)
-            clean_up(s, a, s.shim[a] == Shim.FAILING)
-            s.shim[a] = ite(active, Shim.FAILING, ite(s.shim[a] == Shim.FAILING, Shim.FAILED, s.shim[a]))
-            s.ended[a] += s.unsubmitted[a]
-            s.unsubmitted[a] = 0
+        Design rules: Y23, Y27.
+        """
+        message = s.updates[a].receive()
+        require(among(message.state, Core.FAILING, Core.FAILED))
+        active = among(s.shim[a], Shim.SUBMITTED, Shim.ACCEPTED, Shim.RESERVING, Shim.RUNNING)
+        clean_up(s, a, s.shim[a] == Shim.FAILING)
+        s.shim[a] = ite(active, Shim.FAILING, ite(s.shim[a] == Shim.FAILING, Shim.FAILED, s.shim[a]))
+        s.ended[a] += s.unsubmitted[a]
+        s.unsubmitted[a] = 0
 
     @m.action
     def hear_completed(a: App) -> None:

@@ -12,6 +12,8 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, all_, among, implies, ite, require
+from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.reachability import reachable_if, require_of_parameters
 from specs.yunikorn.parameters import Queues, Timers
 from specs.yunikorn.seed.parameters import Gate, Policy, Scope, scope
 from specs.yunikorn.seed.properties import (
@@ -19,6 +21,7 @@ from specs.yunikorn.seed.properties import (
     declare_gangs,
     declare_life_cycle,
     declare_order,
+    declare_passing,
     declare_progress,
     declare_rejection_by_policy,
     declare_rejection_by_size,
@@ -39,45 +42,52 @@ def yunikorn_seed(
     queues: Queues = Queues.ONE_LEAF,
     leaf_quota: int = 0,
     timers: Timers = Timers.SLOW,
+    strict_order: bool = False,
+    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's gang scheduling design: placeholders, replacement, timeout, completion, quotas in a hierarchy.
 
     ``size``: members per gang (one number, or one per application). ``capacity``: units per node, likewise.
     ``leaf_quota``: the quota of each of two leaf queues, or 0 for the parent's. The defaults follow the design: FAIR
-    queues reject gangs, and a gang starts to reserve only when all of it fits. Raises ValueError for invalid sizes.
+    queues reject gangs, and a gang starts to reserve only when all of it fits. With ``strict_order``, a gang that waits
+    for quota blocks those behind it. Raises ValueError for invalid sizes.
     """
     checked = scope(apps, size, nodes, capacity, quota, leaf_quota, queues)
     m = Machine("yunikorn", doc="YuniKorn gang scheduling, as in the design document of 2020/21")
     s = State(m, checked)
     m.attach(s)
     declare_ends(m, s)
-    if policy is Policy.FAIR and reject_fair:
+    accepts_gangs = not (policy is Policy.FAIR and reject_fair)
+    if not accepts_gangs:
         _refuse_gangs(m, s)
         declare_rejection_by_policy(m, s)
-        return m
-    if any(checked.oversized):
-        _refuse_oversized(m, s)
+    with reachable_if(m, accepts_gangs and any(checked.oversized)):
+        _refuse_oversized(m, s, accepts_gangs)
         declare_rejection_by_size(m, s)
-    if all(checked.oversized):
-        return m
-    _submit(m, s)
-    _reserve(m, s, policy, gate)
-    _replace(m, s, checked)
-    _finish(m, s)
-    timeout = None
+    # Without a gate, no gang waits for quota that another could use.
+    is_strict = strict_order or gate is Gate.NONE or is_legacy(legacy)
     asks_for_real = checked.has_partial_gangs or checked.can_fill_all_nodes_but_one
-    if asks_for_real:
-        _schedule_without_placeholder(m, s)
-    if checked.has_partial_gangs:
-        _clean_up(m, s, timers)
-        timeout = None if timers is Timers.OFF else _time_out(m, s, timers)
-    declare_resources(m, s)
-    declare_gangs(m, s)
-    declare_life_cycle(m, s, apps, kills=timeout is not None)
-    if policy is not Policy.FAIR and checked.some_queue_is_shared:
-        declare_order(m, s, policy)
-    declare_progress(m, s, timeout, serves_real_asks=asks_for_real)
-    return m
+    with reachable_if(m, accepts_gangs and not all(checked.oversized)):
+        _submit(m, s, accepts_gangs)
+        allocate = _reserve(m, s, policy, gate, is_strict)
+        _replace(m, s, checked)
+        _finish(m, s)
+        with reachable_if(m, asks_for_real):
+            _schedule_without_placeholder(m, s)
+        with reachable_if(m, checked.has_partial_gangs):
+            _clean_up(m, s, timers)
+            timeout = None if timers is Timers.OFF else _time_out(m, s, timers)
+        kills = timeout is not None and checked.has_partial_gangs
+        declare_resources(m, s)
+        declare_gangs(m, s)
+        declare_life_cycle(m, s, apps, kills)
+        if policy is not Policy.FAIR:
+            with reachable_if(m, checked.some_queue_is_shared):
+                declare_order(m, s, policy, is_strict)
+            if not is_strict:
+                declare_passing(m, s, policy, gate, allocate)
+        declare_progress(m, s, timeout, serves_real_asks=asks_for_real, kills=kills)
+    return pruned_if_legacy(m, legacy)
 
 
 def _is_next_to_submit(s: State, a: App) -> Expr:
@@ -96,7 +106,7 @@ def _refuse_gangs(m: Machine, s: State) -> None:
         s.state[a] = AppState.REJECTED
 
 
-def _refuse_oversized(m: Machine, s: State) -> None:
+def _refuse_oversized(m: Machine, s: State, accepts_gangs: bool) -> None:
     @m.action
     def reject_oversized(a: App) -> None:
         """The core rejects the application, because its placeholderAsk exceeds a quota on its queue path.
@@ -104,10 +114,11 @@ def _refuse_oversized(m: Machine, s: State) -> None:
         Design rule: Y5.
         """
         require(_is_next_to_submit(s, a), ~s.fits_empty_queues(a))
+        require_of_parameters(accepts_gangs=accepts_gangs)
         s.state[a] = AppState.REJECTED
 
 
-def _submit(m: Machine, s: State) -> None:
+def _submit(m: Machine, s: State, accepts_gangs: bool) -> None:
     @m.action
     def submit(a: App) -> None:
         """The application and all its placeholder asks reach the core, and it becomes Accepted. Its placeholderAsk is
@@ -116,31 +127,35 @@ def _submit(m: Machine, s: State) -> None:
         Design rules: Y4, Y12, Y13.
         """
         require(_is_next_to_submit(s, a), s.fits_empty_queues(a))
+        require_of_parameters(accepts_gangs=accepts_gangs)
         s.state[a] = AppState.ACCEPTED
         s.asks[a] = s.size[a]
 
 
-def _reserve(m: Machine, s: State, policy: Policy, gate: Gate) -> None:
+def _reserve(m: Machine, s: State, policy: Policy, gate: Gate, is_strict: bool) -> Callable[..., Any]:
+    def blocks(b: App, a: App) -> Expr:
+        """Whether b has the turn, or is ahead of a in line. The gate does not hold up a gang that it would admit."""
+        is_passed = ~s.passes_gate(b, gate) & s.passes_gate(a, gate)
+        return s.has_turn(b, policy) | ((b < a) & s.is_in_line(b, policy) & ~s.has_turn(a, policy) & ~is_passed)
+
     def comes_first(a: App) -> Expr:
         """Whether the application is first in its queue's order."""
+        if policy is Policy.FAIR:
+            return s.asks[a] > 0
+        if not is_strict:
+            return all_(implies((b != a) & (s.queue[b] == s.queue[a]), ~blocks(b, a)) for b in App)
         if policy is Policy.FIFO:
             return all_(implies((b < a) & (s.queue[b] == s.queue[a]), ~s.waits(b)) for b in App)
-        if policy is Policy.STATEAWARE:
-            return all_(implies((b < a) & (s.queue[b] == s.queue[a]), s.state[b] != AppState.ACCEPTED) for b in App)
-        return s.asks[a] > 0
+        return all_(implies((b < a) & (s.queue[b] == s.queue[a]), s.state[b] != AppState.ACCEPTED) for b in App)
 
     def may_start(a: App) -> Expr:
         """The gate looks at an application's first placeholder only."""
-        reserves = gate is Gate.RESERVES
-        fits = s.fits_leaf(a, s.size[a] + s.leaf_promised(a) if reserves else s.size[a])
-        if s.hierarchy:
-            fits = fits & s.fits_parent(s.size[a] + s.parent_promised() if reserves else s.size[a])
-        return (s.asks[a] < s.size[a]) | fits
+        return (s.asks[a] < s.size[a]) | s.passes_gate(a, gate)
 
     @m.action
     def allocate_placeholder(a: App, n: Node) -> None:
         """The core allocates a placeholder of a on node n like any other ask, and a stays Accepted. The first
-        placeholder waits for the admission gate, without blocking other applications.
+        placeholder waits for the admission gate. Unless the order is strict, a later gang that fits may go first.
 
         Design rules: Y3, Y8, Y9, Y13.
         """
@@ -152,6 +167,8 @@ def _reserve(m: Machine, s: State, policy: Policy, gate: Gate) -> None:
             require(may_start(a))
         s.asks[a] -= 1
         s.placeholders[a, n] += 1
+
+    return allocate_placeholder
 
 
 def _replace(m: Machine, s: State, checked: Scope) -> None:
@@ -181,47 +198,41 @@ def _replace(m: Machine, s: State, checked: Scope) -> None:
         s.reals[a, n] += 1
         s.state[a] = AppState.RUNNING
 
-    if len(checked.capacities) > 1:
+    @m.action(must_fire=len(checked.capacities) > 1)
+    def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
+        """The shim confirms the release. Node n refuses the real pod (for example for ports, affinity or a cordon),
+        and another node takes it.
 
-        @m.action
-        def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
-            """The shim confirms the release. Node n refuses the real pod (for example for ports, affinity or a cordon),
-            and another node takes it.
+        Design rule: Y18.
+        """
+        require(s.replacing[a, n] > 0, n != other, s.used(other) < s.capacity[other])
+        s.replacing[a, n] -= 1
+        s.released[a] += 1
+        s.reals[a, other] += 1
+        s.state[a] = AppState.RUNNING
 
-            Design rule: Y18.
-            """
-            require(s.replacing[a, n] > 0, n != other, s.used(other) < s.capacity[other])
-            s.replacing[a, n] -= 1
-            s.released[a] += 1
-            s.reals[a, other] += 1
-            s.state[a] = AppState.RUNNING
+    @m.action(must_fire=checked.can_fill_all_nodes_but_one)
+    def confirm_unschedulable(a: App, n: Node) -> None:
+        """The shim confirms the release. Node n refuses the real pod and no other node has room, so the ask is
+        pending again.
 
-    if checked.can_fill_all_nodes_but_one:
+        Design rule: Y18.
+        """
+        require(s.replacing[a, n] > 0, s.no_other_node_has_room(n))
+        s.replacing[a, n] -= 1
+        s.released[a] += 1
+        s.real_asks[a] += 1
 
-        @m.action
-        def confirm_unschedulable(a: App, n: Node) -> None:
-            """The shim confirms the release. Node n refuses the real pod and no other node has room, so the ask is
-            pending again.
+    @m.action(must_fire=checked.can_fill_all_nodes_but_one and checked.has_partial_gangs)
+    def replace_pending(a: App, n: Node) -> None:
+        """A real ask that became unschedulable is parked behind another placeholder.
 
-            Design rule: Y18.
-            """
-            require(s.replacing[a, n] > 0, s.no_other_node_has_room(n))
-            s.replacing[a, n] -= 1
-            s.released[a] += 1
-            s.real_asks[a] += 1
-
-        if checked.has_partial_gangs:
-
-            @m.action
-            def replace_pending(a: App, n: Node) -> None:
-                """A real ask that became unschedulable is parked behind another placeholder.
-
-                Design rule: Y16.
-                """
-                require(s.real_asks[a] > 0, s.placeholders[a, n] > 0)
-                s.real_asks[a] -= 1
-                s.placeholders[a, n] -= 1
-                s.replacing[a, n] += 1
+        Design rule: Y16.
+        """
+        require(s.real_asks[a] > 0, s.placeholders[a, n] > 0)
+        s.real_asks[a] -= 1
+        s.placeholders[a, n] -= 1
+        s.replacing[a, n] += 1
 
 
 def _schedule_without_placeholder(m: Machine, s: State) -> None:

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language.mutation import disabled, drop_guard, with_update, without_update
+from model.language import Machine, first, require
+from model.language.mutation import Body, disabled, drop_guard, rewritten, with_update, without_update
 from specs.mutant import Faults
 from specs.yunikorn.machine import yunikorn
 from specs.yunikorn.parameters import Edition, Queues
 from specs.yunikorn.seed.parameters import Gate, Policy
-from specs.yunikorn.seed.state import AppState
+from specs.yunikorn.seed.state import App, AppState, Node, State
 
 # The gate keeps a queue's use low enough that the quota itself is seldom what stops a placeholder.
 _NO_GATE: Final = {"capacity": 3, "gate": Gate.NONE}
@@ -167,12 +168,31 @@ _LIFE_CYCLE = (
     ),
 )
 
+
+def _in_strict_order(m: Machine) -> Body:
+    s = m.attached(State)
+
+    def allocate_placeholder(a: App, n: Node) -> None:
+        require(first(a, s.waits), s.timed_out(a) == 0, s.used(n) < s.capacity[n], s.fits_leaf(a, s.asks[a]))
+        s.asks[a] -= 1
+        s.placeholders[a, n] += 1
+
+    return allocate_placeholder
+
+
 _ORDER_AND_PROGRESS = (
     _mutant(
         "no_order",
         "Y7: a FIFO queue starts a later application while an earlier one reserves",
         "order_is_kept",
         drop_guard("allocate_placeholder", "comes_first(a)"),
+    ),
+    _mutant(
+        "gate_blocks_the_queue",
+        "Y9: a gang that waits for quota blocks a later one that fits",
+        "gate_blocks_no_other_gang",
+        rewritten("allocate_placeholder", _in_strict_order, "only the first gang in line may reserve"),
+        parameters={"apps": 3, "size": (1, 2, 1), "quota": 2},
     ),
     _mutant(
         "no_gate_under_a_parent",

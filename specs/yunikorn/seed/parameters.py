@@ -17,7 +17,7 @@ class Policy(enum.Enum):
     """How the applications of one leaf queue are sorted."""
 
     FIFO = "fifo"
-    """Strict: no later application starts while an earlier one of its queue has placeholder asks pending."""
+    """One application at a time reserves its placeholders, in the order of submission."""
     STATEAWARE = "stateaware"
     """One application at a time is on its way from New to Running."""
     FAIR = "fair"
@@ -63,7 +63,7 @@ class Scope:
     @property
     def has_partial_gangs(self) -> bool:
         """Whether some gang has more than one member, so that part of it can be allocated."""
-        return max(self.accepted_sizes) > 1
+        return any(size > 1 for size in self.accepted_sizes)
 
     @property
     def some_queue_is_shared(self) -> bool:

@@ -6,7 +6,8 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, after, all_, among, any_, implies
-from specs.yunikorn.seed.parameters import Policy
+from specs._support.reachability import reachable_if
+from specs.yunikorn.seed.parameters import Gate, Policy
 from specs.yunikorn.seed.state import App, AppState, Node, State
 
 
@@ -53,7 +54,7 @@ def declare_rejection_by_policy(m: Machine, s: State) -> None:
 
 
 def declare_rejection_by_size(m: Machine, s: State) -> None:
-    """For scopes in which some gang is larger than its quota."""
+    """For gangs that are larger than their quota."""
 
     @m.always
     def oversized_gangs_are_rejected() -> Expr:
@@ -184,7 +185,7 @@ def declare_life_cycle(m: Machine, s: State, apps: int, kills: bool) -> None:
         """
         return leaves(AppState.WAITING, AppState.RUNNING, AppState.COMPLETED)
 
-    if apps > 1:  # no step follows the end of the last application
+    with reachable_if(m, apps > 1):  # no step follows the end of the last application
 
         @m.step
         def ends_are_final() -> Expr:
@@ -194,7 +195,7 @@ def declare_life_cycle(m: Machine, s: State, apps: int, kills: bool) -> None:
             """
             return all_(implies(is_over(s, a), after(s.state[a]) == s.state[a]) for a in App)
 
-    if kills:
+    with reachable_if(m, kills):
 
         @m.step
         def only_partial_gangs_time_out() -> Expr:
@@ -211,23 +212,53 @@ def declare_life_cycle(m: Machine, s: State, apps: int, kills: bool) -> None:
             )
 
 
-def declare_order(m: Machine, s: State, policy: Policy) -> None:
-    """For a queue of several gangs that is sorted by submission."""
+def declare_order(m: Machine, s: State, policy: Policy, is_strict: bool) -> None:
+    """For a queue that is sorted by submission."""
 
-    def blocks(b: App) -> Expr:
-        return s.waits(b) if policy is Policy.FIFO else s.state[b] == AppState.ACCEPTED
+    def respects(a: App, b: App) -> Expr:
+        if is_strict:
+            return s.held(a) == 0
+        return (s.held(a) == 0) | ((s.size[a] < s.size[b]) & ~(s.has_turn(a, policy) & s.has_turn(b, policy)))
 
     @m.always
     def order_is_kept() -> Expr:
         """No application holds resources while an earlier one in its queue waits for placeholders or, with StateAware,
-        is still Accepted.
+        is still Accepted. Unless the order is strict, a smaller gang may pass, but the two never reserve at once.
 
         Design rule: Y7.
         """
-        return all_(implies((b < a) & (s.queue[b] == s.queue[a]) & blocks(b), s.held(a) == 0) for a in App for b in App)
+        return all_(
+            implies((b < a) & (s.queue[b] == s.queue[a]) & s.is_in_line(b, policy), respects(a, b))
+            for a in App
+            for b in App
+        )
 
 
-def declare_progress(m: Machine, s: State, timeout: Callable[..., Any] | None, *, serves_real_asks: bool) -> None:
+def declare_passing(m: Machine, s: State, policy: Policy, gate: Gate, allocate: Callable[..., Any]) -> None:
+    """For a queue in which a gang may pass one that waits for quota."""
+
+    def is_idle(a: App) -> Expr:
+        return ~any_((s.queue[b] == s.queue[a]) & s.has_turn(b, policy) for b in App)
+
+    @m.always
+    def gate_blocks_no_other_gang() -> Expr:
+        """If a waiting gang fits the quota, a node has room and no gang of its queue has the turn, then one can start.
+
+        Design rule: Y9.
+        """
+        return all_(
+            implies(
+                s.waits(a) & s.passes_gate(a, gate) & is_idle(a) & (s.used(n) < s.capacity[n]),
+                any_((s.queue[b] == s.queue[a]) & m.enabled(allocate, b, n) for b in App),
+            )
+            for a in App
+            for n in Node
+        )
+
+
+def declare_progress(
+    m: Machine, s: State, timeout: Callable[..., Any] | None, *, serves_real_asks: bool, kills: bool
+) -> None:
     """Declare that no application is stuck, with reachability checks."""
 
     @m.always
@@ -262,7 +293,7 @@ def declare_progress(m: Machine, s: State, timeout: Callable[..., Any] | None, *
         """
         return s.state[a] == AppState.ACCEPTED, among(s.state[a], AppState.RUNNING, AppState.KILLED)
 
-    if serves_real_asks:
+    with reachable_if(m, serves_real_asks):
 
         @m.leads_to(fairness=[m.progress()])
         def every_real_ask_is_served(a: App) -> tuple[Expr, Expr]:
@@ -281,7 +312,7 @@ def declare_progress(m: Machine, s: State, timeout: Callable[..., Any] | None, *
         """
         return all_(implies(s.fits_empty_queues(a), s.state[a] == AppState.COMPLETED) & is_over(s, a) for a in App)
 
-    if timeout is not None:
+    if kills:
 
         @m.sometimes
         def an_application_is_killed() -> Expr:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 
 from model.language import Expr, Machine, Sort, all_, any_, ite, sum_
-from specs.yunikorn.seed.parameters import Scope
+from specs.yunikorn.seed.parameters import Gate, Policy, Scope
 
 
 class App(Sort):
@@ -91,6 +91,14 @@ class State:
         """Whether it holds part of its gang and is to get the rest."""
         return (self.asks[a] > 0) & (self.asks[a] < self.size[a]) & (self.timed_out(a) == 0)
 
+    def is_in_line(self, a: App, policy: Policy) -> Expr:
+        """Whether it has placeholder asks pending or, with StateAware, is still Accepted."""
+        return self.state[a] == AppState.ACCEPTED if policy is Policy.STATEAWARE else self.waits(a)
+
+    def has_turn(self, a: App, policy: Policy) -> Expr:
+        """Whether it is in line and has had its first placeholder."""
+        return self.is_in_line(a, policy) & (self.asks[a] < self.size[a])
+
     # ---- nodes and queues
 
     def used(self, n: Node) -> Expr:
@@ -126,6 +134,14 @@ class State:
     def fits_parent(self, units: Expr | int) -> Expr:
         """Whether ``units`` more keep the parent's quota."""
         return self.parent_used() + units <= self.parent_quota
+
+    def passes_gate(self, a: App, gate: Gate) -> Expr:
+        """Whether its whole gang fits the free quota."""
+        size, reserves = self.size[a], gate is Gate.RESERVES
+        fits = self.fits_leaf(a, size + self.leaf_promised(a) if reserves else size)
+        if self.hierarchy:
+            fits = fits & self.fits_parent(size + self.parent_promised() if reserves else size)
+        return fits
 
     def no_message_in_flight(self) -> Expr:
         """Whether the shim has confirmed every release."""

@@ -6,6 +6,7 @@ It is the design edition without order, gates, timers and messages. Each action 
 from __future__ import annotations
 
 from model.language import Machine, among, ite, require
+from specs._support.legacy import pruned_if_legacy
 from specs._support.parameters import check_size
 from specs.yunikorn.seed.state import App, Node
 from specs.yunikorn.slice.properties import declare
@@ -20,6 +21,7 @@ def yunikorn_slice(
     queues: int = 1,
     leaf_quota: int = 3,
     quota: int = 3,
+    legacy: bool = False,
 ) -> Machine:
     """YuniKorn's quotas, nodes and gangs, for proofs about any number of applications, nodes and queues.
 
@@ -39,7 +41,7 @@ def yunikorn_slice(
     _replace(m, s, nodes)
     _end(m, s)
     declare(m, s)
-    return m
+    return pruned_if_legacy(m, legacy)
 
 
 def _allocate(m: Machine, s: State) -> None:
@@ -107,20 +109,18 @@ def _replace(m: Machine, s: State, nodes: int) -> None:
         s.reals[a, n] += 1
         s.life[a] = Life.RUNNING
 
-    if nodes > 1:
+    @m.action(must_fire=nodes > 1)
+    def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
+        """The placeholder is released, and another node takes the real pod.
 
-        @m.action
-        def confirm_on_other_node(a: App, n: Node, other: Node) -> None:
-            """The placeholder is released, and another node takes the real pod.
-
-            Design rule: Y18.
-            """
-            require(s.parked[a, n] > 0, n != other, s.node_used[other] < s.capacity)
-            s.parked[a, n] -= 1
-            s.reals[a, other] += 1
-            s.node_used[n] -= 1
-            s.node_used[other] += 1
-            s.life[a] = Life.RUNNING
+        Design rule: Y18.
+        """
+        require(s.parked[a, n] > 0, n != other, s.node_used[other] < s.capacity)
+        s.parked[a, n] -= 1
+        s.reals[a, other] += 1
+        s.node_used[n] -= 1
+        s.node_used[other] += 1
+        s.life[a] = Life.RUNNING
 
     @m.action
     def confirm_unschedulable(a: App, n: Node, q: Queue) -> None:

@@ -70,7 +70,9 @@ def test_every_action_is_taken() -> None:
     for seed in range(12):
         taken.update(name for scope in SCOPES for name, _ in run(scope, Random(seed), 60))
     print("steps of the spec that were taken:", dict(sorted(taken.items())))
-    assert {action.name for machine in MACHINES.values() for action in machine.actions} <= set(taken)
+    assert {action.name for machine in MACHINES.values() for action in machine.actions if action.must_fire} <= set(
+        taken
+    )
 
 
 def test_unbound_parameters_are_rejected() -> None:

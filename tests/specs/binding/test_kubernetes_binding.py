@@ -56,7 +56,7 @@ def test_every_action_is_taken() -> None:
     for seed in range(8):
         taken.update(name for scope in (SCOPES[0], SCOPES[1]) for name, _ in run(scope, Random(seed), 60, 0.05))
     print("steps of the spec that were taken:", dict(sorted(taken.items())))
-    assert {action.name for action in machine_for(SCOPES[1]).actions} <= set(taken)
+    assert {action.name for action in machine_for(SCOPES[1]).actions if action.must_fire} <= set(taken)
 
 
 def test_every_run_of_a_tiny_scope() -> None:
@@ -68,7 +68,11 @@ def test_every_run_of_a_tiny_scope() -> None:
 def test_every_run_of_a_small_scope(edition: Edition) -> None:
     """Environment and spec allow the same events, so all traces are replayed, up to symmetric nodes and ties."""
     found = walk(given(pods=2, nodes=2, misfits=0, edition=edition))
-    actions = {action.name for action in machine_for(given(pods=2, nodes=2, misfits=0, edition=edition)).actions}
+    actions = {
+        action.name
+        for action in machine_for(given(pods=2, nodes=2, misfits=0, edition=edition)).actions
+        if action.must_fire
+    }
     assert actions == found.taken
 
 

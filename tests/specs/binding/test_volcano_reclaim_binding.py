@@ -177,7 +177,7 @@ def test_every_run_of_the_spec_is_one_of_the_reference(scope: str) -> None:
     assert bool(done.excused) == (parameters["queues"] > 1 and parameters["jobs"] > 1)  # only the order of enqueue
     assert done.made.keys() & {"evict", "preempt", "pipeline_alone"}
     if scope in SMALL:
-        assert done.made.keys() == {action.name for action in machine_for(scope).actions}
+        assert done.made.keys() == {action.name for action in machine_for(scope).actions if action.must_fire}
 
 
 # ---- faults

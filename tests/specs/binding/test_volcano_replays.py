@@ -76,7 +76,7 @@ def test_every_run_to_its_end_is_one_of_the_reference(given: Parameters) -> None
 def test_all_that_a_small_scope_can_do_is_done() -> None:
     given = scope(edition="current", queues=1, namespaces=1, jobs=2, size=2, capacity=3, bind_failures=1)
     done = replayed(given, 14)
-    assert set(done.made) == {action.name for action in machine_for(given).actions}
+    assert set(done.made) == {action.name for action in machine_for(given).actions if action.must_fire}
 
 
 @pytest.mark.parametrize(

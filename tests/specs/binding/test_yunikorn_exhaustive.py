@@ -101,7 +101,7 @@ def check(c: Case) -> None:
     assert more == c.more
     unseen = result.passed
     if not more:
-        assert {action for _, (action, _) in result.steps} == {a.name for a in result.machine.actions}
+        assert {action for _, (action, _) in result.steps} == {a.name for a in result.machine.actions if a.must_fire}
         unseen = result.all_states() - result.resting
     for state in unseen:
         shown = named_state(result.machine, state)

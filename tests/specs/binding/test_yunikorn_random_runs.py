@@ -157,7 +157,7 @@ class AnyScope(Side):
 
 
 def every_action() -> set[str]:
-    return {a.name for a in machine_for(parameters(queues=Queues.TWO_LEAVES)).actions}
+    return {a.name for a in machine_for(parameters(queues=Queues.TWO_LEAVES)).actions if a.must_fire}
 
 
 def walk(scope: Parameters, seed: int) -> None:

@@ -46,7 +46,7 @@ def replayed(given: Parameters, depth: int) -> Replayed:
 def test_every_run_is_replayed(given: Parameters) -> None:
     """All actions are replayed. Only late asks for a completed application are excused."""
     done = replayed(given, ALL)
-    assert set(done.made) == {a.name for a in machine_for(given).actions}
+    assert set(done.made) == {a.name for a in machine_for(given).actions if a.must_fire}
     assert set(done.excused) == {CLOSED}
     assert not done.unused
     assert not done.never_made
@@ -92,6 +92,7 @@ def test_every_run_of_the_default_scope_is_replayed() -> None:
 # --- faults of the spec ---
 
 NOT_SEEN = {
+    "gate_blocks_the_queue": "no gang passes another",
     "fair_forgets": "an application is not rejected",
     "release_never_confirmed": "no confirmation",
     "no_placeholder_timeout": "no timeout",

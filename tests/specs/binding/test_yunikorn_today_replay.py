@@ -43,7 +43,7 @@ def replayed(scope: str, depth: int) -> Replayed:
 def test_every_run_of_a_gang_of_one_is_replayed() -> None:
     """Its real pods are two: one takes the place of the placeholder, the other waits for the first."""
     done = replayed("size=1 reals=2", ALL)
-    assert set(done.made) == {a.name for a in machine("size=1 reals=2").actions}
+    assert set(done.made) == {a.name for a in machine("size=1 reals=2").actions if a.must_fire}
     assert set(done.excused) == {ONE_EVENT}
 
 
@@ -115,7 +115,7 @@ def test_every_run_to_its_end_is_replayed(scope: str) -> None:
 @pytest.mark.timeout(3600)
 def test_every_action_is_made_somewhere_and_every_excuse_is_needed() -> None:
     made = {action for scope in WHOLE for action in whole(scope).made}
-    assert made == {a.name for scope in WHOLE for a in machine(scope).actions} - set(Replayer.left_out)
+    assert made == {a.name for scope in WHOLE for a in machine(scope).actions if a.must_fire} - set(Replayer.left_out)
     excused = {reason for scope in WHOLE for reason in whole(scope).excused}
     assert excused == set(Replayer.excuses)
 

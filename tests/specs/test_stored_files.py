@@ -1,0 +1,86 @@
+"""Files that version 0.1 wrote for the bundled specs still open, and say which spec they are about."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+
+import gangproof
+from gangproof.cli import cli
+from model.errors import FileError
+from model.language.digest import digest
+from specs._support.loading import load_spec
+
+DATA = Path(__file__).parent / "data" / "v0.1"
+DIGESTS = {line[17:]: line[:16] for line in (DATA / "digests.txt").read_text().splitlines()}
+UNEQUAL = {"apps": 3, "size": (2, 3, 1)}
+
+
+@pytest.fixture(autouse=True)
+def in_a_copy(tmp_path, monkeypatch):
+    monkeypatch.chdir(shutil.copytree(DATA, tmp_path / "stored"))
+
+
+def is_told(result):
+    return any("legacy=true" in each for each in result.warnings)
+
+
+@pytest.mark.parametrize("scope", DIGESTS)
+def test_legacy_builds_the_released_machine(scope):
+    spec, *parameters = scope.split()
+    assert digest(load_spec(spec, [*parameters, "legacy=true"])).startswith(DIGESTS[scope])
+
+
+def test_a_checkpoint_is_resumed_saved_and_resumed_again():
+    file = "yunikorn.checkpoint"
+    assert is_told(gangproof.check("yunikorn", **UNEQUAL, resume=file, checkpoint=file, max_states=1000))
+    result = gangproof.check(gangproof.machine("yunikorn", **UNEQUAL), resume=file)
+    assert is_told(result)
+    assert (result.coverage.distinct_states, result.parameters["legacy"]) == (18_542, True)
+
+
+def test_the_earlier_spec_can_be_asked_for():
+    result = gangproof.check("yunikorn", **UNEQUAL, legacy=True, resume="yunikorn.checkpoint")
+    assert (result.coverage.distinct_states, is_told(result)) == (18_542, False)
+
+
+def test_a_checkpoint_of_a_variation():
+    output = CliRunner().invoke(cli, ["check", "variation.py:no_gate", "--resume", "variation.checkpoint"]).output
+    assert "1,608 distinct states" in output
+    assert "legacy=true" in output
+
+
+def test_a_checkpoint_does_not_undo_a_change():
+    changed = gangproof.vary("yunikorn", **UNEQUAL).drop_guard("allocate_placeholder", "may_start")
+    changed.name = "yunikorn"
+    with pytest.raises(FileError, match="stale"):
+        gangproof.check(changed, resume="yunikorn.checkpoint")
+
+
+def test_a_certificate():
+    result = gangproof.verify_certificate("yunikorn.smt2")
+    assert (result.answer.value, is_told(result)) == ("verified", True)
+    other = gangproof.machine("yunikorn", size=1, nodes=1, capacity=3)
+    assert gangproof.verify_certificate("yunikorn.smt2", other).answer.value == "refused"
+
+
+def test_a_sweep_keeps_to_one_version_of_the_spec():
+    def sweep(*grid):
+        result = gangproof.sweep("ray", [*grid, "max_workers=1", "instances=1"], workers=1, results="ray.jsonl")
+        return result.reused, {each.parameters.get("legacy") for each in result.points}, is_told(result)
+
+    assert sweep("jobs=1..3") == (2, {"true"}, True)
+    assert sweep("jobs=1..3") == (3, {"true"}, True)
+    assert sweep("jobs=1..3", "legacy=false") == (0, {"false"}, False)
+    assert sweep("jobs=1..3") == (3, {None}, False)
+    assert Path("ray.jsonl").read_bytes().startswith((DATA / "ray.jsonl").read_bytes())
+
+
+def test_traces():
+    same = gangproof.replay("yunikorn", "yunikorn.itf.json", apps=3, size=(1, 2, 1), quota=2, nodes=1)
+    assert (same.problem, is_told(same)) == (None, False)
+    fewer_variables = gangproof.replay("kubernetes", "kubernetes.itf.json", groups=1, pods=1, min_count=1, nodes=1)
+    assert (fewer_variables.problem, is_told(fewer_variables)) == (None, True)
+    with pytest.raises(FileError, match="waiting"):
+        gangproof.replay("kubernetes", "kubernetes.itf.json", groups=1, pods=1, min_count=1, nodes=1, legacy=False)
