@@ -27,6 +27,7 @@ if TYPE_CHECKING:
     from gangproof.api.explain import explain
     from gangproof.api.export import export, state_graph
     from gangproof.api.fuzz import fuzz
+    from gangproof.api.fuzz_driver import fuzz_driver
     from gangproof.api.inputs import load
     from gangproof.api.lint import lint
     from gangproof.api.mutants import list_mutants, mutants
@@ -81,7 +82,7 @@ __all__ = [
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
     "snapshot", "snapshot_ray", "state_graph", "sweep", "to_json", "vary", "verify_certificate",
-    "what_if", "compare_over_time",
+    "what_if", "compare_over_time", "fuzz_driver",
 ]  # fmt: skip
 
 _MODULES: Final = {
@@ -94,6 +95,7 @@ _MODULES: Final = {
     "gangproof.api.explain": ("explain",),
     "gangproof.api.export": ("export", "state_graph"),
     "gangproof.api.fuzz": ("fuzz",),
+    "gangproof.api.fuzz_driver": ("fuzz_driver",),
     "gangproof.api.inputs": ("load",),
     "gangproof.api.lint": ("lint",),
     "gangproof.api.mutants": ("list_mutants", "mutants"),

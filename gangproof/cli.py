@@ -58,7 +58,7 @@ _SECTIONS = {
         "schedule": _Help("Predict which gangs start and which pods are evicted", ["cluster.json"]),
         "place": _Help("Compute the optimal placement", ["cluster.json --objective priority,nodes"]),
         "compare": _Help("Compare schedulers with the optimum", ["cluster.json --policy first-fit"]),
-        "fuzz": _Help("Test a scheduler on generated clusters", ["--policy first-fit --clusters 200"]),
+        "fuzz": _Help("Test a scheduler on random clusters, or against a spec", ["--policy first-fit --clusters 200"]),
         "simulate": _Help(
             "Simulate jobs on a cluster, or random runs of a spec",
             ["cluster.json --policy first-fit", "gang apps=4 --walks 100"],

@@ -1,6 +1,6 @@
 """Assertions for pytest: a spec holds, its mutants are caught, and an implementation follows it.
 
-    from gangproof.testing import assert_caught, assert_holds, mutants_of, state_machine
+    from gangproof.testing import assert_caught, assert_conforms, assert_holds, mutants_of
 
     def test_my_spec() -> None:
         assert_holds("specs/mine.py:mine", jobs=3)
@@ -9,7 +9,8 @@
     def test_mutant_is_caught(mutant: CaughtBy) -> None:
         assert_caught(mutant)
 
-    TestMyScheduler = state_machine("specs/mine.py:mine", MyScheduler).TestCase
+    def test_my_scheduler() -> None:
+        assert_conforms("specs/mine.py:mine", MyDriver, jobs=3)
 
 A spec is the name of a bundled one, a path ``FILE.py:FUNCTION``, a function that returns a machine, or a machine.
 `gangproof.pytest_plugin` has markers that parametrise a test by sizes or by mutants.
@@ -26,6 +27,7 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from gangproof.api.arguments import value_text
+from gangproof.api.fuzz_driver import FuzzedDriver, fuzz_driver
 from gangproof.render.verdict import headline
 from model.explore import explore
 from model.language import Machine
@@ -46,6 +48,7 @@ __all__ = [
     "Spec",
     "System",
     "assert_caught",
+    "assert_conforms",
     "assert_holds",
     "machine_of",
     "mutants_of",
@@ -123,6 +126,15 @@ def assert_caught(case: CaughtBy, *, time_limit: float | None = None) -> None:
         raise AssertionError(f"{case}: {trial.fate.value}: {trial.because}")
 
 
+def assert_conforms(spec: Spec, driver: str | Callable[..., object], /, **keywords: Any) -> FuzzedDriver:
+    """Assert that `gangproof.fuzz_driver` passes with these arguments, and return its result."""
+    __tracebackhide__ = True
+    result = fuzz_driver(spec, driver, **keywords)
+    if not result:
+        raise AssertionError(repr(result))
+    return result
+
+
 class System(Protocol):
     """An adapter for the implementation under test."""
 
@@ -140,6 +152,8 @@ def state_machine(
 
     Their states must agree after each step. pytest runs its ``TestCase``. Raises ValueError for an unknown action, if
     none of ``actions`` is enabled at first, or if the spec has several initial states.
+
+    It never lets the code decide, so it cannot find a missing check. `assert_conforms` does.
     """
     machine = machine_of(spec, **parameters)
     known = [a.name for a in machine.finish().actions]
@@ -151,13 +165,28 @@ def state_machine(
     class Beside(RuleBasedStateMachine):
         """A system and its spec."""
 
+        has_compared = False
+
         def __init__(self) -> None:
             super().__init__()
             self.walk = SpecWalk(machine)
             self.system = make()
-            self.walk.compare("at the start", self.system.observed())
+            self.compare("at the start")
             if not self.options():
                 raise ValueError(f"{machine.name}: none of {sorted(wanted)} is enabled at first, so nothing is tested")
+
+        def compare(self, event: str) -> None:
+            """Compare the cells that the system reports."""
+            observed = self.system.observed()
+            Beside.has_compared |= bool(observed)
+            self.walk.compare(event, observed)
+
+        def teardown(self) -> None:
+            """Warn if no run so far has compared anything."""
+            if self.walk.state != self.walk.walked.initial and not Beside.has_compared:
+                warnings.warn(
+                    f"observed() has returned no cell of {machine.name}, so nothing was compared", stacklevel=1
+                )
 
         def options(self) -> list[Call]:
             """Return the enabled steps."""
@@ -170,7 +199,7 @@ def state_machine(
             action, arguments = data.draw(st.sampled_from(self.options()), label="step")
             self.walk.fire((action, arguments))
             self.system.perform(action, *arguments)
-            self.walk.compare(f"{action}({', '.join(arguments)})", self.system.observed())
+            self.compare(f"{action}({', '.join(arguments)})")
 
         @precondition(lambda self: not self.options())
         @rule()

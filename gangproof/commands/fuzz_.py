@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import itertools
+import shlex
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
@@ -14,18 +15,21 @@ import click
 import gangproof
 from gangproof.commands.options import Count, Seconds, policy_options
 from gangproof.commands.terminal import Bar, print_answer, warn
-from gangproof.errors import FileError
+from gangproof.errors import FileError, UsageError
 
-_STATUS = {"passed": 0, "violated": 1, "unknown": 3}
+_STATUS = {"passed": 0, "violated": 1, "unknown": 3, "vacuous": 4}
+_OF_POLICY = ("policy", "clusters", "exhaustive", "properties")
+_OF_DRIVER = ("spec", "driver", "inputs", "ignore", "replay")
 
 
 @click.command("fuzz")
-@click.option("--policy", required=True, metavar="POLICY", help="FILE.py:NAME, exec:COMMAND, or a bundled policy.")
+@click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
+@click.option("--policy", metavar="POLICY", help="FILE.py:NAME, exec:COMMAND, or a bundled policy.")
 @policy_options
 @click.option(
     "--clusters", type=Count(), help="Number of random clusters. The histories scale with it.  [default: 3000]"
 )
-@click.option("--seed", type=int, default=0, show_default=True, metavar="N", help="Seed of the random clusters.")
+@click.option("--seed", type=int, default=0, show_default=True, metavar="N", help="Seed of the clusters or inputs.")
 @click.option("--exhaustive", "--all", is_flag=True, help="Run all small clusters instead of random ones.")
 @click.option(
     "--property",
@@ -34,25 +38,75 @@ _STATUS = {"passed": 0, "violated": 1, "unknown": 3}
     metavar="FILE.py:NAME",
     help="Also check this function of a decision or of a history. Repeatable.",
 )
+@click.option("--spec", metavar="SPEC", help="A name from `gangproof list`, or FILE.py:FUNCTION.")
+@click.option("--driver", metavar="DRIVER", help="FILE.py:CLASS or exec:COMMAND, to test against SPEC.")
+@click.option("--inputs", type=Count(), help="Number of inputs for the driver, in all runs.  [default: 30000]")
+@click.option("--ignore", multiple=True, metavar="PROPERTY", help="Do not check this property of SPEC. Repeatable.")
+@click.option("--replay", metavar="FILE", help="Send the inputs of a saved failure to the driver.")
 @click.option("--time-limit", type=Seconds(), help="Stop after this many seconds.")
 @click.option(
     "-o",
     "--output",
     metavar="FILE",
-    help="Save the failing cluster, or else the witness of the worst gap.  [default: failure.json, on failure]",
+    help="Save the failure, or else the witness of the worst gap.  [default: failure.json, on failure]",
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
-def command(as_json: bool, **options: Any) -> int:
-    """Test a scheduler on generated clusters and histories, and compare it with the optimum.
+def command(parameters: tuple[str, ...], as_json: bool, **options: Any) -> int:
+    """Test a scheduler on generated clusters and histories, or against a spec.
 
+    With --policy, it is validated and compared with the optimum.
     A partial gang, an exceeded quota or capacity, a broken rule, a crash or a hang is a violation. So are a victim
     that is left below its minimum, an eviction for a gang that stays pending, and a gang that is never retried.
     The smallest input that shows it is saved, and `gangproof schedule` or `gangproof simulate` reproduces it.
 
     Your own policy gets the basic rules. Add others with --option features=topology,elastic or features=all.
 
-    Exit status: 0 no violation, 1 violated, 2 bad input, 3 the time limit was reached.
+    With --spec and --driver, the spec must allow each step that the scheduler takes. NAME=VALUE sets a parameter of the
+    spec. See docs/designers/drivers.md, and `gangproof example own-driver`.
+
+    Exit status: 0 no violation, 1 violated, 2 bad input, 3 a limit was reached, 4 a driver reported nothing to compare.
     """
+    has_policy = options["policy"] is not None
+    if not has_policy and not (options["spec"] and options["driver"]):
+        raise UsageError("give `policy`, or both --spec and `driver`")
+    for name in _OF_DRIVER if has_policy else _OF_POLICY:
+        if options.pop(name):
+            raise UsageError(f"`{name}` cannot be combined with `{'policy' if has_policy else 'driver'}`")
+    if has_policy and parameters:
+        raise UsageError(f"unexpected argument {parameters[0]!r}; a policy takes --option NAME=VALUE")
+    return _test_policy(as_json, options) if has_policy else _test_driver(parameters, as_json, **options)
+
+
+def _test_driver(parameters: tuple[str, ...], as_json: bool, spec: str, driver: str, **options: Any) -> int:
+    from gangproof.api.arguments import value_text
+    from gangproof.api.fuzz_driver import with_saved_failure
+    from gangproof.api.specs import Instance
+    from gangproof.render.fuzz_driver import driver_text
+
+    instance = Instance.parse(spec, parameters)
+    with Bar() as bar:
+        result = gangproof.fuzz_driver(
+            instance, driver, **options, progress=lambda count: bar.show(f"{count:,} inputs")
+        )
+    warn(result.machine.warnings)
+    if result.failure and not result.file and not result.is_replay:
+        try:
+            result = with_saved_failure(result, _unused_name(lambda file: {file: result.failure_json()}))
+        except FileError as error:
+            warn([error])
+    if as_json:
+        print_answer(result)
+        return _STATUS[result.outcome]
+    click.echo(driver_text(result))
+    if result.file:
+        words = ["gangproof", "fuzz", "--spec", spec, *parameters, "--driver", driver]
+        words += [f"--option={name}={value_text(value)}" for name, value in options["options"].items()]
+        words += [f"--ignore={name}" for name in options["ignore"]]
+        click.echo(f"\nIt is saved in {result.file}. To reproduce:\n  {shlex.join([*words, '--replay', result.file])}")
+    return _STATUS[result.outcome]
+
+
+def _test_policy(as_json: bool, options: dict[str, Any]) -> int:
     from gangproof.api.fuzz import contents, saved
     from gangproof.render.fuzz import fuzz_text
 

@@ -21,6 +21,7 @@ VIEWS: Final = {
     "gangproof.api.explain.Explained": "specs:explanation",
     "gangproof.api.export.Exported": "specs:export",
     "gangproof.api.fuzz.Fuzzed": "placements:fuzz",
+    "gangproof.api.fuzz_driver.FuzzedDriver": "drivers:fuzzed",
     "gangproof.api.mutants.MutantReport": "specs:mutants",
     "gangproof.api.over_time.ComparedOverTime": "over_time:comparison",
     "gangproof.api.pending.PendingReport": "clusters:pending",

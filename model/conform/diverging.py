@@ -117,8 +117,9 @@ class Teller:
         """For the steps that match the record: any fault, and the number of failing conjuncts with the call and
         state."""
         layer, unpack = place.closed, self._program.layout.unpack
+        patterns = record.patterns or record.disabled
         fitting = {
-            world: np.flatnonzero(self._steps.fitting(record.patterns, place.worlds[world], record.where)).tolist()
+            world: np.flatnonzero(self._steps.fitting(patterns, place.worlds[world], record.where)).tolist()
             for world in sorted(set(layer.worlds.tolist()))
         }
         for row, world in list(zip(layer.states.tolist(), layer.worlds.tolist(), strict=True))[:_MAX_STATES]:

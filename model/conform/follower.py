@@ -246,6 +246,9 @@ class Follower:
             rows, instances, targets = steps.rows[taken], steps.instances[taken], steps.targets[taken]
         else:
             rows = np.flatnonzero(here)
+            if record.disabled:
+                fits = self.steps.fitting(record.disabled, self.worlds[world], record.where)
+                rows = np.setdiff1d(rows, steps.rows[fits[steps.instances]])
             instances, targets = np.full(len(rows), NO_STEP), closed.states[rows]
         kept = self.states.fitting(targets, record, self.worlds[world])
         matched = closed.matched

@@ -42,6 +42,8 @@ class Record:
     ``at_once``: no unobserved step precedes this record, which has no ``time``. In a log of changes, ``transient`` lets
     a later record of the same step overwrite the values, and ``new`` means that the values really changed. After a
     ``cut`` record, the log may lack the other records of its step.
+
+    ``disabled``, in a record without ``patterns``: no step that matches one of them is enabled.
     """
 
     where: str
@@ -56,6 +58,7 @@ class Record:
     transient: bool = False
     new: bool = False
     cut: bool = False
+    disabled: tuple[Pattern, ...] = ()
 
     def __str__(self) -> str:
         if self.told:
@@ -70,7 +73,9 @@ class Record:
     @property
     def says_something(self) -> bool:
         """Whether it could be refused: a step, the end, or a value that is known."""
-        return bool(self.patterns) or self.end or any(value is not None for value in self.state.values())
+        return (
+            bool(self.patterns or self.disabled) or self.end or any(value is not None for value in self.state.values())
+        )
 
 
 @dataclass(frozen=True, slots=True)

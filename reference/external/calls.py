@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
+import io
 import os
+import random
 import signal
 import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, redirect_stdout, suppress
+from contextlib import contextmanager, redirect_stderr, redirect_stdout, suppress
 from types import FrameType
-from typing import Any, TypeVar
+from typing import Any, TextIO, TypeVar
 
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout, describe, user_line
@@ -67,6 +69,23 @@ def output_to_stderr() -> Iterator[None]:
             _flush()
             os.dup2(saved, 1)
             os.close(saved)
+
+
+@contextmanager
+def quietly(stderr: TextIO | None = None) -> Iterator[None]:
+    """Give code that uses ``random`` the same numbers each time. Without ``stderr``, discard its debugging output."""
+    state = random.getstate()
+    random.seed(0)
+    try:
+        with redirect_stderr(stderr or _Discarded()):
+            yield
+    finally:
+        random.setstate(state)
+
+
+class _Discarded(io.StringIO):
+    def write(self, text: str) -> int:
+        return len(text)
 
 
 def _flush() -> None:

@@ -100,7 +100,7 @@ class Guard:
             raise InputError("the option keep_alive is only for exec:COMMAND", "")
         settings = Settings(
             own,
-            _seconds(reserved["timeout"]) if "timeout" in reserved else self.timeout,
+            parse_timeout(reserved["timeout"]) if "timeout" in reserved else self.timeout,
             (*self.properties, *parse_properties(reserved.get("properties", ()))),
             parse_accepted(reserved.get("accepts", ())),
             keep_alive,
@@ -159,7 +159,8 @@ def default_timeout(cluster: Cluster) -> int:
     return _BASE_SECONDS + min((len(cluster.nodes) + pods) // _OBJECTS_PER_SECOND, 3600)
 
 
-def _seconds(value: object) -> float:
+def parse_timeout(value: object) -> float:
+    """Convert the option ``timeout``. Raises InputError."""
     with suppress(ValueError):
         if 0 < (seconds := float(str(value))) < math.inf:
             return seconds

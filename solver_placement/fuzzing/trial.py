@@ -3,15 +3,13 @@
 # float: seconds only
 from __future__ import annotations
 
-import io
-import random
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager, redirect_stderr
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Final
 
 from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature
+from reference.external.calls import quietly
 from reference.external.errors import InvalidPlacement, PolicyError, PolicyTimeout
 from reference.external.files import Hosted
 from reference.external.guard import Guard
@@ -32,8 +30,9 @@ from reference.validate import Violation, validate
 CRASH: Final = "crash or bad output"
 TIMEOUT: Final = "timeout"
 _REGISTERED_SECONDS: Final = 60
-_COPY_SECONDS: Final = 0.03
-"""If a fresh copy of a file needs longer on average until its first answer, trials share one."""
+_COPY_SECONDS: Final = 0.05
+"""If a fresh copy of a file needs longer on average until its first answer, histories share one too."""
+_SPOT_CHECKS: Final = 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,27 +78,34 @@ class Subject:
         restarts = isinstance(guard.target, Program) and not settings.keep_alive
         self.clusters_per_history = 50 if restarts else 20 if is_bundled else 5
         self._copy = (lambda: policy.schedule) if is_bundled else fresh_targets(guard)
-        self._may_share = not is_bundled
-        self._has_shared = False
-        self._probe = guard.target.fresh(is_disposable=False) if isinstance(guard.target, Hosted) else None
+        self.shares_target = not is_bundled
+        """Whether clusters use one copy: the given object, whose owner sees the calls, or the process of a file."""
+        self._hosted = guard.target if isinstance(guard.target, Hosted) else None
+        self._probe = self._hosted and self._hosted.fresh(is_disposable=False)
+        self._shared_runs = 0
 
-    @property
-    def shares_target(self) -> bool:
-        """Whether trials use the given object, so that its owner sees the calls, or a slow start is not repeated."""
-        if isinstance(target := self._guard.target, Hosted) and not self._has_shared:
-            return target.file.copy_seconds > 1 + target.file.copies * _COPY_SECONDS
-        return self._may_share
+    def _forks_quickly(self) -> bool:
+        file = self._hosted and self._hosted.file
+        return bool(file and file.copy_seconds <= 1 + file.copies * _COPY_SECONDS)
 
     def _target(self, is_fresh: bool) -> Target:
-        if is_fresh or not self.shares_target:
-            return self._copy()
-        self._has_shared = True
-        return self._guard.target
+        return self._copy() if is_fresh or not self.shares_target else self._guard.target
 
     def run(self, cluster: Cluster, *, is_fresh: bool = False) -> Trial:
         """Run the policy on one cluster. ``is_fresh`` asks for a copy of it that no other trial has used."""
+        trial = self._run(cluster, is_fresh)
+        if is_fresh or trial.kind or not (self.shares_target and self._forks_quickly()):
+            return trial
+        # A fork costs more than most decisions. So a sample shows whether earlier trials change the file's answers.
+        self._shared_runs += 1
+        if self._shared_runs < _SPOT_CHECKS or self._shared_runs % _SPOT_CHECKS == 0:
+            shared, trial = trial, self._run(cluster, is_fresh=True)
+            self.shares_target = trial.placement == shared.placement
+        return trial
+
+    def _run(self, cluster: Cluster, is_fresh: bool) -> Trial:
         try:
-            with _quiet():
+            with quietly():
                 session = Session(self._guard.target, Instance(self._guard.name, self._target(is_fresh)))
                 with session.active():
                     run = self._lenient.run(cluster, self._options)
@@ -113,8 +119,8 @@ class Subject:
         """Simulate a history, as ``simulate`` does."""
         session = None
         try:
-            with _quiet():
-                target = self._target(is_fresh)
+            with quietly():
+                target = self._target(is_fresh or self._forks_quickly())
                 probe = self._probe if target is self._guard.target else None
                 adapter = make(self._strict, cluster, options=self._options)
                 with monitored(
@@ -130,10 +136,10 @@ class Subject:
 
     def confirmed(self, trial: Trial) -> Trial:
         """Repeat a failure on a fresh copy of the policy, if state left by other trials may have caused it."""
-        if trial.kind in ("", TIMEOUT) or not (self._has_shared and self._may_share):
+        if trial.kind in ("", TIMEOUT) or not self.shares_target:
             return trial
         again = self.repeat(trial)
-        self._may_share = isinstance(self._guard.target, Hosted) and again.kind == trial.kind
+        self.shares_target = bool(self._hosted) and again.kind == trial.kind
         return again
 
     def repeat(self, trial: Trial) -> Trial:
@@ -141,18 +147,6 @@ class Subject:
         if trial.trace:
             return self.replay(trial.cluster, trial.trace, is_fresh=True)
         return self.run(trial.cluster, is_fresh=True)
-
-
-@contextmanager
-def _quiet() -> Iterator[None]:
-    """Discard debugging output, and give a policy that uses ``random`` the same numbers each time."""
-    state = random.getstate()
-    random.seed(0)
-    try:
-        with redirect_stderr(io.StringIO()):
-            yield
-    finally:
-        random.setstate(state)
 
 
 def _described(broken: Sequence[Violation | Finding]) -> tuple[str, tuple[str, ...]]:

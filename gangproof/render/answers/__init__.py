@@ -19,6 +19,7 @@ WRITERS: Final = {
     "gangproof.api.conform.Conformed": ("conform", "conform:CONFORM"),
     "gangproof.api.explain.Explained": ("explain", "specs:explain_answer"),
     "gangproof.api.fuzz.Fuzzed": ("fuzz", "fuzz:FUZZ"),
+    "gangproof.api.fuzz_driver.FuzzedDriver": ("fuzz_driver", "fuzz_driver:FUZZ_DRIVER"),
     "gangproof.api.mutants.MutantReport": ("mutants", "specs:mutants_answer"),
     "gangproof.api.over_time.ComparedOverTime": ("simulate_comparison", "simulation:OVER_TIME"),
     "gangproof.api.pending.PendingReport": ("explain-pending", "solver:PENDING"),

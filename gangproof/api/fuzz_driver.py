@@ -1,0 +1,196 @@
+"""Tests a scheduler against a spec."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import pkgutil
+import sys
+import time
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing, redirect_stderr
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any, Final
+
+from gangproof._notebook import Viewed
+from gangproof.api.arguments import StrPath, names_of, value_text
+from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
+from gangproof.drivers.failures import Failure, Saved, explained
+from gangproof.drivers.runs import Kind
+from gangproof.drivers.search import Search
+from gangproof.drivers.vocabulary import Vocabulary, call_text
+from gangproof.errors import FileError, UsageError
+from gangproof.files import check_file, write_text
+from model.conform.candidates import BudgetSpent
+from model.language import Machine
+from reference.external.calls import quietly
+from reference.external.drivers import connect, name_of
+from reference.external.errors import PolicyError
+
+DEFAULT_INPUTS: Final = 30_000
+
+
+@dataclass(frozen=True, slots=True, repr=False)
+class FuzzedDriver(Viewed):
+    """The ``failure`` of a driver, if any, after ``inputs`` inputs in ``runs`` runs."""
+
+    spec: str
+    parameters: Mapping[str, Any]
+    driver: str
+    seed: int
+    machine: Machine = field(compare=False)
+    failure: Failure | None = None
+    reason: str = ""
+    """Why the outcome is unknown."""
+    runs: int = 0
+    inputs: int = 0
+    steps: int = 0
+    """The scheduler's own steps."""
+    observations: int = 0
+    covered: Mapping[str, int] = field(default_factory=dict)
+    """How often each action was taken, except the ``unobserved`` ones."""
+    unobserved: tuple[str, ...] = ()
+    has_urgent: bool = False
+    is_replay: bool = False
+    seconds: float = 0
+    file: str = ""
+    """Where the failure is saved."""
+
+    def __bool__(self) -> bool:
+        """True only for a pass."""
+        return self.outcome == "passed"
+
+    def __repr__(self) -> str:
+        text: str = pkgutil.resolve_name("gangproof.render.fuzz_driver:driver_text")(self)
+        return text
+
+    @property
+    def outcome(self) -> str:
+        """``violated``, ``unknown``, ``vacuous`` if nothing was compared, or ``passed``."""
+        if self.failure:
+            return "violated"
+        if self.reason:
+            return "unknown"
+        is_checked = self.is_replay and self.inputs and self.has_urgent  # the right answer may be no step at all
+        return "passed" if self.steps or self.observations or is_checked else "vacuous"
+
+    def failure_json(self) -> str:
+        """Return the failing inputs as driver-run/v1."""
+        assert self.failure
+        inputs = [each.input for each in self.failure.exchanges]
+        return Saved("driver-run/v1", inputs, self.spec, self.parameters, self.failure.seed).text()
+
+
+@takes_parameters
+def fuzz_driver(
+    spec: Spec,
+    driver: str | Callable[..., object],
+    /,
+    *,
+    inputs: int | None = None,
+    seed: int = 0,
+    ignore: str | Sequence[str] = (),
+    options: Mapping[str, object] | None = None,
+    replay: StrPath | None = None,
+    time_limit: float | None = None,
+    output: StrPath | None = None,
+    progress: Callable[[int], None] | None = None,
+    **parameters: object,
+) -> FuzzedDriver:
+    """Send generated inputs to a scheduler, and check that a spec allows each step that it takes.
+
+    ``driver`` is a class, ``FILE.py:NAME`` or ``exec:COMMAND``. The default is 30,000 ``inputs``. ``ignore`` names
+    properties that the spec itself violates. ``output`` receives the shortest failing run, and ``replay`` repeats one.
+    """
+    built, started = machine(spec, **parameters), time.monotonic()
+    check_properties(built, names_of(ignore))
+    if replay is not None and inputs is not None:
+        raise UsageError("`inputs` cannot be combined with `replay`")
+    saved = None if replay is None else _saved_run(Path(replay), built)
+    if output is not None:
+        own = [Path(driver.rpartition(":")[0] or driver)] if isinstance(driver, str) else []
+        check_file(Path(output), [*own, *source_files(built)])
+
+    def check_time() -> None:
+        if time_limit is not None and time.monotonic() - started >= time_limit:
+            raise BudgetSpent("the time limit was reached")
+
+    result = FuzzedDriver(built.name, dict(built.parameters), name_of(driver), seed, built, is_replay=bool(saved))
+    progress = progress and _with_present_stderr(progress)
+    with (
+        quietly(sys.stderr if saved else None),
+        closing(connect(driver, built.parameters, options or {})) as connection,
+    ):
+        try:
+            first = connection.start(0)
+        except PolicyError as error:
+            result = replace(result, failure=Failure(Kind.of(error), str(error)))
+        else:
+            search = Search(Vocabulary(built, result.driver, first, names_of(ignore)), connection, check_time)
+            try:
+                failure = (
+                    _replay(search, saved) if saved else _explore(search, inputs or DEFAULT_INPUTS, seed, progress)
+                )
+                result = replace(result, failure=failure)
+            except BudgetSpent as spent:
+                result = replace(result, reason=str(spent))
+            result = _with_counts(result, search)
+    result = replace(result, seconds=time.monotonic() - started)
+    return with_saved_failure(result, Path(output)) if result.failure and output is not None else result
+
+
+def with_saved_failure(result: FuzzedDriver, file: Path) -> FuzzedDriver:
+    """Write the failure, and return the result with its ``file``."""
+    write_text(file, result.failure_json())
+    return replace(result, file=str(file))
+
+
+def _with_present_stderr(progress: Callable[[int], None]) -> Callable[[int], None]:
+    """Keep the caller's output from being discarded with the driver's."""
+    stderr = sys.stderr
+
+    def report(count: int) -> None:
+        with redirect_stderr(stderr):
+            progress(count)
+
+    return report
+
+
+def _saved_run(file: Path, built: Machine) -> Saved:
+    saved, ours = Saved.read(file), json.loads(json.dumps(dict(built.parameters), default=str))
+    if other := [
+        f"{key}={value_text(value)}" for key, value in saved.parameters.items() if ours.get(key, value) != value
+    ]:
+        raise FileError(f"{file} is a run of {saved.spec} with {' '.join(other)}; give the same parameters")
+    return saved
+
+
+def _explore(search: Search, inputs: int, seed: int, progress: Callable[[int], None] | None) -> Failure | None:
+    run = search.explore(inputs, seed, progress)
+    return explained(search.words, *search.smallest(run)) if run else None
+
+
+def _replay(search: Search, saved: Saved) -> Failure | None:
+    run = search.play(saved.seed, lambda _: saved.inputs, is_fresh=True)
+    search.count(run)
+    if run.kind:
+        return explained(search.words, run, is_minimal=False, repeats=True)
+    for number, (wanted, sent) in enumerate(itertools.zip_longest(saved.inputs, run.inputs), 1):
+        if wanted != sent:
+            raise BudgetSpent(f"input {number} of the saved run, {call_text(wanted)}, is no longer possible")
+    return None
+
+
+def _with_counts(result: FuzzedDriver, search: Search) -> FuzzedDriver:
+    names = [each.name for each in result.machine.actions if each.name not in search.words.unobserved]
+    return replace(
+        result,
+        runs=search.runs,
+        inputs=search.inputs,
+        steps=search.steps,
+        observations=search.observations,
+        covered={name: search.covered[name] for name in names},
+        unobserved=search.words.unobserved,
+        has_urgent=search.has_urgent,
+    )

@@ -1,0 +1,144 @@
+"""One run of a driver. Its inputs and replies become a log, which is judged record by record."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from functools import partial
+
+from gangproof.drivers.vocabulary import Vocabulary
+from model.conform import Pattern, Record
+from model.conform.tracking import Candidates, violated_in_all
+from model.errors import FileError
+from reference.external.drivers import Call, Connection, Reply
+from reference.external.errors import PolicyError, PolicyTimeout
+
+
+class Kind(enum.Enum):
+    """Why a run fails."""
+
+    STEP = "forbidden step"
+    STATE = "different state"
+    PROPERTY = "violated property"
+    URGENT = "missing step"
+    VALUE = "value out of range"
+    CRASH = "crash"
+    TIMEOUT = "timeout"
+
+    @classmethod
+    def of(cls, error: PolicyError) -> Kind:
+        """Return CRASH or TIMEOUT."""
+        return cls.TIMEOUT if isinstance(error, PolicyTimeout) else cls.CRASH
+
+
+@dataclass(frozen=True, slots=True)
+class Exchange:
+    """An input, and the steps that the scheduler then took, up to the first that fails."""
+
+    input: Call
+    steps: list[Call] = field(default_factory=list)
+
+
+class _Rejected(Exception):
+    """Its arguments are the ``kind`` and ``detail`` of the run."""
+
+
+class Run:
+    """Starts a scheduler. After a failure, ``kind`` is set, and ``detail`` has the step, property or error."""
+
+    def __init__(self, words: Vocabulary, driver: Connection, seed: int) -> None:
+        self._words, self._tracker, self._driver, self.seed = words, words.tracker, driver, seed
+        self.candidates = self._tracker.initial
+        self.exchanges: list[Exchange] = []
+        self.records: list[Record] = []
+        self.observations = 0
+        """Those after an input."""
+        self.offers: list[Call] = []
+        """The inputs that may come next. Each is enabled in whichever of the candidates the scheduler is."""
+        self.kind: Kind | None = None
+        self.detail = ""
+        self.urgent: tuple[str, ...] = ()
+        self._judge(self._start)
+
+    @property
+    def inputs(self) -> list[Call]:
+        """The inputs so far."""
+        return [each.input for each in self.exchanges]
+
+    def send(self, call: Call) -> None:
+        """Apply one of ``offers``. If the driver declines it, it only leaves the offers."""
+        self._judge(partial(self._exchange, call))
+
+    def _judge(self, advance: Callable[[], None]) -> None:
+        try:
+            advance()
+        except _Rejected as rejected:
+            self.kind, self.detail = rejected.args
+        except PolicyError as error:
+            self.kind, self.detail = Kind.of(error), str(error)
+        except FileError as error:
+            self.kind, self.detail = Kind.VALUE, str(error)
+        if self.kind:
+            self.offers = []
+
+    def _start(self) -> None:
+        reply = self._driver.start(self.seed)
+        self.urgent = reply.urgent or ()
+        for each in reply.steps or ():
+            self._report(each)
+        self._observe(reply.observed or {}, at_once=True)
+        self._offer(reply)
+
+    def _exchange(self, call: Call) -> None:
+        self.exchanges.append(Exchange(call))
+        reply = self._driver.perform(call)
+        if reply.declined:
+            self.exchanges.pop()
+            self.offers.remove(call)
+            return
+        if call[0] in self._words.inputs:
+            self._step(call, at_once=True)
+        for each in reply.steps or ():
+            self._report(each)
+        self._observe(reply.observed or {})
+        if reply.urgent is not None:
+            self.urgent = reply.urgent
+        if self.urgent:
+            stopped = self._tracker.disabling(self.candidates, self._words.instances(self.urgent))
+            self._advance(Record("", disabled=tuple(map(Pattern, self.urgent)), at_once=True), stopped, Kind.URGENT)
+        self._offer(reply)
+
+    def _report(self, item: Call | Mapping[str, object]) -> None:
+        if not isinstance(item, tuple):
+            self._observe(item)
+            return
+        if self.exchanges:
+            self.exchanges[-1].steps.append(item)
+        self._step(item)
+
+    def _step(self, call: Call, *, at_once: bool = False) -> None:
+        pattern, instances = self._words.step(call)
+        after = self._tracker.after(self._before(at_once), instances)
+        self._advance(Record("", (pattern,), at_once=at_once), after, Kind.STEP, pattern.action)
+
+    def _observe(self, observed: Mapping[str, object], *, at_once: bool = False) -> None:
+        cells = self._words.cells(observed)
+        self.observations += bool(cells and self.exchanges)
+        after = self._tracker.showing(self._before(at_once), cells)
+        self._advance(Record("", state=cells, at_once=at_once), after, Kind.STATE)
+
+    def _before(self, at_once: bool) -> Candidates:
+        return self.candidates if at_once else self._tracker.closed(self.candidates)
+
+    def _advance(self, record: Record, after: Candidates, kind: Kind, detail: str = "") -> None:
+        self.records.append(record)
+        if not after:
+            raise _Rejected(kind, detail)
+        if violated := violated_in_all(after):
+            raise _Rejected(Kind.PROPERTY, min(violated))
+        self.candidates = after
+
+    def _offer(self, reply: Reply) -> None:
+        enabled = self._tracker.enabled(self.candidates, self._words.instances(self._words.inputs))
+        self.offers = [*(self._words.calls[each] for each in sorted(enabled)), *self._words.events(reply)]

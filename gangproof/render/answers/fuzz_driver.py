@@ -1,0 +1,32 @@
+"""The JSON of ``fuzz --spec``."""
+
+from __future__ import annotations
+
+from gangproof.drivers.failures import Failure
+from gangproof.render.answers.specs import steps_json
+from gangproof.render.answers.views import At, View, each
+from gangproof.render.fuzz_driver import cause
+from model.json_types import StepJson
+
+
+def _run(failure: Failure) -> list[StepJson]:
+    return steps_json(failure.trace)
+
+
+_EXCHANGE = View("DriverExchange", "An input and the scheduler's steps, each a name and its arguments.", "input steps")
+_FAILURE = View(
+    "DriverFailure",
+    "cause has the guard or the property with its values. run is that of the spec, up to the failure.",
+    "kind message repeats",
+    minimal="is_minimal",
+    exchanges=each("exchanges", _EXCHANGE),
+    cause=cause,
+    run=_run,
+)
+FUZZ_DRIVER = View(
+    "FuzzDriverAnswer",
+    """A driver against a spec. outcome is passed, violated, vacuous, or unknown with a reason. steps counts those of
+    the scheduler, and covered those of each action.""",
+    "spec parameters driver outcome reason seed runs inputs steps observations covered unobserved file seconds",
+    failure=At("failure", _FAILURE),
+)

@@ -1,0 +1,165 @@
+"""Tracks the candidates of `conform` while a log is still being written.
+
+Many short runs visit the same states, so every result is cached. Only `conform` explains a rejected log.
+"""
+
+from __future__ import annotations
+
+import functools
+from collections.abc import Collection, Iterable, Mapping
+from typing import Final, NamedTuple, TypeAlias
+
+import numpy as np
+
+from model.conform.candidates import BudgetSpent
+from model.conform.log import Log, Pattern, Record, Told
+from model.conform.matching import States, Steps
+from model.conform.naming import Naming
+from model.explore.codegen.native import Native
+from model.explore.packing import pack
+from model.explore.search.initial import initial_batches
+from model.explore.walks.stepper import Packed, Stepper
+from model.language import Machine, Property, PropertyKind
+from model.lowering.lower import EventKind
+from model.semantics import Semantics, State
+
+_MAX_CANDIDATES: Final = 20_000
+_CACHED: Final = 20_000
+
+Candidates: TypeAlias = frozenset[tuple[int, frozenset[str]]]
+"""Each packed state as one integer, with the properties that a run to it has violated."""
+
+
+class _Expanded(NamedTuple):
+    targets: dict[int, int]
+    """By instance."""
+    violated: frozenset[str]
+    suspects: tuple[Property, ...]
+    """The properties of steps that some step from here violates."""
+
+
+class Tracker:
+    """Follows logs that use the spec's own names, and whose ``unobserved`` actions have no records."""
+
+    def __init__(self, machine: Machine, unobserved: Iterable[str], ignored: Collection[str] = ()) -> None:
+        self.semantics: Final = Semantics(machine)
+        names = {sort.__name__: {name: name for name in each.names} for sort, each in machine.sorts.items()}
+        self.header: Final = Log((), tuple(map(Pattern, unobserved)), names)
+        self._program: Final = pack(machine)
+        native = Native(self._program)
+        self._stepper: Final = Stepper(self._program, native)
+        self._naming: Final = Naming(machine, self.header)
+        self._steps: Final = Steps(self.semantics, self._naming)
+        self._states: Final = States(self._program, self._naming)
+        self._properties: Final = {each.name: each for each in machine.properties if each.name not in ignored}
+        self._silent: Final = self.instances(self.header.unobserved)
+        self._expanded: Final = functools.lru_cache(_CACHED)(self._expand)
+        self._shows: Final[dict[tuple[str, str, int], bool]] = {}
+        self.masks: Final = self._masks(machine)
+        """The bits of each cell, by its name in traces."""
+        self.closed: Final = functools.lru_cache(_CACHED)(self._closed) if self._silent else frozenset
+        """Adds the states that unobserved steps lead to."""
+        self._native: Final = native
+
+    @functools.cached_property
+    def initial(self) -> Candidates:
+        """The initial states. Raises BudgetSpent."""
+        states: list[int] = []
+        for batch in initial_batches(self._program, self._native, _MAX_CANDIDATES):
+            states += _numbers(batch)
+            _check_size(states)
+        return frozenset((state, self._expanded(state).violated) for state in states)
+
+    def instances(self, patterns: Iterable[Pattern]) -> frozenset[int]:
+        """Return the numbers of the action instances that match."""
+        return frozenset(np.flatnonzero(self._steps.fitting(patterns, self._naming.start, "step")).tolist())
+
+    def after(self, candidates: Candidates, instances: frozenset[int]) -> Candidates:
+        """Return the candidates after one of ``instances``."""
+        found = []
+        for state, violated in candidates:
+            targets, _, suspects = self._expanded(state)
+            for instance in targets.keys() & instances:
+                target = targets[instance]
+                failed = [each.name for each in suspects if not self._holds(each, state, target)]
+                found.append((target, violated.union(self._expanded(target).violated, failed)))
+        _check_size(distinct := frozenset(found))
+        return distinct
+
+    def showing(self, candidates: Candidates, cells: Mapping[str, Told]) -> Candidates:
+        """Return the candidates with these values. Raises FileError for a value that a cell cannot have."""
+        return frozenset(each for each in candidates if self._has_values(each[0], cells))
+
+    def disabling(self, candidates: Candidates, instances: frozenset[int]) -> Candidates:
+        """Return the candidates in which none of ``instances`` is enabled."""
+        return frozenset(each for each in candidates if instances.isdisjoint(self._expanded(each[0]).targets))
+
+    def enabled(self, candidates: Candidates, instances: frozenset[int]) -> frozenset[int]:
+        """Return those of ``instances`` that are enabled in every candidate."""
+        return instances.intersection(*(self._expanded(state).targets for state, _ in candidates))
+
+    def unpacked(self, state: int) -> State:
+        """Return the raw value of each cell."""
+        return self._program.layout.unpack(self._row(state)[0].tolist())
+
+    def _closed(self, candidates: Candidates) -> Candidates:
+        new = candidates
+        while new := self.after(new, self._silent) - candidates:
+            candidates |= new
+            _check_size(candidates)
+        return candidates
+
+    def _expand(self, state: int) -> _Expanded:
+        self._stepper.forget()
+        found = self._stepper.successors(self._row(state))
+        instances, targets = found.pick(np.arange(found.counts[0]))
+        events = (self._program.events[each.event] for each in self._stepper.noted())
+        names = {each.name for each in events if each.kind in (EventKind.ALWAYS, EventKind.STEP)}
+        failed = [self._properties[name] for name in names if name in self._properties]
+        return _Expanded(
+            dict(zip(instances.tolist(), _numbers(targets), strict=True)),
+            frozenset(each.name for each in failed if each.kind is PropertyKind.ALWAYS),
+            tuple(each for each in failed if each.kind is PropertyKind.STEP),
+        )
+
+    def _holds(self, claim: Property, state: int, target: int) -> bool:
+        return bool(self.semantics.evaluate(claim.condition, self.unpacked(state), {}, self.unpacked(target)))
+
+    def _has_values(self, state: int, cells: Mapping[str, Told]) -> bool:
+        for cell, value in cells.items():
+            key = cell, repr(value), state & self.masks[cell]
+            if (shows := self._shows.get(key)) is None:
+                self._naming.names_of(Record("observed", state={cell: value}))  # checks the value's shape
+                shows = self._shows[key] = bool(self._states.showing(self._row(state), {cell: value}, "observed")[0])
+            if not shows:
+                return False
+        return True
+
+    def _row(self, state: int) -> Packed:
+        return np.frombuffer(state.to_bytes(8 * self._program.layout.words, "little"), "<u8").reshape(1, -1)
+
+    def _masks(self, machine: Machine) -> dict[str, int]:
+        cells = self.semantics.cells
+        bits = [(cell, at.mask << 64 * at.word) for cell, at in zip(cells, self._program.layout.fields, strict=True)]
+        held = {variable.name for view in machine.views for variable in view.variables}
+        masks = {machine.show_cell(cell): mask for cell, mask in bits if cell.variable.name not in held}
+        values = {(cell.variable.name, cell.indices): machine.values(cell.variable.domain)[0] for cell in cells}
+        for view in machine.views:
+            own = {variable.name for variable in view.variables}
+            masks |= dict.fromkeys(view.show(values), sum(mask for cell, mask in bits if cell.variable.name in own))
+        return masks
+
+
+def violated_in_all(candidates: Candidates) -> frozenset[str]:
+    """Return the properties that every run to ``candidates`` has violated. There must be a candidate."""
+    return frozenset.intersection(*(violated for _, violated in candidates))
+
+
+def _numbers(states: Packed) -> list[int]:
+    data, size = states.tobytes(), 8 * states.shape[1]
+    return [int.from_bytes(data[at : at + size], "little") for at in range(0, len(data), size)]
+
+
+def _check_size(candidates: Collection[object]) -> None:
+    if len(candidates) > _MAX_CANDIDATES:
+        raise BudgetSpent(f"the spec may be in more than {_MAX_CANDIDATES:,} states, so the driver must report more")

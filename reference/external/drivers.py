@@ -1,0 +1,254 @@
+"""Calls a user's driver: a class, ``FILE.py:NAME`` or ``exec:COMMAND``. Each gives the same plain replies."""
+
+from __future__ import annotations
+
+import enum
+import operator
+import random
+import reprlib
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+from types import ModuleType
+from typing import Any, Final, Protocol, TypeAlias
+
+import msgspec
+
+from reference.errors import InputError, shorten
+from reference.external.calls import call_user_code
+from reference.external.errors import PolicyError, PolicyTimeout
+from reference.external.files import Hosted, Remote, UserFile
+from reference.external.guard import parse_timeout
+from reference.external.instance import parameters_of, portable
+from reference.external.program import Process, Program
+from reference.external.results import BadOutput
+from reference.framework.options import check_names
+from reference.framework.registry import EXEC, is_external
+
+Call: TypeAlias = tuple[str | int | bool | None, ...]
+"""The name of an action or an event, and its arguments."""
+
+_DEFAULT_SECONDS: Final = 10
+_HINT: Final = "; the option timeout=SECONDS allows more"
+_SCALARS: Final = frozenset({str, int, bool, type(None)})
+
+
+class Reply(msgspec.Struct, forbid_unknown_fields=True):
+    """What a driver says after its start, or after an input. Go writes an empty slice as null."""
+
+    steps: list[Call | dict[str, Any]] | None = None
+    observed: dict[str, Any] | None = None
+    events: list[Call] | None = None
+    urgent: tuple[str, ...] | None = None
+    """None keeps the earlier value."""
+    declined: bool = False
+    inputs: tuple[str, ...] | None = None
+    unobserved: tuple[str, ...] | None = None
+
+
+class Connection(Protocol):
+    """Runs one scheduler after another. Calls raise PolicyError for a crash or a hang, and InputError for misuse."""
+
+    def start(self, seed: int) -> Reply:
+        """Begin a run with a new scheduler."""
+
+    def perform(self, call: Call) -> Reply:
+        """Apply one input."""
+
+    def fresh(self) -> Connection:
+        """Return a connection to a new process, if the driver has a process of its own."""
+
+    def close(self) -> None:
+        """End the process."""
+
+
+def name_of(driver: object) -> str:
+    """Return what messages call a driver."""
+    return driver if isinstance(driver, str) else getattr(getattr(driver, "func", driver), "__name__", "driver")
+
+
+def connect(
+    driver: str | Callable[..., object], parameters: Mapping[str, object], options: Mapping[str, object]
+) -> Connection:
+    """Return a connection that gives each scheduler the spec's ``parameters``, and ``options``. Raises InputError."""
+    name, own = name_of(driver), dict(options)
+    seconds = parse_timeout(own.pop("timeout", _DEFAULT_SECONDS))
+    if callable(driver):
+        return _Local(name, parameters, own, seconds, driver)
+    if not isinstance(driver, str) or not is_external(driver):
+        raise InputError(reprlib.repr(driver), "a class, FILE.py:NAME or exec:COMMAND", where="driver")
+    if driver.startswith(EXEC):
+        return _Piped(name, parameters, own, seconds, Program.parse(driver.removeprefix(EXEC)))
+    file, _, attribute = (driver, "", "Driver") if driver.endswith(".py") else driver.rpartition(":")
+    hosted = Hosted(UserFile(file, "driver"), partial(_find, file, attribute))
+    return _InFile(name, hosted, partial(_Local, name, portable(parameters), portable(own), seconds), seconds)
+
+
+def _find(file: str, name: str, module: ModuleType) -> object:
+    if not callable(found := getattr(module, name, None)):
+        classes = [key for key, each in vars(module).items() if isinstance(each, type) and hasattr(each, "perform")]
+        raise InputError(f"no class is named {name!r}; its drivers are {', '.join(classes) or 'none'}", "", file)
+    return found
+
+
+class _Local:
+    def __init__(
+        self,
+        name: str,
+        parameters: Mapping[str, object],
+        options: Mapping[str, object],
+        seconds: float,
+        make: Callable[..., object],
+    ) -> None:
+        self._name, self._seconds, self._make = name, seconds, make
+        wanted = parameters_of(make)
+        if not any(each.kind is each.VAR_KEYWORD for each in wanted.values()):
+            check_names(name, options, [*wanted, "timeout"])
+            self._arguments = {key: value for key, value in {**parameters, **options}.items() if key in wanted}
+        else:
+            self._arguments = {**parameters, **options}
+        for key, each in wanted.items():
+            is_variadic = each.kind in (each.VAR_KEYWORD, each.VAR_POSITIONAL)
+            if each.default is each.empty and not is_variadic and key not in self._arguments:
+                known = ", ".join(parameters) or "none"
+                raise InputError(f"the driver {name} needs {key!r}, but the parameters of the spec are {known}", "")
+        self._driver: Any = None
+
+    def start(self, seed: int) -> Reply:
+        def create() -> dict[str, object]:
+            random.seed(seed)
+            lists = {key: list(value) for key, value in self._arguments.items() if type(value) is list}
+            self._driver = self._make(**self._arguments | lists)  # a scheduler may change the lists that it is given
+            if not hasattr(self._driver, "perform"):
+                raise InputError(f"the driver {self._name} has no method perform", "")
+            return self._members("inputs", "unobserved")
+
+        return self._reply(create)
+
+    def perform(self, call: Call) -> Reply:
+        def apply() -> dict[str, object]:
+            steps = self._driver.perform(*call)
+            return {"declined": True} if steps is NotImplemented else {"steps": _plain(steps)}
+
+        return self._reply(apply)
+
+    def _members(self, *names: str) -> dict[str, object]:
+        """Each may be an attribute or a method. An AttributeError inside a property is a crash, not an absence."""
+        driver = self._driver
+        found = {name: getattr(driver, name) for name in names if hasattr(type(driver), name) or hasattr(driver, name)}
+        return {name: _plain(each() if callable(each) else each) for name, each in found.items()}
+
+    def _reply(self, call: Callable[[], dict[str, object]]) -> Reply:
+        def collect() -> dict[str, object]:
+            return call() | self._members("observed", "urgent", "events")
+
+        fields = call_user_code(self._name, collect, self._seconds, _HINT, kind="driver")
+        try:
+            return msgspec.convert(fields, Reply)
+        except msgspec.ValidationError as error:
+            key = next(each for each in fields if f"$.{each}" in str(error))
+            where = f"the driver {self._name}: {'the result of perform' if key == 'steps' else key}"
+            raise InputError(
+                reprlib.repr(fields[key]), _SHAPES.get(key, 'names, such as ("submit",)'), where=where
+            ) from None
+
+    def fresh(self) -> Connection:
+        return self
+
+    def close(self) -> None:
+        self._driver = None
+
+
+_SHAPES: Final = {
+    "steps": 'a list of tuples of names and integers, such as [("allocate", "app1", "node2")]',
+    "events": 'a list of tuples, such as [("cycle",)]',
+    "observed": 'values by cell, such as {"state[app1]": "RUNNING"}',
+}
+
+
+def _plain(value: Any) -> object:
+    """Convert to the values of JSON. A member of an enum stands for its name."""
+    if type(value) in _SCALARS:
+        return value
+    if type(value) in (list, tuple):
+        return [each if type(each) in _SCALARS else _plain(each) for each in value]
+    if isinstance(value, Mapping):
+        return {str(key): each if type(each) in _SCALARS else _plain(each) for key, each in value.items()}
+    if isinstance(value, enum.Enum):
+        return value.name
+    if hasattr(value, "tolist"):  # NumPy
+        return _plain(value.tolist())
+    if isinstance(value, set | frozenset):
+        return sorted(map(_plain, value), key=repr)
+    return list(map(_plain, value)) if isinstance(value, Iterable) and not isinstance(value, str) else str(value)
+
+
+class _InFile:
+    def __init__(self, name: str, hosted: Hosted, create: Callable[[Any], _Local], seconds: float) -> None:
+        self._name, self._hosted, self._create, self._seconds = name, hosted, create, seconds
+        self._remote: Remote[_Local] = hosted.create(name, create)
+
+    def start(self, seed: int) -> Reply:
+        return self._call("start", seed)
+
+    def perform(self, call: Call) -> Reply:
+        return self._call("perform", call)
+
+    def _call(self, method: str, argument: object) -> Reply:
+        try:
+            reply: Reply = self._remote.call(operator.methodcaller(method, argument), self._seconds, _HINT)
+        except PolicyError:
+            self._remote = self._hosted.create(self._name, self._create)  # its process may have ended
+            raise
+        return reply
+
+    def fresh(self) -> Connection:
+        return _InFile(self._name, self._hosted.fresh(), self._create, self._seconds)
+
+    def close(self) -> None:
+        self._hosted.file.close()
+
+
+class _Piped:
+    def __init__(
+        self,
+        name: str,
+        parameters: Mapping[str, object],
+        options: Mapping[str, object],
+        seconds: float,
+        program: Program,
+    ) -> None:
+        self._name, self._parameters, self._options = name, parameters, options
+        self._seconds, self._program = seconds, program
+        self._process: Process | None = None
+
+    def start(self, seed: int) -> Reply:
+        return self._ask({"start": _plain(self._parameters), "seed": seed})
+
+    def perform(self, call: Call) -> Reply:
+        return self._ask({"action": call[0], "arguments": call[1:]})
+
+    def _ask(self, message: object) -> Reply:
+        self._process = self._process or Process(self._program, self._options)
+        try:
+            line = self._process.ask(message, self._seconds)
+        except BadOutput as error:
+            self.close()
+            raise PolicyError(f"the driver {self._name} {error}") from None
+        except TimeoutError:
+            self.close()
+            hint = f"{_HINT}; flush standard output after each line"
+            raise PolicyTimeout(f"the driver {self._name} did not answer in {self._seconds:g} s{hint}") from None
+        try:
+            return msgspec.json.decode(line.removeprefix(b"\xef\xbb\xbf"), type=Reply)
+        except (ValueError, RecursionError, msgspec.DecodeError) as error:
+            hint = "" if isinstance(error, msgspec.ValidationError) else "; write logs to standard error"
+            start = shorten(line.decode(errors="replace").strip(), 60)
+            raise InputError(f"the driver {self._name} printed {start!r}: {error}{hint}", "") from None
+
+    def fresh(self) -> Connection:
+        return _Piped(self._name, self._parameters, self._options, self._seconds, self._program)
+
+    def close(self) -> None:
+        if self._process:
+            self._process.close()
+            self._process = None
