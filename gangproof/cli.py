@@ -216,9 +216,11 @@ def run(arguments: list[str] | None = None) -> int:
         return BAD_INPUT
     except Exception as error:  # noqa: BLE001 - anything but a user error is reported as a bug
         if isinstance(error, UserError):
+            from gangproof.api.example import missing_example_hint
+
             for warning in getattr(error, "warnings", ()):
                 print_message(f"warning: {warning}")
-            print_message(f"error: {error}")
+            print_message(f"error: {error}{missing_example_hint(str(error))}")
             return error.exit_status
         if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:
             _report_output_error(f"error: the output cannot be written: {error.strerror}")

@@ -25,20 +25,23 @@ from model.conform.tracking import Tracker
 from reference.external.drivers import Call
 
 _BATCH: Final = 40
-_INPUTS_PER_MIX: Final = 80
 _MAX_PREFIX: Final = 150
 _MAX_FEATURES: Final = 200_000
 
 
 @dataclass(frozen=True, slots=True)
 class Mix:
-    """How the inputs of a few runs are chosen."""
+    """How the next inputs are chosen."""
 
+    inputs: int
+    """How long it lasts."""
     action_skew: float
     """The standard deviation of the logarithm of an action's weight. A large one gives strict priorities."""
     element_skew: float
     change: float
     """The probability of new weights before an input."""
+    burst: float
+    """The probability of repeating the previous action, which fills or drains something to its limit."""
     focus: float
     """The probability of staying with the element of the previous input."""
     novelty: float
@@ -47,12 +50,16 @@ class Mix:
 
 _MIXES: Final = st.builds(
     Mix,
+    inputs=st.sampled_from((20, 10, 30, 40, 60, 200)),
     action_skew=st.sampled_from((1, 0, 2, 4, 10)),
     element_skew=st.sampled_from((0, 0.5, 2, 8)),
     change=st.sampled_from((0, 0.02, 0.08, 0.25)),
-    focus=st.sampled_from((0, 0.2, 0.8)),
+    burst=st.sampled_from((0, 0.1, 0.8, 1)),
+    focus=st.sampled_from((0, 0.2, 0.7, 1)),
     novelty=st.sampled_from((0, 0.05, 0.2, 0.9)),
 )
+_EVEN: Final = Mix(60, action_skew=0.5, element_skew=0, change=0, burst=0, focus=0, novelty=0)
+"""Finds more interleavings than a skewed mix does."""
 
 
 def _mixes(random: Random) -> Iterator[Mix]:
@@ -60,7 +67,8 @@ def _mixes(random: Random) -> Iterator[Mix]:
         # Hypothesis refuses to run inside a test of its own, which may be drawing the spec's parameters.
         with ThreadPoolExecutor(1) as pool:
             batch = pool.submit(_draw_mixes, random.getrandbits(32)).result()
-        yield from batch
+        for mix in batch:
+            yield _EVEN if random.random() < 0.2 else mix
 
 
 def _draw_mixes(seed: int) -> list[Mix]:
@@ -101,6 +109,7 @@ class _Corpus:
         self._random = random
         self._by_feature: dict[Hashable, _Point] = {}
         self._points: list[_Point] = []
+        self.replayed = 0
 
     def add(self, feature: Hashable, seed: int, inputs: list[Call]) -> None:
         if point := self._by_feature.get(feature):
@@ -123,7 +132,7 @@ class Generator:
     def __init__(self, tracker: Tracker, seed: int) -> None:
         self._tracker, self._random = tracker, Random(seed)
         self._mixes = _mixes(self._random)
-        self._mix, self._left = next(self._mixes), _INPUTS_PER_MIX
+        self._mix, self._left = next(self._mixes), 0
         self._tried: Counter[tuple[int, Call]] = Counter()
         self._corpora = [_Corpus(self._random) for _ in range(4)]
         self._spent = dict.fromkeys((8, 20, 50, 150, 2000), 0)
@@ -134,40 +143,52 @@ class Generator:
 
     def beginning(self) -> tuple[int, list[Call]]:
         """Return the seed and the first inputs of the next run."""
-        if self._random.random() < 0.5 and (point := self._random.choice(self._corpora).rare()):
+        corpus = min(self._corpora, key=lambda each: each.replayed)
+        # At most a third of all inputs repeat earlier ones.
+        is_affordable = 2 * sum(each.replayed for each in self._corpora) < sum(self._spent.values())
+        if is_affordable and self._random.random() < 0.7 and (point := corpus.rare()):
             point.visits += 1
+            corpus.replayed += point.length
             return point.seed, point.inputs[: point.length]
         return self._random.getrandbits(31), []
 
     def inputs(self, run: Run, prefix: list[Call]) -> Iterator[Call]:
         """Yield the inputs of a run. The caller sends each before it asks for the next."""
-        if self._left <= 0:
-            self._mix, self._left = next(self._mixes), _INPUTS_PER_MIX
         yield from itertools.takewhile(lambda call: call in run.offers, prefix)
         sent, weights = run.inputs, _Weights(self._mix, self._random)
         taken = Counter(call[0] for each in run.exchanges for call in (each.input, *each.steps))
         # Each length gets the same share of the inputs. Long runs come later, so that a small budget has many runs.
         length = min(self._spent, key=lambda each: self._spent[each] + each)
+        # In some runs an element is left alone from some input on, as a gang that outlives the others is.
+        pause = len(sent) + int(self._random.expovariate(0.3)) if self._random.random() < 0.3 else None
         for _ in range(length):
             if not run.offers:
                 break
-            if self._random.random() < self._mix.change:
+            if self._left == 0:
+                self._mix = next(self._mixes)
+                self._left = self._mix.inputs
+            if self._left == self._mix.inputs or self._random.random() < self._mix.change:
                 weights = _Weights(self._mix, self._random)
             self._left -= 1
             self._spent[length] += 1
-            yield (call := self._choose(run, weights))
+            paused = sent[pause][1:2] if pause is not None and pause < len(sent) else None
+            offers = [each for each in run.offers if each[1:2] != paused] if paused else run.offers
+            yield (call := self._choose(run, offers or run.offers, weights))
             if len(sent) < len(run.exchanges) <= _MAX_PREFIX:
                 sent.append(call)
                 self._note(run, sent, taken)
 
-    def _choose(self, run: Run, weights: _Weights) -> Call:
-        offers, state = run.offers, min(state for state, _ in run.candidates)
+    def _choose(self, run: Run, offers: list[Call], weights: _Weights) -> Call:
+        state = min(state for state, _ in run.candidates)
+        last = run.exchanges[-1].input if run.exchanges else ()
+        if self._random.random() < self._mix.burst:
+            offers = [each for each in offers if each[:1] == last[:1]] or offers
         if self._random.random() < self._mix.novelty:
             tries = [self._tried[state, each] for each in offers]
             least = min(tries)
             offers = [each for each, count in zip(offers, tries, strict=True) if count == least]
-        elif run.exchanges and self._random.random() < self._mix.focus:
-            offers = [each for each in offers if each[1:2] == run.exchanges[-1].input[1:2]] or offers
+        elif self._random.random() < self._mix.focus:
+            offers = [each for each in offers if each[1:2] == last[1:2]] or offers
         alike = Counter(each[0] for each in offers)  # an action is not likelier for having more arguments
         (call,) = self._random.choices(offers, [weights[each] / alike[each[0]] for each in offers])
         if len(self._tried) > _MAX_FEATURES:

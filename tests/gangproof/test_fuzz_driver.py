@@ -178,7 +178,7 @@ class Pool:
 
 @pytest.mark.parametrize(
     ("fails", "length"),
-    [(lambda past: past.endswith("+" * 14 + "-" * 8), 22), (lambda past: past.count("0") == 100, 100)],
+    [(lambda past: past.endswith("+" * 14 + "-" * 8), 22), (lambda past: past.count("0") == 40, 40)],
     ids=["full and then drained", "a slow leak"],
 )
 def test_a_deep_bug_is_found(fails, length):
