@@ -118,9 +118,12 @@ class Run:
         self._step(item)
 
     def _step(self, call: Call, *, at_once: bool = False) -> None:
-        pattern, instances = self._words.step(call)
-        after = self._tracker.after(self._before(at_once), instances)
-        self._advance(Record("", (pattern,), at_once=at_once), after, Kind.STEP, pattern.action)
+        patterns, instances = self._words.step(call)
+        after = self._tracker.after(before := self._before(at_once), instances)
+        if after and len(patterns) > 1:  # an alternative that is not enabled must not count as covered
+            own = ((each, instances & self._words.instances((each.action,))) for each in patterns)
+            patterns = tuple(each for each, some in own if self._tracker.after(before, some))
+        self._advance(Record("", patterns, at_once=at_once), after, Kind.STEP, str(call[0]))
 
     def _observe(self, observed: Mapping[str, object], *, at_once: bool = False) -> None:
         cells = self._words.cells(observed)

@@ -67,9 +67,14 @@ class Vocabulary:
             )
         return (instance.action.name, *arguments)
 
-    def _step(self, call: Call) -> tuple[Pattern, frozenset[int]]:
-        """Return a step's pattern and instances. Raises FileError for an argument outside its domain."""
-        self._check_actions(call[:1] or [""])
+    def _step(self, call: Call) -> tuple[tuple[Pattern, ...], frozenset[int]]:
+        """Return a step's patterns and instances. Raises FileError for an argument outside its domain."""
+        names = str(call[0] if call else "").split("|")
+        self._check_actions(names)
+        patterns = tuple(self._pattern((name, *call[1:])) for name in names)
+        return patterns, self.tracker.instances(patterns)
+
+    def _pattern(self, call: Call) -> Pattern:
         action, arguments = self._actions[str(call[0])], {}
         if not len(action.parameters) <= len(call) - 1 <= len(action.symbols):
             expected = call_text((action.name, *(each.name for each in action.symbols)))
@@ -81,8 +86,7 @@ class Vocabulary:
             if _text(value) not in known:
                 raise FileError(f"{call_text(call)}: {symbol.name} is {value!r}, expected one of {sample(known, 12)}")
             arguments[symbol.name] = (_text(value),)
-        pattern = Pattern(action.name, arguments)
-        return pattern, self.tracker.instances([pattern])
+        return Pattern(action.name, arguments)
 
     def events(self, reply: Reply) -> list[Call]:
         """Return the driver's own inputs."""

@@ -11,6 +11,7 @@ from typing import Any, Final, TypeAlias
 from reference.cluster import Cluster
 from reference.errors import InputError
 from reference.external.calls import call_user_code
+from reference.external.deltas import Delta, difference, patched
 from reference.external.files import Hosted, Remote
 from reference.external.messages import Portable
 from reference.external.program import Process, Program
@@ -91,6 +92,8 @@ class Instance:
         self._decide: Callable[[Cluster, Callable[[], Context]], object] | None = None
         self._process: Process | None = None
         self._remote: Remote[Instance] | None = None
+        self.last: Cluster | None = None
+        """The cluster that was last sent to, or received in, the process of a file."""
         self.state: dict[str, Any] = {}
 
     def decide(
@@ -115,7 +118,8 @@ class Instance:
             options = {} if self._remote else portable(options)
             self._remote = self._remote or target.create(self._name, partial(Instance, self._name))
             target.file.is_used, times = True, context()
-            cycle = partial(_hosted_cycle, cluster, replace(times, state={}), options, seconds, hint)
+            delta, self.last = difference(self.last, cluster), cluster
+            cycle = partial(_hosted_cycle, delta, replace(times, state={}), options, seconds, hint)
             result, times.wake_ms[:] = self._remote.call(cycle, seconds, hint)
             return result
 
@@ -134,7 +138,7 @@ class Instance:
 
     def close(self) -> None:
         """End the process of this run, if there is one."""
-        self._remote = None
+        self._remote = self.last = None
         if isinstance(self._target, Hosted) and self._target.is_disposable:
             self._target.file.close()
         if self._process:
@@ -143,8 +147,9 @@ class Instance:
 
 
 def _hosted_cycle(
-    cluster: Cluster, times: Context, options: Mapping[str, object], seconds: float, hint: str, instance: Instance
+    delta: Delta, times: Context, options: Mapping[str, object], seconds: float, hint: str, instance: Instance
 ) -> tuple[ScheduleResult, list[int]]:
+    cluster = instance.last = patched(instance.last, delta)
     context = replace(times, state=instance.state)
     result = instance.decide(cluster, lambda: context, options, seconds=seconds, hint=hint, keep_alive=False)
     log = tuple(Portable.of(each, str(each)) for each in result.log)
