@@ -49,7 +49,7 @@ class FuzzedDriver(Viewed):
     """The scheduler's own steps."""
     observations: int = 0
     covered: Mapping[str, int] = field(default_factory=dict)
-    """How often each action was taken, except the ``unobserved`` ones."""
+    """How often each action was sent or reported. An ``unobserved`` one is listed only if it was."""
     unobserved: tuple[str, ...] = ()
     has_urgent: bool = False
     is_replay: bool = False
@@ -183,7 +183,11 @@ def _replay(search: Search, saved: Saved) -> Failure | None:
 
 
 def _with_counts(result: FuzzedDriver, search: Search) -> FuzzedDriver:
-    names = [each.name for each in result.machine.actions if each.name not in search.words.unobserved]
+    names = [
+        each.name
+        for each in result.machine.actions
+        if search.covered[each.name] or each.name not in search.words.unobserved
+    ]
     return replace(
         result,
         runs=search.runs,

@@ -21,10 +21,12 @@ import hypothesis
 from hypothesis import strategies as st
 
 from gangproof.drivers.runs import Run
-from model.conform.tracking import Tracker
+from model.conform.tracking import Candidates, Tracker
 from reference.external.drivers import Call
 
 _BATCH: Final = 40
+_MAX_IDLE: Final = 15
+"""Only the longest runs go on after this many inputs in a row that lead to no new state."""
 _MAX_PREFIX: Final = 150
 _MAX_FEATURES: Final = 200_000
 
@@ -58,8 +60,6 @@ _MIXES: Final = st.builds(
     focus=st.sampled_from((0, 0.2, 0.7, 1)),
     novelty=st.sampled_from((0, 0.05, 0.2, 0.9)),
 )
-_EVEN: Final = Mix(60, action_skew=0.5, element_skew=0, change=0, burst=0, focus=0, novelty=0)
-"""Finds more interleavings than a skewed mix does."""
 
 
 def _mixes(random: Random) -> Iterator[Mix]:
@@ -67,8 +67,7 @@ def _mixes(random: Random) -> Iterator[Mix]:
         # Hypothesis refuses to run inside a test of its own, which may be drawing the spec's parameters.
         with ThreadPoolExecutor(1) as pool:
             batch = pool.submit(_draw_mixes, random.getrandbits(32)).result()
-        for mix in batch:
-            yield _EVEN if random.random() < 0.2 else mix
+        yield from batch
 
 
 def _draw_mixes(seed: int) -> list[Mix]:
@@ -134,7 +133,8 @@ class Generator:
         self._mixes = _mixes(self._random)
         self._mix, self._left = next(self._mixes), 0
         self._tried: Counter[tuple[int, Call]] = Counter()
-        self._corpora = [_Corpus(self._random) for _ in range(4)]
+        self._chosen: Counter[object] = Counter()
+        self._corpora = [_Corpus(self._random) for _ in range(6)]
         self._spent = dict.fromkeys((8, 20, 50, 150, 2000), 0)
         """The inputs by the length limit of their run."""
         self._shape = functools.lru_cache(20_000)(self._shape_of)
@@ -161,8 +161,12 @@ class Generator:
         length = min(self._spent, key=lambda each: self._spent[each] + each)
         # In some runs an element is left alone from some input on, as a gang that outlives the others is.
         pause = len(sent) + int(self._random.expovariate(0.3)) if self._random.random() < 0.3 else None
+        is_uniform = self._random.random() < 0.2  # these runs have the most interleavings
+        idle, seen = 0, set[Candidates]()
         for _ in range(length):
-            if not run.offers:
+            idle = idle + 1 if run.candidates in seen else 0
+            seen.add(run.candidates)
+            if not run.offers or (idle > _MAX_IDLE and length < max(self._spent)):
                 break
             if self._left == 0:
                 self._mix = next(self._mixes)
@@ -173,7 +177,8 @@ class Generator:
             self._spent[length] += 1
             paused = sent[pause][1:2] if pause is not None and pause < len(sent) else None
             offers = [each for each in run.offers if each[1:2] != paused] if paused else run.offers
-            yield (call := self._choose(run, offers or run.offers, weights))
+            offers = offers or run.offers
+            yield (call := self._random.choice(offers) if is_uniform else self._choose(run, offers, weights))
             if len(sent) < len(run.exchanges) <= _MAX_PREFIX:
                 sent.append(call)
                 self._note(run, sent, taken)
@@ -181,7 +186,10 @@ class Generator:
     def _choose(self, run: Run, offers: list[Call], weights: _Weights) -> Call:
         state = min(state for state, _ in run.candidates)
         last = run.exchanges[-1].input if run.exchanges else ()
-        if self._random.random() < self._mix.burst:
+        rarest = min((each[0] for each in offers), key=self._chosen.__getitem__)
+        if self._chosen[rarest] * 4 * len(self._chosen) < self._chosen.total() and self._random.random() < 0.4:
+            offers = [each for each in offers if each[0] == rarest]  # it is seldom possible, so take the chance
+        elif self._random.random() < self._mix.burst:
             offers = [each for each in offers if each[:1] == last[:1]] or offers
         if self._random.random() < self._mix.novelty:
             tries = [self._tried[state, each] for each in offers]
@@ -194,10 +202,11 @@ class Generator:
         if len(self._tried) > _MAX_FEATURES:
             self._tried.clear()
         self._tried[state, call] += 1
+        self._chosen[call[0]] += 1
         return call
 
     def _note(self, run: Run, sent: list[Call], taken: Counter[object]) -> None:
-        states, variables, sequences, counts = self._corpora
+        states, variables, sequences, counts, actions, choices = self._corpora
         names = [tuple(call[0] for call in (each.input, *each.steps)) for each in run.exchanges[-3:]]
         taken.update(names[-1])
         if not run.offers:
@@ -209,6 +218,9 @@ class Generator:
         sequences.add(tuple(names), run.seed, sent)
         for name in dict.fromkeys(names[-1]):
             counts.add((name, taken[name]), run.seed, sent)
+            actions.add(name, run.seed, sent)
+        for name in dict.fromkeys(each[0] for each in run.offers):
+            choices.add(name, run.seed, sent)
 
     def _shape_of(self, state: int) -> tuple[int, ...]:
         """Return a hash of the sorted values of each variable, so that a renaming of elements is no new feature."""
