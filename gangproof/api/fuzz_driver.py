@@ -15,11 +15,11 @@ from typing import Any, Final
 
 from gangproof._notebook import Viewed
 from gangproof.api.arguments import StrPath, names_of, value_text
+from gangproof.api.drivers.failures import Failure, Saved, explained
+from gangproof.api.drivers.runs import Kind
+from gangproof.api.drivers.search import Search
+from gangproof.api.drivers.vocabulary import Vocabulary, call_text
 from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
-from gangproof.drivers.failures import Failure, Saved, explained
-from gangproof.drivers.runs import Kind
-from gangproof.drivers.search import Search
-from gangproof.drivers.vocabulary import Vocabulary, call_text
 from gangproof.errors import FileError, UsageError
 from gangproof.files import check_file, write_text
 from model.conform.candidates import BudgetSpent

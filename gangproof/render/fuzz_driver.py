@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from gangproof.api.drivers.failures import Failure
+from gangproof.api.drivers.vocabulary import call_text
 from gangproof.api.fuzz_driver import FuzzedDriver
-from gangproof.drivers.failures import Failure
-from gangproof.drivers.vocabulary import call_text
 from gangproof.render.explain import explanation_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 

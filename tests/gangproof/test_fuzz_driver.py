@@ -17,9 +17,9 @@ from hypothesis import strategies as st
 
 import gangproof
 from gangproof._user_files import neighbours_in
+from gangproof.api.drivers.runs import Kind, Run
+from gangproof.api.drivers.vocabulary import Vocabulary
 from gangproof.cli import run
-from gangproof.drivers.runs import Kind, Run
-from gangproof.drivers.vocabulary import Vocabulary
 from gangproof.testing import assert_conforms, state_machine
 from model.conform import conform
 from model.language import Machine, Sort, require

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from gangproof.drivers.failures import Failure
+from gangproof.api.drivers.failures import Failure
 from gangproof.render.answers.specs import steps_json
 from gangproof.render.answers.views import At, View, each
 from gangproof.render.fuzz_driver import cause

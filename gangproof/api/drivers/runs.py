@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
 
-from gangproof.drivers.vocabulary import Vocabulary
+from gangproof.api.drivers.vocabulary import Vocabulary
 from model.conform import Pattern, Record
 from model.conform.tracking import Candidates, violated_in_all
 from model.errors import FileError

@@ -10,8 +10,8 @@ from typing import Any, Literal
 
 import msgspec
 
-from gangproof.drivers.runs import Exchange, Kind, Run
-from gangproof.drivers.vocabulary import Vocabulary, call_text
+from gangproof.api.drivers.runs import Exchange, Kind, Run
+from gangproof.api.drivers.vocabulary import Vocabulary, call_text
 from model.conform import Divergence, conform
 from model.errors import FileError
 from model.explain.evidence import with_evidence

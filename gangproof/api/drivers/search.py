@@ -10,9 +10,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
-from gangproof.drivers.generation import Generator
-from gangproof.drivers.runs import Kind, Run
-from gangproof.drivers.vocabulary import Vocabulary
+from gangproof.api.drivers.generation import Generator
+from gangproof.api.drivers.runs import Kind, Run
+from gangproof.api.drivers.vocabulary import Vocabulary
 from model.conform.candidates import BudgetSpent
 from reference.external.drivers import Call, Connection
 

@@ -20,7 +20,7 @@ from typing import Final
 import hypothesis
 from hypothesis import strategies as st
 
-from gangproof.drivers.runs import Run
+from gangproof.api.drivers.runs import Run
 from model.conform.tracking import Candidates, Tracker
 from reference.external.drivers import Call
 
