@@ -13,11 +13,12 @@ from functools import cached_property
 from typing import Final
 
 from gangproof._aliases import ignores_released_argument, renamed_attribute
+from gangproof.analysis.conditions import Condition
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.expected import expected_caveats
+from gangproof.analysis.verification.expected import expected_caveats, input_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
 from gangproof.analysis.verification.later_pods import crowded_out
 from gangproof.analysis.verification.leaks import leak_caveats
@@ -92,7 +93,7 @@ class Facts:
     @property
     def caveats(self) -> tuple[Caveat, ...]:
         """The caveats of the input, and of all runs so far."""
-        own = (*stand_in_caveats(self.cluster, self.policy), *self.cluster.caveats, *self._leaks)
+        own = (*stand_in_caveats(self.cluster, self.policy), *input_caveats(self.cluster), *self._leaks)
         own += (_SHARED_CARDS,) * self._has_shares
         return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
 
@@ -219,9 +220,25 @@ class Facts:
     ) -> Mapping[str, str]:
         """Return the gangs that are not proved to start, each with the reason. The ``blocked`` ones may never start."""
         if prover := self.prover(budget):
-            return prover.may_wait(budget, blocked=blocked, solve=solve)
+            unproved = prover.may_wait(budget, blocked=blocked, solve=solve)
+            if self.cluster.release:
+                for name in prover.proved_by_priority().intersection(prover.may_wait_without_evictions()):
+                    self.alone(name, budget)  # adds the caveats of the release, if the gang needs its evictions
+            return unproved
         gangs = self.model.snapshot.gangs.values()
         return {gang.name: "no proof covers this scheduler" for gang in gangs if not gang.has_started}
+
+    def starts_provided(
+        self, budget: Budget, names: Collection[str], blocked: Collection[str] = ()
+    ) -> dict[str, tuple[Condition, ...]]:
+        """Return those of the gangs that are proved to start under conditions on evictions, each with those."""
+        if not (self.rules and self.profile and self.has_known_races):
+            return {}
+        if not (conditions := self.rules.eviction_conditions()):
+            return {}
+        prover = Prover(self.model, self.rules.assuming(conditions), self.profile.counting, lambda _: False)
+        unproved = prover.may_wait(budget, blocked=blocked, solve=names)
+        return {name: conditions for name in names if name not in unproved}
 
     def may_hold(self, budget: Budget, *, solve: bool = False) -> Sequence[str]:
         """Return the workloads that are not proved to have all their pods or none in a state at rest."""

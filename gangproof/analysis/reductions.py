@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import math
 from collections import Counter
-from collections.abc import Callable, Collection, Hashable, Iterator
+from collections.abc import Callable, Collection, Hashable, Iterator, Mapping
 from dataclasses import fields, replace
 from functools import cache
 from operator import attrgetter
 from typing import Final
 
+from gangproof.analysis.symmetry import node_classes
 from reference.cluster import Application, Settings, TaskGroup
 from reference.cluster.settings.volcano import PodGroupStatus
 from reference.cluster.status import Lifetime
@@ -43,7 +44,7 @@ class Reduced:
         shape, actions = cache(_shapes(self.full.model, state)), self.full.actions(state)
         if self._awaits_arrival(state):
             actions = [each for each in actions if each.event is not Event.POD_END]
-        for each in actions:
+        for each in _without_symmetric_endings(self.full.model, state, actions):
             if each.event not in _OF_WORKLOADS or len(each.subjects) != 1 or each.event is Event.OBSERVE:
                 found[each] = each
             elif each.subjects[0] not in self.background:
@@ -89,7 +90,8 @@ def acting(model: Model, state: State, names: Collection[str]) -> list[str]:
 def is_small(model: Model, state: State, names: Collection[str]) -> bool:
     """Return whether every order of these workloads' events can be tried."""
     own = acting(model, state, names)
-    if any(_partial_endings(state, name) * len(state.pods_of(name)) > _MAX_ENDING_WORK for name in own):
+    classes = node_classes(model, state) if len(own) <= MAX_EXPLORED_GANGS // 2 else {}
+    if any(_partial_endings(state, name, classes) * len(state.pods_of(name)) > _MAX_ENDING_WORK for name in own):
         return False
     size = len(own) + 2 * max(sum(name in state.absent for name in own) - 4, 0)  # they arrive in every order
     if size <= MAX_EXPLORED_GANGS or len(own) > _MAX_EQUAL_WORKLOADS:
@@ -97,9 +99,26 @@ def is_small(model: Model, state: State, names: Collection[str]) -> bool:
     return len(set(map(_shapes(model, state), own))) <= MAX_EXPLORED_GANGS // 2
 
 
-def _partial_endings(state: State, workload: str) -> int:
+def _partial_endings(state: State, workload: str, classes: Mapping[str, Hashable]) -> int:
     """Return in how many ways a part of the workload's bound pods can have ended."""
-    return math.prod(count + 1 for count in Counter(pod.node for pod in state.pods_of(workload)).values())
+    pods = Counter(pod.node for pod in state.pods_of(workload))
+    equal = Counter((classes.get(node, node), count) for node, count in pods.items())
+    return math.prod(math.comb(nodes + count, count) for (_, count), nodes in equal.items())
+
+
+def _without_symmetric_endings(model: Model, state: State, actions: list[Action]) -> list[Action]:
+    """Of the equal pods of a job on nodes that can be swapped, let the first end first."""
+    single = [each for each in actions if each.event is Event.POD_END and each.pod in state.pods]
+    if len(single) < 2 or len(state.gangs) > _MAX_EQUAL_WORKLOADS:
+        return actions
+    classes, first = node_classes(model, state), dict[Hashable, str]()
+    symmetric = set()
+    for each in single:
+        pod = state.pods[each.pod]
+        key = each.subjects, pod.application, pod.task_group, pod.resources, classes.get(pod.node, pod.node)
+        if first.setdefault(key, pod.node) != pod.node:
+            symmetric.add(each)
+    return [each for each in actions if each not in symmetric]
 
 
 def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:

@@ -24,6 +24,8 @@ from reference.cluster.topology import Topology
 
 MAX_LEVELS: Final = 50
 """The maximum nesting depth of composite groups."""
+FOREIGN_SERVICE: Final = "foreign service"
+FOREIGN_PREEMPTOR: Final = "foreign preemptor"
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,7 +117,8 @@ class Cluster(Viewed, has_full_repr=True):
     """Pods that may be created at any later time and then stay, such as the replacement of a pod that a taint evicts.
 
     No scheduler places them. Each has one task group and a name that describes it, and no queue if it is outside them.
-    A replacement has the name of the bound pod as its ``application_id``.
+    A replacement has the name of the bound pod as its ``application_id``. The task group of pods that already wait for
+    another scheduler is named like the subject of their caveat: FOREIGN_SERVICE, or FOREIGN_PREEMPTOR, which may end.
     """
     node_pools: tuple[NodePool, ...] = ()
     """Where a node autoscaler may add nodes."""

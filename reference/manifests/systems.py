@@ -9,18 +9,18 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Cluster, Effect, Reason, ReasonCode
-from reference.cluster.controller import SUBMITTERS
 from reference.manifests.assembly.budgets import read_budgets
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.claims import Claims
 from reference.manifests.assembly.expected import mark_tainted
+from reference.manifests.assembly.foreign_pods import ForeignPods
 from reference.manifests.assembly.gangs import pod_count
 from reference.manifests.assembly.ownership import link_workloads
 from reference.manifests.assembly.queue_system import QueueSystem, System, by_workload
 from reference.manifests.autoscalers import cluster_autoscaler, read_node_pools
 from reference.manifests.core.daemon_sets import daemon_pods
 from reference.manifests.core.objects import CORE, is_stored
-from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES, Pod, PodState
+from reference.manifests.core.pods import SCHEDULER_NAMES, Pod, PodState
 from reference.manifests.core.releases import running_tag
 from reference.manifests.core.templates import text_at
 from reference.manifests.kai.system import KAI
@@ -101,12 +101,15 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
         own.update(claims[KUBERNETES])
     chosen.read(builder, [pod for pod in pods if pod in own])
     _add_held_without_pods(builder, workloads)
+    foreign = ForeignPods(builder)
     for other, claimed in claims.items():
         if other is not chosen:
-            _note_other_scheduler(builder, chosen, other, [pod for pod in claimed if pod.is_active and pod not in own])
+            active = [pod for pod in claimed if pod.is_active and pod not in own]
+            foreign.add(active, is_kube_scheduler=other in (None, KUBERNETES))
+            _note_other_scheduler(builder, chosen, other, active)
     if system is not None:
         builder.system = system.value
-    return _finished(builder, claimed_objects)
+    return _finished(builder, claimed_objects, foreign)
 
 
 def _read_namespace_weights(builder: ClusterBuilder) -> None:
@@ -125,13 +128,13 @@ def _add_held_without_pods(builder: ClusterBuilder, workloads: Sequence[Workload
             builder.add(each.source, Application(each.full_name, "", ()), [], [], hold=each.hold)
 
 
-def _finished(builder: ClusterBuilder, claimed_objects: Claims) -> Cluster:
+def _finished(builder: ClusterBuilder, claimed_objects: Claims, foreign: ForeignPods) -> Cluster:
     """Return the cluster once all gangs are read, with the quotas, node pools and caveats that depend on them."""
     notices = builder.notices
     note_executor_quota(builder)
     builder.resource_quotas = tuple(refusing_quotas(builder))
     node_pools = read_node_pools(builder)
-    cluster = builder.cluster(read_budgets(builder))
+    cluster = foreign.added_to(builder.cluster(read_budgets(builder)))
     cluster = replace(cluster, release=running_tag(builder.index, cluster.system))
     for caveat in claimed_objects.caveats(cluster):
         notices.general_caveat(caveat)
@@ -214,39 +217,12 @@ def _choose(collection: Contents, claims: _Claims) -> QueueSystem | None:
     return KUBERNETES if not collection.tables and any(pod.scheduler for pod in claims[None]) else None
 
 
-def _note_preemptor(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
-    """kube-scheduler preempts pods of any scheduler, and does not know their gangs."""
-    lowest = min((each.priority for each in builder.running.values() if each.application), default=None)
-    ready = (pod for pod in pods if pod.is_waiting and pod.hold is None and builder.priorities.can_preempt(pod.spec))
-    pod = max(ready, key=lambda each: builder.priorities.value(each.spec), default=None)
-    if pod is not None and lowest is not None and (priority := builder.priorities.value(pod.spec)) > lowest:
-        text = f"pod {pod.full_name} waits for kube-scheduler with priority {priority} and may evict a gang's pods"
-        builder.notices.caveat(pod.source, Caveat("foreign preemptor", text, effects=Effect.EVICTS))
-
-
-def _note_waiting_services(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
-    """A waiting service of another scheduler may take room for good."""
-    services = [pod for pod in pods if pod.is_waiting and not pod.hold and pod.lifetime in LASTING]
-    for pod in services:
-        if pod.follows:
-            pod.follows.missing_replicas = pod.count
-    # A RayJob's submitter comes after its cluster, and ends with the job even if the cluster stays.
-    of_ray = {pod for pod in services if pod.workload and pod.workload.source.kind == "RayJob"}
-    rivals = (pod for pod in services if not (pod in of_ray and pod.role in SUBMITTERS))
-    if service := next((pod for pod in rivals if not pod.follows), None):
-        text = f"pod {service.full_name} of another scheduler waits, and may keep the room that it gets"
-        builder.notices.caveat(service.source, Caveat("foreign service", text))
-
-
 def _note_other_scheduler(
     builder: ClusterBuilder, chosen: QueueSystem, other: QueueSystem | None, pods: Sequence[Pod]
 ) -> None:
     """Add caveats for the pods of a scheduler that the answer is not about."""
     waiting = pod_count(pod for pod in pods if pod.is_waiting)
     name = (other or KUBERNETES).system.value
-    if waiting and other in (None, KUBERNETES):
-        _note_preemptor(builder, [pod for pod in pods if not pod.follows])
-    _note_waiting_services(builder, pods)
     groups = other.waiting(builder.collection) if other and not waiting else 0
     if not waiting and not groups and (other is None or not pods):
         return

@@ -12,12 +12,15 @@ from typing import TYPE_CHECKING
 
 from gangproof.analysis.proofs.evictions import near_evictions
 from gangproof.analysis.proofs.hints import Hint
+from gangproof.analysis.proofs.priorities import PriorityProofs
 from gangproof.analysis.proofs.remaining import Remaining
 from gangproof.analysis.verification.budget import Budget
-from gangproof.analysis.verification.inventory import needs_peers
+from gangproof.analysis.verification.inventory import Inventory, at_worst, needs_peers
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.suspects import Proof, Suspects
 from gangproof.analysis.verification.victims import Victims
+from reference.cluster import Cluster
+from reference.cluster.features import reduce_with_caveats
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 
@@ -33,7 +36,8 @@ class Prover:
 
     def __init__(self, model: Model, rules: Rules, counting: str, starts_alone: Callable[[str], bool]) -> None:
         self._model, self._state, self._rules = model, model.snapshot, rules
-        self._counting: Proof = pkgutil.resolve_name(counting)(rules, model, starts_alone)
+        self._proof: Callable[[Rules, Model, Callable[[str], bool]], Proof] = pkgutil.resolve_name(counting)
+        self._counting, self._by_priority = self._proof(rules, model, starts_alone), cache(self._new_by_priority)
         self._count, self._solver = cache(self._new_count), cache(self._new_solver)
         self.victims = Victims(model, rules)
         self.hints: list[Hint] = []
@@ -50,11 +54,13 @@ class Prover:
         gangs, forced = self._state.gangs, frozenset(self._rules.inventory.left.keys() & set(blocked))
         found = self._count(forced)
         suspects, stuck = [*found.gangs], [*found.blocked]
-        if not set(solve).isdisjoint(suspects) and (solver := self._solver(forced)):
+        cleared = self._by_priority(forced)
+        if not (set(solve) - cleared).isdisjoint(suspects) and (solver := self._solver(forced)):
             lacking = solver.lacking(budget)
             stuck = [name for name in suspects if gangs[name].workload in lacking]
             refused = self._rules.not_admitted(set(suspects).difference(stuck), stuck)
             suspects = [*stuck, *refused]
+        suspects = [name for name in suspects if name not in cleared]
         reasons = dict.fromkeys(suspects, "other work may keep the room that it needs")
         reasons |= dict.fromkeys(self._near_evictions.intersection(suspects), "evictions may keep it from starting")
         failing = (gang.name for name in self.victims.may_fail for gang in self._state.members[name][0])
@@ -67,6 +73,10 @@ class Prover:
     def may_wait_without_evictions(self) -> Collection[str]:
         """Return the gangs that counting does not clear even if no pod is evicted."""
         return self._counting.suspects(_NONE).gangs
+
+    def proved_by_priority(self) -> set[str]:
+        """Return the gangs that the lemmas about preemption by priority clear."""
+        return self._by_priority(_NONE)
 
     def may_hold(self, budget: Budget, *, solve: bool = False) -> Collection[str]:
         """Return the workloads that may have only a part of their pods in a state at rest."""
@@ -95,6 +105,18 @@ class Prover:
         return self._counting.suspects(
             {*blocked, *self._near_evictions, *self._held} & self._rules.inventory.left.keys()
         )
+
+    def _new_by_priority(self, blocked: frozenset[str]) -> set[str]:
+        if not self._near_evictions:
+            return set()
+        return PriorityProofs(self._model, self._rules, self.victims, self._count_in).starting(blocked | self._held)
+
+    def _count_in(self, variant: Cluster, blocked: Collection[str]) -> Collection[str]:
+        model, policy = Model(variant, self._model.scheduler), self._model.scheduler.policy
+        model.workloads.update(self._model.workloads)
+        reduced, _ = reduce_with_caveats(at_worst(model), policy.supported(), policy.name)
+        rules = type(self._rules)(Inventory(reduced))
+        return self._proof(rules, model, lambda _: False).suspects(rules.inventory.left.keys() & blocked).gangs
 
     def _new_solver(self, blocked: frozenset[str]) -> Solver | None:
         """Return None if the solver cannot do better than counting."""

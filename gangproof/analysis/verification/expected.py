@@ -29,6 +29,7 @@ from reference.cluster import (
     Resources,
     TaskGroup,
 )
+from reference.cluster.cluster import FOREIGN_PREEMPTOR, FOREIGN_SERVICE
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
@@ -40,17 +41,62 @@ class _Facts(Protocol):
     model: Model
     profile: Profile | None
 
+    @property
+    def rules(self) -> Rules | None: ...
+
     def rules_for(self, cluster: Cluster) -> Rules: ...
+
+
+def input_caveats(cluster: Cluster) -> Iterator[Caveat]:
+    """Yield the caveats of the input. Those that ``expected_caveats`` replaces have no effect."""
+    replaced = {*map(_kind, cluster.expected)} & {FOREIGN_SERVICE, FOREIGN_PREEMPTOR}
+    return (replace(each, effects=Effect.NONE) if each.subject in replaced else each for each in cluster.caveats)
 
 
 def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     """Name the gangs whose room the expected pods may take, and one whose pods they may evict."""
-    cluster, profile = analysis.cluster, analysis.profile
-    if profile is None or not profile.rules:
-        text = f"{cluster.expected[0].name} may take the room that it needs"
-        yield from (Caveat(EXPECTED_RIVAL, text, app.name, effects=Effect.BLOCKS_LATER) for app in cluster.applications)
+    cluster = analysis.cluster
+    expected = [_apart(app, n) for n, app in enumerate(cluster.expected) if app.queue or _fits_a_node(app, cluster)]
+    staying = [app for app in expected if _kind(app) != FOREIGN_PREEMPTOR]
+    if staying:
+        yield from _lost_room(analysis, staying)
+    if analysis.rules and any(app.can_preempt for app in expected):
+        expected = list({app.name: app for app in expected}.values())  # a service can be a preemptor too
+        if threat := next(_threats(_with_services(analysis, expected)[1], expected), None):
+            preemptor, victim = threat
+            # What is left of the victim may then keep its room for good, on any of its nodes.
+            stays = any(_kind(app) == FOREIGN_SERVICE for app in staying)
+            effects = Effect.EVICTS | Effect.BLOCKS_LATER if stays else Effect.EVICTS
+            yield Caveat(EXPECTED_PREEMPTOR, f"{preemptor} may evict pods of {victim}", effects=effects)
+
+
+def _lost_room(analysis: _Facts, expected: Sequence[Application]) -> Iterator[Caveat]:
+    expected = sorted(expected, key=lambda app: _kind(app) != FOREIGN_SERVICE)
+    if analysis.profile is None or analysis.rules is None:
+        yield from (_rival_caveat(expected[0], app.name) for app in analysis.cluster.applications)
         return
-    expected = [_apart(app, number) for number, app in enumerate(cluster.expected)]
+    model, rules = _with_services(analysis, expected)
+    now, rivals = rules.inventory, _Rivals(Room(rules.inventory), expected)
+    if analysis.rules.gap():
+        suspects = set(now.left)
+    else:
+        suspects = set(
+            pkgutil.resolve_name(analysis.profile.counting)(rules, model, lambda name: False).suspects().gangs
+        )
+        suspects |= rivals.room.blockable([rivals.room.claim(name) for name in now.left.keys() - now.waiting.keys()])
+    for name in sorted(suspects - {app.name for app in expected}):
+        if rival := rivals.of(now.left[name]):
+            yield _rival_caveat(rival, name)
+
+
+def _rival_caveat(rival: Application, gang: str) -> Caveat:
+    """A pod that waits already can also overtake a gang that starts at once."""
+    effects = Effect.BLOCKS if _kind(rival) == FOREIGN_SERVICE else Effect.BLOCKS_LATER
+    return Caveat(EXPECTED_RIVAL, f"{rival.name} may take the room that {gang} needs", gang, effects=effects)
+
+
+def _with_services(analysis: _Facts, expected: Sequence[Application]) -> tuple[Model, Rules]:
+    cluster = analysis.cluster
     services = (GangStatus(app, GangState.WAITING, app.members, lifetime=Lifetime.SERVICE) for app in expected)
     after = replace(cluster, applications=(*cluster.applications, *expected), statuses=(*cluster.statuses, *services))
     model = Model(after, analysis.model.scheduler)
@@ -59,18 +105,16 @@ def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     # They are rivals only: nothing needs to be proved about them.
     own = {model.snapshot.gangs[app.name].workload for app in expected}
     model.snapshot = replace(model.snapshot, running=model.snapshot.running | own)
-    suspects = pkgutil.resolve_name(profile.counting)(rules, model, lambda name: False).suspects().gangs
-    growing = rules.inventory.left.keys() - rules.inventory.waiting.keys()
-    rivals = _Rivals(Room(rules.inventory), expected)
-    short = rivals.room.blockable([rivals.room.claim(name) for name in growing])
-    for name in sorted({*suspects, *short} - {app.name for app in expected}):
-        if rival := rivals.of(rules.inventory.left[name]):
-            yield Caveat(
-                EXPECTED_RIVAL, f"{rival} may take the room that {name} needs", name, effects=Effect.BLOCKS_LATER
-            )
-    for preemptor, victim in _threats(rules, expected):
-        yield Caveat(EXPECTED_PREEMPTOR, f"{preemptor} may evict pods of {victim}", effects=Effect.EVICTS)
-        return
+    return model, rules
+
+
+def _kind(app: Application) -> str:
+    return app.task_groups[0].name
+
+
+def _fits_a_node(app: Application, cluster: Cluster) -> bool:
+    (pods,) = app.task_groups
+    return any(n.admits(pods.constraints) and n.counted(pods.pod_resource).fits_in(n.capacity) for n in cluster.nodes)
 
 
 def _apart(app: Application, number: int) -> Application:
@@ -93,8 +137,8 @@ class _Rivals:
                 self._coming[node] = self._coming.get(node, NOTHING) + size
         self._scarce = cache(self._scarce_on)
 
-    def of(self, app: Application) -> str:
-        """Return expected pods that can take something which the gang may lack, or the empty string."""
+    def of(self, app: Application) -> Application | None:
+        """Return expected pods that can take something which the gang may lack."""
         room, size = self.room, full_size(app)
         quotas = set(room.quotas.of(app.queue, app.user))
         nodes = frozenset().union(*(room.eligible(group.constraints) for group in app.task_groups))
@@ -104,13 +148,13 @@ class _Rivals:
             shared = {name for name, amount in pods.pod_resource.items() if amount and size.amount(name)}
             for quota in quotas.intersection(room.quotas.of(other.queue, other.user)):
                 if quota.applications is not None or not shared.isdisjoint(quota.maximum):
-                    return other.name
+                    return other
             if both := nodes & room.eligible(pods.constraints):
                 if any(_may_conflict(pods, group) for group in app.task_groups):
-                    return other.name
+                    return other
                 if any(not shared.isdisjoint(self._scarce(node, requests)) for node in both):
-                    return other.name
-        return ""
+                    return other
+        return None
 
     def _scarce_on(self, node: str, requests: frozenset[Resources]) -> set[str]:
         """Return the resources that may limit such pods on a node once the waiting services are there."""

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
-from gangproof.analysis.verification.quotas import Quota, Quotas
+from gangproof.analysis.verification.quotas import Quota, Quotas, reserved_excess
 from reference.cluster import Constraints, InterPodConstraints, Resources, RunningPod
 from reference.dynamics import Gang, Model, State
 
@@ -100,6 +100,9 @@ class _Footprints:
                 applications[quota] += 1
                 for group in app.task_groups:
                     demand[quota] = demand.get(quota, Resources()) + group.pod_resource * group.max_pods
+        for app in (gang.definition for gang in gangs if gang.definition.min_resources):
+            for quota in self._quotas.of(app.queue, app.user):
+                demand[quota] = demand.get(quota, Resources()) + reserved_excess(app)
         self._binding = {
             quota
             for quota, used in demand.items()

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from gangproof.analysis.verification.results import Violation
-from reference.cluster import NOTHING, PODS, Cluster, Queue, Resources, RunningPod, User, total
+from reference.cluster import NOTHING, PODS, Application, Cluster, Queue, Resources, RunningPod, User, total
 from reference.cluster.amounts import resource_name, show
 from reference.errors import sample
 from reference.schedulers.yunikorn.users import UserGroupManager
@@ -71,6 +71,12 @@ class Quotas:
         apps = {(pod.queue, pod.user, pod.application) for pod in self._cluster.running if pod.application}
         counts = Counter(quota for leaf, user, _ in apps for quota in self.of(leaf, user))
         return {each for each, count in counts.items() if each.applications is not None and count > each.applications}
+
+
+def reserved_excess(app: Application) -> Resources:
+    """Return the quota that a gang's ``min_resources`` reserves beyond the requests of its pods."""
+    pods = total(group.pod_resource * group.max_pods for group in app.task_groups)
+    return Resources({name: max(n - pods.amount(name), 0) for name, n in (app.min_resources or NOTHING).items()})
 
 
 def exceeded(cluster: Cluster) -> Iterator[Violation]:

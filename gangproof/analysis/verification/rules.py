@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import copy
 from collections import deque
 from collections.abc import Collection, Hashable, Iterable, Iterator, Sequence
-from functools import cached_property
+from functools import cache, cached_property
 from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
+from gangproof.analysis.conditions import EVICTED_JOBS_END, EVICTIONS_END, Condition
 from gangproof.analysis.verification.bounds import Claim, Room
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import Inventory
@@ -27,11 +29,28 @@ class Rules:
     evicts_outside_queues = False
     reserves_nodes = False
     """Whether it tries each pod on its own, and reserves a node for one that has to wait."""
+    evicts_on_other_nodes = True
+    """Whether a pod may evict one on a node that it cannot use, to free quota."""
+    assumed: tuple[Condition, ...] = ()
+    """What a conditional proof takes for granted."""
 
     def __init__(self, inventory: Inventory) -> None:
         self.inventory = inventory
         self._holdings: dict[str, tuple[set[Hashable], set[str]]] = {}
         self._priorities: dict[str, list[int]] = {}
+        self._possible_nodes = cache(self._nodes_of)
+
+    def assuming(self, conditions: Iterable[Condition]) -> Rules:
+        """Return the rules for the runs that meet these conditions."""
+        rules = copy.copy(self)
+        rules.assumed = tuple(conditions)
+        return rules
+
+    def eviction_conditions(self) -> tuple[Condition, ...]:
+        """Return the conditions under which the proofs cover evictions."""
+        if not self.at_risk:
+            return ()
+        return (EVICTED_JOBS_END,) if self.evictions_end() else (EVICTIONS_END, EVICTED_JOBS_END)
 
     def evicts(self) -> bool:
         """Return whether the configuration lets an eviction take a gang below its minimum."""
@@ -46,7 +65,15 @@ class Rules:
         return self.evicts() and bool(self.contended)
 
     def evictions_end(self) -> bool:
-        """Return whether every run is proved to have finitely many evictions."""
+        """Return whether every run is proved or assumed to have finitely many evictions."""
+        return EVICTIONS_END in self.assumed
+
+    def evicts_all_lower_priorities(self) -> bool:
+        """Return whether evictions end, and a preemptor starts if it fits without the pods of a lower priority."""
+        return False
+
+    def victims_wait_for_preemptors(self) -> bool:
+        """Return whether each victim has a lower priority than its preemptor, and cannot take its room back first."""
         return False
 
     def coupled(self) -> set[str]:
@@ -205,7 +232,7 @@ class Rules:
                 seen.add(key)
                 returning += [(first, app)] * (app.name not in self.contended)
                 if place not in near:
-                    near[place] = sorted(name for name in others if name not in found and self._may_meet(app, name))
+                    near[place] = sorted(name for name in others if name not in found and self._may_reach(app, name))
                 near[place] = [name for name in near[place] if name not in found]
                 new = [name for name in near[place] if self.may_displace(app, name)]
                 found.update(new)
@@ -217,7 +244,20 @@ class Rules:
         return {name for name in self.inventory.staying if name in self.displaced}
 
     def _is_threat(self, app: Application, victim: str) -> bool:
-        return self.threatens(app, victim) and self._may_meet(app, victim)
+        return self.threatens(app, victim) and self._may_reach(app, victim)
+
+    def _may_reach(self, preemptor: Application, victim: str) -> bool:
+        """Return whether the victim may have a pod where the preemptor evicts, if need be after it has moved."""
+        if not self._may_meet(preemptor, victim):
+            return False
+        if self.evicts_on_other_nodes:
+            return True
+        nodes = self._possible_nodes(victim)
+        return any(not self._room.eligible(group.constraints).isdisjoint(nodes) for group in preemptor.task_groups)
+
+    def _nodes_of(self, owner: str) -> set[str]:
+        wanted = (self._room.eligible(group.constraints) for group in self.inventory.definition(owner).task_groups)
+        return {pod.node for pod in self.inventory.pods_of(owner)}.union(*wanted)
 
     @cached_property
     def _room(self) -> Room:

@@ -12,8 +12,9 @@ from functools import cache, cached_property
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
+from gangproof.analysis.conditions import EVICTED_JOBS_END
 from gangproof.analysis.verification.bounds import Room, slots_in
-from gangproof.analysis.verification.inventory import needs_peers
+from gangproof.analysis.verification.inventory import may_stay, needs_peers
 from gangproof.analysis.verification.rules import Rules
 from gangproof.analysis.verification.shares import Shares
 from reference.cluster import Constraints, PodAffinityTerm, Resources, RunningPod, TaskGroup
@@ -35,6 +36,8 @@ class Victims:
     def stuck(self) -> list[str]:
         """The workloads that may lose some of the pods that they need, unless all get them back."""
         divisible = [name for name in self._state.members if name in self.workloads and self._is_divisible(name)]
+        if EVICTED_JOBS_END in self._rules.assumed:
+            return [name for name in divisible if may_stay(self._model, name)]
         victims = [name for name in divisible if self._may_lose_a_part(name)]
         if lost := {name for name in divisible if self._may_stay_lost(name)}:
             return sorted(lost.union(victims))
@@ -137,7 +140,8 @@ class Victims:
             groups = [each for each in groups if (gangs[0].name, each.name) in late]
         pods: list[TaskGroup | RunningPod] = [*groups, *others]
         if any(
-            p.neighbours.has_required_rules or any(selects(t.selector, p.neighbours) for t in self._terms) for p in pods
+            p.neighbours.has_required_rules or any(selects(t.selector, p.neighbours) for t in self.anti_affinity)
+            for p in pods
         ):
             return False
         kinds = {(each.pod_resource, each.constraints) for each in groups} | {
@@ -174,7 +178,8 @@ class Victims:
         return found
 
     @cached_property
-    def _terms(self) -> set[PodAffinityTerm]:
+    def anti_affinity(self) -> set[PodAffinityTerm]:
+        """The terms of all bound and waiting pods."""
         cluster = self._now.cluster
         owners: list[TaskGroup | RunningPod] = [*cluster.running, *cluster.foreign]
         owners += [group for app in cluster.applications for group in app.task_groups]

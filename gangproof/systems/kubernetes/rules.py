@@ -41,7 +41,12 @@ class KubernetesRules(Rules):
 
     def evictions_end(self) -> bool:
         """Each eviction replaces pods with ones of a higher priority, which cannot go on for ever."""
-        return not any(map(self.may_reserve, self.inventory.left))
+        return super().evictions_end() or not any(map(self.may_reserve, self.inventory.left))
+
+    def evicts_all_lower_priorities(self) -> bool:
+        """It does not evict to free quota."""
+        has_quotas = any(q.maximum or q.max_applications or q.limits for q in self.inventory.cluster.queues)
+        return self._profile.pods_preempt and self._profile.groups_preempt and self.evictions_end() and not has_quotas
 
     def has_fixed_limits(self) -> bool:
         return True

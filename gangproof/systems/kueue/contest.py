@@ -100,6 +100,31 @@ class Contest:
             tree[each.queue].charge(usage)
         return {self.root(each) for each, usage in usages if any(tree[each.queue].available(key) < 0 for key in usage)}
 
+    def may_begin_to_preempt(self, root: QuotaNode) -> bool:
+        """Return whether a cohort can have a first preemption. Only a Workload that waits now can cause that."""
+        if self.settings.fair_sharing or any(child.children for child in root.children):
+            return True
+        members = [each for each in self.workloads.values() if self.root(each) is root]
+        for own in (each for each in members if each.is_evicted or not each.admission):
+            spec = self.tree[own.queue].spec
+            if spec.reclaim_within_cohort is not PreemptionPolicy.NEVER:
+                if spec.borrow_within_cohort is not PreemptionPolicy.NEVER or not self._must_borrow(own):
+                    return True
+            peers = (each for each in members if each.queue == own.queue and each is not own)
+            if any(self._policy_allows(own, each) for each in peers):
+                return True
+        return False
+
+    def _must_borrow(self, workload: Workload) -> bool:
+        """Return whether its smallest admission exceeds the nominal quota of a resource, summed over all flavors."""
+        queue, excess = self.tree[workload.queue], Counter[str]()
+        for pod_set in workload.pod_sets:
+            charged = self.flavors.charged(queue.spec, pod_set.request)
+            excess.update({name: amount * pod_set.min_count for name, amount in charged.items()})
+        for flavor, resource in self.most_usage(workload, may_change=True):
+            excess[resource] -= queue.nominal.get((flavor, resource), 0)
+        return not workload.admission and bool(+excess)
+
     def _victims(self) -> list[str]:
         """Return the batch Workloads with quota that a waiting one, or one of its victims, may preempt."""
         gangs, found = self.inventory.gangs, set[str]()
@@ -136,14 +161,16 @@ class Contest:
 
     def _may_preempt(self, own: Workload, other: Workload, wanted: Container[tuple[str, str]]) -> bool:
         """Return whether its queue's policy lets ``own`` preempt ``other`` for a ``wanted`` flavor and resource."""
+        held = ((flavor, resource) for each in other.admission for resource, flavor in each.flavors)
+        return self._policy_allows(own, other) and any(key in wanted for key in held)
+
+    def _policy_allows(self, own: Workload, other: Workload) -> bool:
         spec, gangs = self.tree[own.queue].spec, self.inventory.gangs
         policy = spec.within_cluster_queue if other.queue == own.queue else spec.reclaim_within_cohort
         if policy is PreemptionPolicy.NEVER or self.root(other) is not self.root(own):
             return False
         limit = gangs[own.name].definition.priority + (policy is PreemptionPolicy.LOWER_OR_NEWER_EQUAL_PRIORITY)
-        if policy is not PreemptionPolicy.ANY and gangs[other.name].definition.priority >= limit:
-            return False
-        return any((flavor, resource) in wanted for each in other.admission for resource, flavor in each.flavors)
+        return policy is PreemptionPolicy.ANY or gangs[other.name].definition.priority < limit
 
     def _outranked(self, admitted: Mapping[str, Workload]) -> list[str]:
         """Return the Workloads of which kube-scheduler may evict some pods, and leave the others waiting for them."""

@@ -7,6 +7,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import replace
 from functools import cache, cached_property
 
+from gangproof.analysis.conditions import EVICTIONS_END, Condition
 from gangproof.analysis.verification.bounds import UNLIMITED
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.results import Violation
@@ -55,6 +56,9 @@ class KueueRules(Rules):
         )
         return any(max(self._pod_priorities(name)) > lowest for name in self.contest.entries)
 
+    def eviction_conditions(self) -> tuple[Condition, ...]:
+        return (EVICTIONS_END,) if self._reclaims else ()
+
     def may_evict_priority(self, priority: int) -> bool:
         """Its proof counts the victims among the Workloads that may be stuck."""
         return False
@@ -84,7 +88,7 @@ class KueueRules(Rules):
         now, contest = self.inventory, self.contest
         if not now.left:
             return None
-        if self._reclaims and contest.settings.fair_sharing:
+        if self._reclaims and contest.settings.fair_sharing and not self.evictions_end():
             return Caveat("preemption loops", "the proof does not cover preemption under fair sharing")
         pods = (*now.cluster.running, *now.cluster.foreign)
         staying = [

@@ -182,7 +182,8 @@ class KueueCounting(Proof):
             if entry.needs_admission and not self._finds_quota(entry):
                 refused.add(name)
             tree[workload.queue].charge(own)
-        looping = self._may_loop()
+        may_time_out = bool(contest.settings.pods_ready and (stuck or contest.held))
+        looping = {root for root in self._may_loop() if may_time_out or contest.may_begin_to_preempt(root)}
         for name, usage in keeping.items():
             tree[contest.workloads[name].queue].charge(usage, -1)
         others = {*stuck, *self._services.intersection(self._entries), *contest.held}
@@ -253,6 +254,8 @@ class KueueCounting(Proof):
         Evictions by priority end. A queue loses its Workloads to others only while it borrows, the most important one
         last. So that one finishes if each of them fits the nominal quota, and a loop needs two queues of another kind.
         """
+        if self._rules.evictions_end():
+            return set()
         contest, borrowers = self._contest, set[QuotaNode]()
         for workload in filter(None, (entry.workload for entry in self._entries.values())):
             queue, usage = contest.tree[workload.queue], contest.most_usage(workload, may_change=True)

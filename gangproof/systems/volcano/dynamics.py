@@ -7,6 +7,7 @@ from dataclasses import replace
 from fractions import Fraction
 from functools import partial
 
+from gangproof.analysis.verification.quotas import reserved_excess
 from reference.cluster import NOTHING, PODS, Application, Cluster, ReasonCode, Resources, Settings, total
 from reference.dynamics import Cycle, Gang, Scheduler, State
 from reference.framework import Policy, PolicyRun
@@ -120,9 +121,8 @@ def _may_overcommit(state: State, factor: str, reserved: Resources = NOTHING) ->
     """Return whether the bound pods, and all that the gangs may yet reserve, exceed the nodes by that factor."""
     gangs = (*state.gangs.values(), *(gang for own in state.absent.values() for gang in own))
     asked = [reserved, *(pod.resources for pod in state.pods.values())]
-    for app in (gang.definition for gang in gangs if gang.lacks_pods):
-        size, least = total(g.pod_resource * g.max_pods for g in app.task_groups), app.min_resources or NOTHING
-        asked.append(Resources({name: max(size.amount(name), least.amount(name)) for name in (*size, *least)}))
+    asked += [reserved_excess(gang.definition) for gang in gangs]
+    asked += [g.pod_resource * g.max_pods for gang in gangs if gang.lacks_pods for g in gang.definition.task_groups]
     nodes = [node for node in state.base.nodes if node.schedulable]
     free, capacity = total(node.available for node in nodes), total(node.capacity for node in nodes)
     excess = max(Fraction(factor) - 1, Fraction(0))

@@ -28,6 +28,7 @@ class VolcanoRules(Rules):
     """Reads the limits from a session of the reference scheduler on the empty cluster."""
 
     picks_victims_at_random = True
+    evicts_on_other_nodes = False
 
     def __init__(self, inventory: Inventory) -> None:
         super().__init__(inventory)
@@ -302,6 +303,23 @@ class VolcanoRules(Rules):
 
     def evicts(self) -> bool:
         return "preempt" in self._actions or "reclaim" in self._actions
+
+    def victims_wait_for_preemptors(self) -> bool:
+        """In one queue, allocate serves the preemptor first. If its pods are equal, they fit the room that it freed."""
+        left, queues = self.inventory.left, {self._queue(name) for name in self.at_risk}
+        own = [app for name, app in left.items() if self._queue(name) in queues]
+        if len(queues) != 1 or (self._tiers["reclaim"] and len(own) < len(left)):
+            return False
+        deciding = [list(self._session.at(Point.JOB_ORDER))[:1]]
+        deciding += [tier[-1:] if tier[2:] else tier for tier in self._tiers["preempt"]]
+        return (
+            self.is_atomic
+            and next(each for each in self._actions if each != "enqueue") == "allocate"
+            and all(any(isinstance(plugin, Priority) for plugin in plugins) for plugins in deciding)
+            and all(self.is_regular(app) and len(set(self.priorities(app.name))) == 1 for app in own)
+            and all(len({(g.min_resource, g.constraints) for g in app.task_groups}) == 1 for app in own)
+            and not any(app.task_groups[0].min_resource.is_zero() for app in own)
+        )
 
     @cached_property
     def _lowest_priority(self) -> dict[str, int]:

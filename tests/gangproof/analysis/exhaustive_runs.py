@@ -99,6 +99,8 @@ class Findings:
     """Whenever they start, the run ends with them waiting below their minimum."""
     stranded: set[str] = field(default_factory=set)
     """They have started, but their last pods never do."""
+    pending_after_evictions: set[str] = field(default_factory=set)
+    """They are pending at the end of a run without an eviction loop, in which every job that started has ended."""
 
 
 class Runs:
@@ -211,6 +213,8 @@ class Runs:
             found.starting |= self.gangs.keys() - pending
             found.looping |= looping
             found.stranded |= stranded
+            if not looping and not any(job.has_started and job.name not in self.services for job in state.jobs):
+                found.pending_after_evictions |= pending
 
     def is_deadlock(self, state: State, looping: Collection[str]) -> bool:
         """Return whether several gangs hold a part, and one would get further without the others."""

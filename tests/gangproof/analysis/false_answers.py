@@ -23,11 +23,14 @@ from small_clusters import FAMILIES
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.verification import Question, Result, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget
 from reference.cluster import Cluster
 
 SEARCHES = {"yunikorn": Placeholders, "volcano": Volcano, "kubernetes": Kubernetes}
 MIXES = dict.fromkeys(SEARCHES, ("plain", "controllers", "plain", "evictions", "controllers"))
-MIXES["kueue"] = ("plain", "controllers", "plain", "plain", "controllers", "plain", "oversold")
+MIXES["volcano"] = MIXES["kubernetes"] = (*MIXES["yunikorn"], "priorities", "wide")
+MIXES["kueue"] = ("plain", "controllers", "plain", "plain", "controllers", "plain", "oversold", "cohort", "cohort")
 """The family of each seed, in turn."""
 TIME_LIMIT = 30
 """Seconds for each question, as `verify` has by default."""
@@ -80,6 +83,9 @@ class Oracle:
             return "it starts in no run"
         return "it starts in every run" if answer.depends_on_order and not self.is_permitted("pending", gang) else ""
 
+    def start_provided(self, gang: str) -> str:
+        return "it stays pending in a run that meets them" if gang in self._observed.pending_after_evictions else ""
+
     def is_required(self, kind: str, name: str) -> bool:
         """Return whether a required run puts ``name`` into that set of the findings."""
         return name in getattr(self._observed, kind) or self._reaches(kind, name, is_free=False)
@@ -130,6 +136,10 @@ def compare(search: Search, time_limit: float = TIME_LIMIT) -> Comparison:
             for d, text in zip(expected.pending, outlooks, strict=True)
         ),
     ]
+    # The search decides clusters of this size, so their outlooks rarely show a conditional proof.
+    analysis = Analysis(search.cluster, verified.policy)
+    for gang in analysis.starts_provided(Budget(600, 0), analysis.waiting()):
+        answers.append((f"{gang} starts under conditions", partial(oracle.start_provided, gang)))
     found = Comparison({each.question: each.verdict for each in verified.results}, outlooks)
     for text, objection in answers:
         try:
@@ -141,7 +151,12 @@ def compare(search: Search, time_limit: float = TIME_LIMIT) -> Comparison:
 
 def search_of(system: str, family: str, seed: int) -> Search:
     if system == "kueue":
-        return World(seed, is_oversold=family == "oversold", has_resource_quota=family == "controllers")
+        return World(
+            seed,
+            is_oversold=family == "oversold",
+            has_resource_quota=family == "controllers",
+            reclaims=family == "cohort",
+        )
     return SEARCHES[system](FAMILIES[family](system, seed))
 
 

@@ -12,6 +12,7 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+import networkx
 from exhaustive_runs import DEADLOCK, MAX_STATES, MINIMUM, START, Findings, TooLargeError
 
 from bench.peers.kueue.clusters import config_map, kueue_object
@@ -49,8 +50,10 @@ class State(NamedTuple):
 
 class World:
     may_exceed_quota = False
+    has_preempted = False
+    """Whether any search so far has evicted a Job."""
 
-    def __init__(self, seed, is_oversold=False, has_resource_quota=False):
+    def __init__(self, seed, is_oversold=False, has_resource_quota=False, reclaims=False):
         """With ``is_oversold``, the quota is twice the nodes, so that Jobs can deadlock."""
         random = Random(seed)
         self.flavors = ["a", "b"] if random.random() < 0.25 else ["a"]
@@ -82,6 +85,9 @@ class World:
         if is_oversold:
             self.quota = [{f: 2 * n for f, n in total.items()} for _ in range(queues)]
             self.jobs = [job._replace(count=max(job.count, 2), size=2, is_indexed=True) for job in self.jobs[:3]]
+        self.reclaim = "Never"
+        if reclaims:
+            self.share_a_cohort(random)
         self.hard = None
         if has_resource_quota:
             self.jobs = [job._replace(is_indexed=True) for job in self.jobs[:3]]
@@ -97,6 +103,20 @@ class World:
             state = random.choice(following)
         self.snapshot = state
         self.started = {self.gang(i) for i in state.started}
+
+    def share_a_cohort(self, random):
+        """Two queues split one flavor, and reclaim from each other. In a third of the clusters, all Jobs borrow."""
+        self.flavors, self.nodes = ["a"], [("a", gpus) for _, gpus in self.nodes]
+        self.has_cohort, self.strict, self.blocks = True, [False, False], False
+        self.reclaim, self.preempts = random.choice(["Any", "Any", "Any", "LowerPriority"]), random.random() < 0.4
+        self.quota = [{"a": random.choice([2, 2, 3])} for _ in range(2)]
+        shapes = [(1, 1), (1, 2), (2, 1), (3, 1), (2, 2)]
+        if random.random() < 1 / 3:
+            self.quota, shapes = [{"a": 2}, {"a": 2}], shapes[3:]
+        self.jobs = [
+            Job(f"j{i}", random.randrange(2), *random.choice(shapes), random.choice([0, 0, 1]), True)
+            for i in range(random.randint(3, 4))
+        ]
 
     @cached_property
     def cluster(self):
@@ -129,13 +149,27 @@ class World:
         return state._replace(queued=state.queued - {i}, admitted=(*state.admitted, new))
 
     def after_preemption(self, state, i):
-        """Evict the lowest priorities and the newest first, then spare those that are not needed."""
-        job = self.jobs[i]
-        lower = [
-            a
-            for a in state.admitted[::-1]
-            if self.jobs[a.job].queue == job.queue and self.jobs[a.job].priority < job.priority
-        ]
+        """A Job within its nominal quota evicts from borrowing queues first, but only if it then does not borrow."""
+        job, nominal = self.jobs[i], self.quota[self.jobs[i].queue]["a"]
+        if job.count * job.size > nominal:
+            return None
+        newest = sorted(state.admitted[::-1], key=lambda each: self.jobs[each.job].priority)
+        lower = [each for each in newest if self.jobs[each.job].priority < job.priority]
+        own = [each for each in lower if self.preempts and self.jobs[each.job].queue == job.queue]
+        allowed = {"Any": newest, "LowerPriority": lower, "Never": []}[self.reclaim]
+        others = [each for each in allowed if self.jobs[each.job].queue != job.queue and self.borrows(state, each)]
+        if others and self.used(state, job.queue, "a") < nominal:
+            if after := self.evicting(state, i, [*others, *own], may_borrow=False):
+                return after
+        return self.evicting(state, i, own, may_borrow=True)
+
+    def borrows(self, state, admitted):
+        queue = self.jobs[admitted.job].queue
+        return self.used(state, queue, "a") > self.quota[queue]["a"]
+
+    def evicting(self, state, i, candidates, *, may_borrow):
+        """Evict the candidates in order until the Job fits, then spare those that are not needed."""
+        job, victims = self.jobs[i], []
 
         def without(victims):
             returning = {each.job for each in victims if each.waiting + len(each.nodes) == self.jobs[each.job].count}
@@ -143,11 +177,18 @@ class World:
                 admitted=tuple(a for a in state.admitted if a not in victims), queued=state.queued | returning
             )
 
-        for n in range(1, len(lower) + 1 if self.preempts else 0):
-            if self.flavor_for(without(victims := lower[:n]), i):
-                for each in lower[: n - 1][::-1]:
-                    if self.flavor_for(without(fewer := [v for v in victims if v != each]), i):
+        def fits(after):
+            is_within = self.used(after, job.queue, "a") + job.count * job.size <= self.quota[job.queue]["a"]
+            return self.flavor_for(after, i) and (may_borrow or is_within)
+
+        for candidate in candidates:
+            if self.jobs[candidate.job].queue == job.queue or self.borrows(without(victims), candidate):
+                victims.append(candidate)
+            if fits(without(victims)):
+                for each in victims[:-1][::-1]:
+                    if fits(without(fewer := [v for v in victims if v != each])):
                         victims = fewer
+                self.has_preempted = True
                 return without(victims)
         return None
 
@@ -243,10 +284,11 @@ class World:
                 )
             )
         stack, final, is_partial = [(each, as_observed, False) for each in starts], [], False
-        seen = set(stack)
+        seen, quick_steps = set(stack), {}
         while stack:
             state, is_opening, was_blocked = stack.pop()
             quick = [*self.admissions(state, as_observed), *self.creations(state), *self.bindings(state)]
+            quick_steps[state] = quick
             is_opening &= bool(quick)
             is_partial |= not quick and any(each.nodes and not each.is_running for each in state.admitted)
             arrivals = (
@@ -267,8 +309,18 @@ class World:
                 raise TooLargeError
         starting = {self.gang(i) for state in final for i in state.started}
         pending = {self.gang(i) for state in final for i in range(len(self.jobs)) if i not in state.started}
-        facts = {DEADLOCK: any(map(self.is_deadlock, final)), MINIMUM: is_partial, START: pending}
-        return Findings({question for question, is_violated in facts.items() if is_violated}, starting, pending)
+        looping = {self.gang(i) for i in self.never_settled(quick_steps)}
+        facts = {DEADLOCK: any(map(self.is_deadlock, final)), MINIMUM: is_partial, START: pending | looping}
+        violated = {question for question, is_violated in facts.items() if is_violated}
+        return Findings(violated, starting, pending | looping, looping, pending_after_evictions=pending)
+
+    def never_settled(self, quick_steps):
+        """Yield the Jobs that are queued in a preemption loop which no other Job can end by finishing."""
+        for loop in networkx.attracting_components(networkx.DiGraph(quick_steps)) if self.reclaim != "Never" else ():
+            queued, state = {i for state in loop for i in state.queued}, next(iter(loop))
+            may_end = state.absent or any(each.is_running and each.job not in queued for each in state.admitted)
+            if len(loop) > 1 and not may_end:
+                yield from queued - self.snapshot.started
 
     def is_deadlock(self, state):
         holders = [each for each in state.admitted if each.nodes or 0 < each.uncreated < each.waiting]
@@ -301,7 +353,10 @@ class World:
                 "namespaceSelector": {},
                 "cohortName": "all" if self.has_cohort else None,
                 "queueingStrategy": "StrictFIFO" if self.strict[q] else "BestEffortFIFO",
-                "preemption": {"withinClusterQueue": "LowerPriority" if self.preempts else "Never"},
+                "preemption": {
+                    "withinClusterQueue": "LowerPriority" if self.preempts else "Never",
+                    "reclaimWithinCohort": self.reclaim,
+                },
                 "resourceGroups": [{"coveredResources": ["cpu", GPU], "flavors": flavors}],
             }
             found += [

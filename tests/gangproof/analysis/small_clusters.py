@@ -136,10 +136,60 @@ def _evicting(system: str, seed: int) -> Cluster:
     return with_preemption(cluster) if system == "yunikorn" else cluster
 
 
+def _equal_nodes(system: str, pick: Pick, count: int, queues: QueueTree) -> Cluster:
+    size = Resources(vcore=pick([2000, 3000, 4000]), memory=8 * GI, pods=9, gpu=2000)
+    labels = ({"host": f"n{i}", "pool": pick("xxxy")} for i in range(count))
+    return Cluster(
+        tuple(Node(own["host"], size, own, occupied=Resources(vcore=0)) for own in labels), queues, (), system=system
+    )
+
+
+def _resized(gang: Application, pods: int, vcore: int) -> Application:
+    group = replace(gang.task_groups[0], min_member=pods, size=None, min_resource=Resources(vcore=vcore, memory=GI))
+    return replace(
+        gang, task_groups=(group,), topology=(), min_resources=gang.min_resources and group.min_resource * pods
+    )
+
+
+def _with_actions(cluster: Cluster, gangs: Sequence[Application], pick: Pick, actions: str) -> Cluster:
+    settings = _settings(cluster, gangs, pick)
+    if settings.volcano:
+        settings = Settings(volcano=replace(settings.volcano, actions=tuple(actions.split())))
+    return replace(cluster, settings=settings)
+
+
+def _priorities(system: str, seed: int) -> Cluster:
+    """Preemption by priority: of services under Kubernetes, and of one-pod jobs under Volcano."""
+    pick, gangs = Random(f"priorities-{seed}").choice, []
+    queues = pick([_queues(system, pick), *[QueueTree(Queue("root", children=(Queue("root.a"), Queue("root.b"))))] * 3])
+    cluster = _equal_nodes(system, pick, 2, queues)
+    for i, priority in enumerate([0, pick([0, 5, 10]), pick([0, 5, 10]), 10]):
+        gang = _gang(system, i, pick(queues.leaves()[:1] * 6 + queues.leaves()).name, pick)
+        pods = 1 if system == "volcano" and priority < 10 else pick([1, 2, 2, 3])
+        gangs.append(replace(_resized(gang, pods, pick([1000, 2000, 2000])), priority=priority))
+        cluster = _with_gang(cluster, gangs[-1], "r" if i < 2 else "", pick)
+    for name in (pick(["g0", "g0", "g1"] if system == "kubernetes" else [""]), pick(["", "", "", "g2", "g3"])):
+        cluster = _with_service(cluster, name)
+    return _with_actions(cluster, gangs, pick, pick(["enqueue allocate preempt", "allocate preempt reclaim"]))
+
+
+def _wide(system: str, seed: int) -> Cluster:
+    """A job runs on three nodes of one size, so the order in which its pods end is often symmetric."""
+    pick = Random(f"wide-{seed}").choice
+    cluster = _equal_nodes(system, pick, 3, queues := _queues(system, pick))
+    gangs = [replace(_gang(system, i, pick(queues.leaves()).name, pick), priority=0) for i in range(3)]
+    gangs[0] = _resized(gangs[0], 3, cluster.nodes[0].capacity["vcore"] - pick([0, 500]))
+    for gang, kind in zip(gangs, "r  ", strict=True):
+        cluster = _with_gang(cluster, gang, kind, pick)
+    return _with_actions(_with_service(cluster, pick(["g1", "g2"])), gangs, pick, "enqueue allocate")
+
+
 # Plain seeds: the examples of Hypothesis depend on which modules the process has imported.
 FAMILIES: dict[str, Callable[[str, int], Cluster]] = {
     "plain": _plain,
     "evictions": _evicting,
+    "priorities": _priorities,
+    "wide": _wide,
     "controllers": lambda system, seed: controlled_snapshot(system, Random(f"controllers-{seed}").choice),
 }
 
