@@ -6,6 +6,7 @@ import itertools
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from gangproof.analysis.conditions import Condition, ConditionCode, provided_that
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification.inventory import listed
 from reference.cluster import GangStyle, Reason, ReasonCode
@@ -18,6 +19,8 @@ AFTER_OTHERS: Final = "It starts after other gangs finish."
 _MAX_EVENTS: Final = 5
 _MAX_ORDER_LENGTH: Final = 160
 _PLACEHOLDER_TIMEOUT: Final = "placeholder timeout"
+_SHORT_TIMEOUT_SECONDS: Final = 3600
+"""A snapshot does not show when work ends, but jobs often run for longer than this."""
 _NEXT_STEP: Final = {
     ReasonCode.GATED: "Only if a controller removes the scheduling gate.",
     ReasonCode.SUSPENDED: "No. The workload must be resumed.",
@@ -38,9 +41,16 @@ def probably_holds(orders: int, gap: str, limit: str) -> str:
     return f"probably: it holds in {tried(orders)}. There is no proof ({gap}), and {limit}"
 
 
-def probably(sentence: str, orders: int, limit: str, *, starts: bool = True) -> str:
-    """Return the advice for an outlook that rests on sample runs."""
+def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:
+    """Return the advice for an outlook that rests on some runs. Runs that end many jobs at once say little."""
+    if not is_probable:
+        return f"Unknown. {sentence} That is so in {tried(orders)}, but many jobs end at once there, and {limit}."
     return f"Probably{'' if starts else ' not'}. {sentence} That is so in {tried(orders)}, but {limit}."
+
+
+def with_conditions(text: str, conditions: Sequence[Condition]) -> str:
+    """Add the conditions to the last sentence of an advice."""
+    return f"{text.removesuffix('.')}, {provided_that(conditions)}." if conditions else text
 
 
 def depends_on_order(good: State, bad: State, blockers: str) -> str:
@@ -71,10 +81,17 @@ def after_harmless(timers: Sequence[Timer]) -> str:
     return f"after {timeouts(timers)}." + " No pod uses those placeholders." * (timers[0].name == _PLACEHOLDER_TIMEOUT)
 
 
-def before_own_timeout(timers: Sequence[Timer]) -> str:
-    """Name those of a gang's own timeouts that it must beat."""
-    own = (each for each in timers if each.name == DEADLINE or not each.is_harmless)
-    return "".join(f" That must happen before its own {each.name} ({duration(each)})." for each in own)
+def before_timeout(timer: Timer) -> Condition:
+    """Name a timeout of its own that a gang must beat."""
+    return Condition(ConditionCode.BEFORE_TIMEOUT, f"it gets its pods before its own {timer.name} ({duration(timer)})")
+
+
+def timeout_risk(timer: Timer, style: GangStyle) -> str:
+    """Say what a running timer is about to do to a gang that waits for other work."""
+    if timer.remaining > _SHORT_TIMEOUT_SECONDS or timer.name not in (DEADLINE, _PLACEHOLDER_TIMEOUT):
+        return ""
+    outcome = "run below the minimum" if timer.name != DEADLINE and style is GangStyle.SOFT else "fail"
+    return f"will {outcome} unless other work ends before the {timer.name} ({timer.seconds} s)"
 
 
 def end_of_wait(timers: Sequence[Timer], style: GangStyle) -> str:

@@ -75,6 +75,8 @@ class Facts:
             self.model = Model(cluster, self.model.scheduler, known, uncertain=uncertain)
         self.admits_in_order = True
         """Whether a scheduler with an admission step gives its quota to the same gangs in every first state."""
+        self.sample_runs = 8
+        """How many runs that end one job at a time are tried where no proof applies."""
         self.completed_searches = 0
         """How often a search has visited all the states that matter to its question."""
         self._alone: dict[str, State] = {}

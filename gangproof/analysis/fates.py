@@ -45,6 +45,10 @@ class Fates(Inquiry):
         """Return how many orders have been tried for a gang."""
         return sum(region.orders for region in self.regions if name in region.gangs)
 
+    def has_samples(self, name: str) -> bool:
+        """Return whether some of those orders end one job at a time."""
+        return any(region.samples for region in self.regions if name in region.gangs)
+
     def open_gangs(self, region: Region) -> list[str]:
         return [name for name in self._asked.get(region, ()) if name not in self.decided]
 

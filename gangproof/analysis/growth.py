@@ -132,5 +132,6 @@ def _answer(fates: Fates, name: str, limit: str, outlook: Outlook, text: str, *,
         return Answer(outlook, f"{'Yes' if outlook is Outlook.WAIT else 'No'}. {text}", is_one_by_one=is_one_by_one)
     if not (orders := fates.orders(name)):
         raise Exhausted(limit)
-    text = advice.probably(text, orders, limit, starts=outlook is Outlook.WAIT)
-    return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders)
+    is_probable = fates.has_samples(name)
+    text = advice.probably(text, orders, limit, starts=outlook is Outlook.WAIT, is_probable=is_probable)
+    return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)

@@ -29,6 +29,8 @@ class Attempt(enum.Enum):
     BRIEF_SEARCH = enum.auto()
     SOLVER = enum.auto()
     """A proof, or else runs towards the states that it could not rule out."""
+    SAMPLE_RUNS = enum.auto()
+    """Ordinary runs of the snapshot, in which one job ends at a time."""
     RANDOM_RUNS = enum.auto()
     SEARCH = enum.auto()
 
@@ -112,6 +114,10 @@ class Inquiry(ABC):
         if attempt in _SEARCHES:
             yield from region.explore(self, is_relevant, budget)
             return
+        if attempt is Attempt.SAMPLE_RUNS:
+            for sample in () if region.transitions.any_arrival else region.sample(self.facts.sample_runs, budget):
+                yield from sample.nodes
+            return
         for strategy in self.strategies(region, attempt):
             yield from region.follow(self, strategy, is_relevant, budget)
 
@@ -124,7 +130,7 @@ def _is_enough(region: Region, attempt: Attempt, is_answered: Callable[[], bool]
 def _share(region: Region, attempt: Attempt, budget: Budget) -> Budget:
     """All questions together get one effort for the attempts that are not aimed at any of them."""
     is_exhaustible, effort = region.is_small and region.has_all_runs, region.effort
-    if is_exhaustible and attempt in (Attempt.FIRST_RUN, Attempt.SEARCH):
+    if attempt is Attempt.SAMPLE_RUNS or (is_exhaustible and attempt in (Attempt.FIRST_RUN, Attempt.SEARCH)):
         return budget
     steps = {
         Attempt.FIRST_RUN: max(8 * effort, region.min_steps),

@@ -6,7 +6,9 @@ import enum
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.analysis.conditions import Condition
 from gangproof.analysis.holders import Holder
+from gangproof.analysis.samples import PoolSamples
 from reference.cluster import Caveat, Placement, Reason
 
 
@@ -58,6 +60,12 @@ class Diagnosis:
     """How many orders ``likely`` rests on."""
     starts_in_likeliest_order: bool = False
     """Whether it starts at once in the likeliest order of events, and is listed only because there are others."""
+    provided: tuple[Condition, ...] = ()
+    """The conditions under which it is proved to start. The outlook is WAIT or UNKNOWN."""
+    risk: str = ""
+    """If it needs a condition that is usually false, what happens then. This completes a sentence about the gang."""
+    is_probable: bool = False
+    """Whether ``likely`` also rests on runs in which one job ends at a time."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,6 +80,8 @@ class Answer:
     is_one_by_one: bool = False
     likely: Outlook | None = None
     orders: int = 0
+    provided: tuple[Condition, ...] = ()
+    is_probable: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,3 +95,5 @@ class Prospects:
     """The scheduler's next decisions, for all gangs."""
     timed_out: bool = False
     """Whether the time limit stopped a search."""
+    samples: tuple[PoolSamples, ...] = ()
+    """The sample runs of the pools with a gang that is undecided, or depends on the order of events."""

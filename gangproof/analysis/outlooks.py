@@ -3,6 +3,7 @@
 # float: seconds only
 from __future__ import annotations
 
+import contextlib
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
@@ -11,21 +12,26 @@ from typing import Final
 
 from gangproof.analysis import advice, growth
 from gangproof.analysis.blockers import Blockers
+from gangproof.analysis.conditions import RAYJOBS_DELETED, Condition
 from gangproof.analysis.deadlocks import holders
+from gangproof.analysis.doubts import StartDoubts
 from gangproof.analysis.holders import MAX_HOLDERS, Holders
 from gangproof.analysis.inquiry import Attempt, investigate
 from gangproof.analysis.node_pools import NodePools
 from gangproof.analysis.one_order import POD_LOSS, failing_starts
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
+from gangproof.analysis.samples import PoolSamples, by_pool
 from gangproof.analysis.support import exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
-from gangproof.analysis.verification.inventory import listed, prefixed
+from gangproof.analysis.verification.inventory import prefixed
+from gangproof.analysis.verification.leaks import LEAKED_GROUP
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
 from reference.dynamics import Event, State, Timer
+from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
 from reference.dynamics.workloads import SPARK
 from reference.errors import sample
@@ -49,6 +55,8 @@ class Outlooks:
         self._overtaken: dict[str, State] = {}
         self._racing_gangs: set[str] = set()
         self._limit = ""
+        self._conditional: dict[str, tuple[Condition, ...]] = {}
+        """The gangs that are proved to start under conditions on evictions."""
 
     def prospects(self, only: Collection[str] | None = None) -> Prospects:
         """Diagnose all gangs that lack pods, or ``only`` those."""
@@ -75,7 +83,19 @@ class Outlooks:
         )
         placement = self._placement(admitted)
         caveats = (*analysis.caveats, *doomed, *failing_starts(self._model, present, admitted))
-        return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._budget.timed_out)
+        timed_out = self._budget.timed_out  # further sample runs change no answer
+        return Prospects(
+            placement, tuple(pending), caveats, analysis.first_cycle, timed_out, self._samples(pending, waiting)
+        )
+
+    def _samples(self, pending: Sequence[Diagnosis], waiting: Collection[str]) -> tuple[PoolSamples, ...]:
+        if not (names := {each.gang for each in pending if each.likely or each.depends_on_order}.intersection(waiting)):
+            return ()
+        regions = [each for each in self._analysis.starts.regions if not names.isdisjoint(each.gangs)]
+        with contextlib.suppress(Exhausted):
+            for region in regions:
+                list(region.sample(self._analysis.sample_runs, self._budget))
+        return tuple(by_pool(regions))
 
     def _pending(self, name: str, *, is_waiting: bool, starts: bool) -> Diagnosis | None:
         """Return None for a gang that is sure to start, and ``starts`` at once in the likeliest run."""
@@ -108,10 +128,21 @@ class Outlooks:
             self._sure = {name for name in asked if name not in unproved}
             if todo := [name for name in asked if name in unproved]:
                 analysis.starts.ask(todo)
+                self._prove_conditions()
                 self._limit = investigate([analysis.starts], budget)
         except Exhausted as error:
             self._limit = str(error)
         return racing
+
+    def _prove_conditions(self) -> None:
+        """This comes before the searches that can use up the time, but after those that are quicker than the solver."""
+        analysis, starts = self._analysis, self._analysis.starts
+        if all(region.is_small for region in starts.regions):
+            for attempt in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS, Attempt.BRIEF_SEARCH):
+                starts.attempt(attempt, self._budget, lambda: False)
+        if names := [name for region in starts.regions for name in starts.open_gangs(region) if name not in starts.bad]:
+            unsure = StartDoubts(analysis, analysis.support.without(LEAKED_GROUP), self._budget).unsure
+            self._conditional = analysis.starts_provided(self._budget, names, unsure)
 
     def _racing(self, names: Sequence[str]) -> set[str]:
         """Return the gangs that start at once in the likeliest run, and are not known to do so in every run."""
@@ -159,11 +190,12 @@ class Outlooks:
         found = self._holders.of(self._present.gangs.get(name, gang), reason)[:MAX_HOLDERS]
         if answer.outlook in (Outlook.NEVER, Outlook.STUCK):
             reason = self._pools.explained(name, reason, alone=answer.outlook is Outlook.NEVER)
+        provided = self._conditions(name, answer)
         return Diagnosis(
             name,
             reason,
             answer.outlook,
-            answer.advice,
+            advice.with_conditions(answer.advice, provided),
             gang.status.message,
             self._bound[name],
             gang.status.minimum,
@@ -175,7 +207,27 @@ class Outlooks:
             is_one_by_one=answer.is_one_by_one,
             likely=answer.likely,
             orders_tried=answer.orders,
+            provided=provided,
+            risk=self._risk(name) if provided or answer.likely is Outlook.WAIT else "",
+            is_probable=answer.is_probable,
         )
+
+    def _conditions(self, name: str, answer: Answer) -> tuple[Condition, ...]:
+        """In the model, running work ends before any timeout. So each proof of a start assumes that."""
+        if not (answer.outlook is Outlook.WAIT or answer.provided):
+            return ()
+        timers, rules, app = self._timers_to_beat(name), self._analysis.rules, self._first[name].definition
+        may_hold_a_part = rules and name in rules.inventory.waiting and rules.has_timer(name) and app.members > 1
+        if may_hold_a_part and all(each.name == DEADLINE for each in timers):
+            timers.append(Timer(name, app.placeholder_timeout_seconds, app.placeholder_timeout_seconds))
+        return (*answer.provided, *map(advice.before_timeout, timers))
+
+    def _timers_to_beat(self, name: str) -> list[Timer]:
+        return [each for each in self._timers_of(name) if each.name == DEADLINE or not each.is_harmless]
+
+    def _risk(self, name: str) -> str:
+        timers = self._timers_to_beat(name)
+        return advice.timeout_risk(timers[0], self._first[name].definition.style) if timers else ""
 
     @cached_property
     def _bound(self) -> Counter[str]:
@@ -205,9 +257,7 @@ class Outlooks:
                 return answer
         if self._is_given_up(name):
             return Answer(Outlook.NEVER, "No. Its controller gives it up, so it must be submitted again.")
-        answer = growth.grows(analysis, name, cause, self._budget)
-        own = advice.before_own_timeout(self._timers_of(name)) if answer.outlook is Outlook.WAIT else ""
-        return replace(answer, advice=answer.advice + own)
+        return growth.grows(analysis, name, cause, self._budget)
 
     def _wants_more(self, name: str) -> bool:
         """Return whether it has started at once, but with fewer pods than it asks for."""
@@ -217,11 +267,18 @@ class Outlooks:
 
     def _qualified(self, name: str, answer: Answer, cause: Reason) -> Answer:
         """Allow for what the model leaves out."""
-        outlook, hold = answer.likely or answer.outlook, self._holds.get(name)
-        if outlook is Outlook.WAIT and (doubt := self._support.against_start(name) or self._behind_doubts.get(name)):
+        outlook, hold = Outlook.WAIT if answer.provided else answer.likely or answer.outlook, self._holds.get(name)
+        if outlook is Outlook.WAIT and (doubt := self._doubts.against(name)):
             if hold is not None and not self._may_outlast(name, hold):
                 return Answer(Outlook.EXTERNAL, advice.next_step(hold))
-            return Answer(Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}.")
+            if (answer.likely and not answer.provided) or self._doubts_without_leaks.against(name):
+                return Answer(
+                    Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}."
+                )
+            text = f"KubeRay may leave the PodGroup of a RayJob behind with its quota. {advice.AFTER_OTHERS}"
+            answer = Answer(Outlook.UNKNOWN, text, provided=(*answer.provided, RAYJOBS_DELETED))
+        elif answer.provided and self._doubts.unsure != self._doubts_without_leaks.unsure:
+            answer = replace(answer, provided=(*answer.provided, RAYJOBS_DELETED))  # its proof has assumed that
         if outlook in (Outlook.NEVER, Outlook.STUCK):
             if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
@@ -252,17 +309,12 @@ class Outlooks:
         return outlook is Outlook.EXTERNAL
 
     @cached_property
-    def _behind_doubts(self) -> dict[str, str]:
-        """A gang that something unmodelled may block can keep its quota or its placeholders from others."""
-        analysis = self._analysis
-        if not (unsure := [name for name in analysis.waiting() if self._support.against_start(name)]):
-            return {}
-        names = set(analysis.may_wait(self._budget, blocked=unsure))
-        if searched := names.intersection(analysis.may_wait(self._budget)):  # in runs where the unsure ones start
-            staying = [name for name in unsure if self._support.may_stay_pending(name)]
-            parts = (part.gangs for part in analysis.parts(self._model.initial))
-            names -= searched.difference(*(own for own in parts if not own.isdisjoint(staying)))
-        return dict.fromkeys(names, f"{listed(unsure)} may never start, and keep what it needs")
+    def _doubts(self) -> StartDoubts:
+        return StartDoubts(self._analysis, self._support, self._budget)
+
+    @cached_property
+    def _doubts_without_leaks(self) -> StartDoubts:
+        return StartDoubts(self._analysis, self._support.without(LEAKED_GROUP), self._budget)
 
     def _start(self, name: str, cause: Reason) -> Answer:
         if name in self._sure and not self._timers:
@@ -280,10 +332,19 @@ class Outlooks:
             return Answer(Outlook.UNKNOWN, f"Only if {advice.condition(self._model, doubtful, name)}.")
         if name in self._sure or name in starts.decided:
             return self._waits(name, cause, starts.delayed.get(name))
-        if not (good and (orders := starts.orders(name))):
+        orders = starts.orders(name) if good else 0
+        if provided := self._conditional.get(name):
+            likely = Outlook.WAIT if orders else None
+            return Answer(Outlook.UNKNOWN, "It starts.", likely=likely, orders=orders, provided=provided)
+        if not orders:
             raise Exhausted(self._limit)
         text = "It starts now." if self._starts_now(name) and name not in self._overtaken else advice.AFTER_OTHERS
-        return Answer(Outlook.UNKNOWN, advice.probably(text, orders, self._limit), likely=Outlook.WAIT, orders=orders)
+        return self._likely(name, Outlook.WAIT, text)
+
+    def _likely(self, name: str, outlook: Outlook, text: str) -> Answer:
+        orders, is_probable = max(self._analysis.starts.orders(name), 1), self._analysis.starts.has_samples(name)
+        text = advice.probably(text, orders, self._limit, starts=outlook is Outlook.WAIT, is_probable=is_probable)
+        return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders, is_probable=is_probable)
 
     def _waits(self, name: str, cause: Reason, delayed: State | None) -> Answer:
         gang, text, one_by_one = self._first[name], f"Yes. {advice.AFTER_OTHERS}", False
@@ -296,7 +357,6 @@ class Outlooks:
             text = f"Yes. It starts now, or after other gangs finish if the scheduler sees {rivals[0]} first."
         elif growth.is_independent(self._model, gang) and self._model.scheduler.may_create(self._present, gang):
             text, one_by_one = f"Yes. {advice.ONE_BY_ONE}", True
-        text += advice.before_own_timeout(self._timers_of(name))
         return Answer(Outlook.WAIT, text, False, tuple(each.gang for each in timers), is_one_by_one=one_by_one)
 
     def _ahead_of(self, name: str) -> list[str]:
@@ -337,12 +397,9 @@ class Outlooks:
         return Answer(Outlook.STUCK, f"Not before {advice.timeouts(known)}. {text}", False, fired)
 
     def _refused(self, name: str, outlook: Outlook, text: str) -> Answer:
-        starts = self._analysis.starts
-        if name in starts.decided:
+        if name in self._analysis.starts.decided:
             return Answer(outlook, f"No. {text}")
-        orders = max(starts.orders(name), 1)
-        text = advice.probably(text, orders, self._limit, starts=False)
-        return Answer(Outlook.UNKNOWN, text, likely=outlook, orders=orders)
+        return self._likely(name, outlook, text)
 
     def _external_step(self, name: str, cause: Reason, bad: State) -> str:
         """Say what someone must do for a gang that does not start on its own, if the nodes are not the cause."""

@@ -5,12 +5,13 @@ from __future__ import annotations
 import contextlib
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Hashable, Iterator, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from gangproof.analysis.reductions import Reduced, acting, is_small
 from gangproof.analysis.search import Node, Search
-from gangproof.analysis.strategies import Phase
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.strategies import Phase, finish, one_at_a_time
+from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.parts import Part
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions
@@ -19,8 +20,21 @@ TOO_LARGE: Final = "there are too many gangs or pods to try every order"
 _WORK: Final = 20_000
 """The pods and nodes, summed over all cycles, that one attempt may cost if the search cannot be completed."""
 _MIN_STEPS: Final = 40
+_SAMPLE_EFFORT: Final = 60
+"""What the sample runs of a region may cost together, in attempts."""
+_STEPS_PER_JOB: Final = 3
 Relevance = Callable[[State, Action], bool]
 Found = Node[State, Action]
+
+
+@dataclass(frozen=True, slots=True)
+class Sample:
+    """A random run in which one job ends at a time, until nothing waits or no more work is sure to end."""
+
+    nodes: Sequence[Found]
+    end: State
+    evicted: frozenset[str]
+    cost: int
 
 
 class Region:
@@ -35,13 +49,45 @@ class Region:
         """What the first run gets, however large the cluster is."""
         self.spent: Counter[Hashable] = Counter()
         """The effort that each kind of attempt has used."""
+        self.samples: list[Sample] = []
+        self._model, self._can_sample = model, True
         self._runs: set[tuple[int, ...]] = set()
         self._read: dict[Hashable, int] = {}
 
     @property
     def orders(self) -> int:
         """How many different runs the strategies have followed."""
-        return len(self._runs)
+        return len(self._runs) + len({each.end.steps for each in self.samples})
+
+    def sample(self, count: int, budget: Budget) -> Iterator[Sample]:
+        """Yield up to ``count`` sample runs, as far as the size of the region allows. Raises Exhausted."""
+        yield from self.samples
+        first = next(self._model.initial_states())
+        jobs = acting(self.transitions.model, first, first.members)
+        while self._can_sample and len(self.samples) < count:
+            costs = [each.cost for each in self.samples]
+            if (left := _SAMPLE_EFFORT * self.effort - sum(costs)) < max(costs, default=_STEPS_PER_JOB * len(jobs)):
+                return
+            share = budget.share(left)
+            try:
+                self.samples.append(self._sample_run(len(self.samples), share))
+            except Exhausted:
+                if not share.is_share_spent:
+                    raise
+                self._can_sample = False
+            else:
+                yield self.samples[-1]
+
+    def _sample_run(self, seed: int, budget: Budget) -> Sample:
+        """It has a graph of its own, because a state keeps the steps of the first run that reaches it."""
+
+        def is_open(state: State, action: Action) -> bool:
+            return not state.is_idle or any(gang.lacks_pods for gang in state.gangs.values())
+
+        alone = Region(self._model, Part(self.gangs, self.workloads), is_small=self.is_small)
+        nodes = list(alone.follow(self, finish(one_at_a_time(seed), until_rest=True), is_open, budget))
+        evicted = (name for step in nodes[-1].state.steps if step.event is Event.EVICT for name in step.gangs)
+        return Sample(nodes, nodes[-1].state, frozenset(evicted), budget.spent)
 
     def follow(self, reader: Hashable, strategy: Phase, is_relevant: Relevance, budget: Budget) -> Iterator[Found]:
         """Yield the unread states, and then those of one run. Raises Exhausted."""

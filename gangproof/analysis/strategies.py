@@ -146,6 +146,12 @@ def shuffled(seed: int, last: Collection[str] = ()) -> Order:
     return lambda names: oldest_first(random.sample(own := [n for n in names if n not in last] or names, len(own)))
 
 
+def one_at_a_time(seed: int) -> Order:
+    """Return a random order in which the scheduler runs after each workload."""
+    random = Random(seed)
+    return lambda names: [random.choice(sorted(names))] if names else []
+
+
 def _finishing(actions: Iterable[Action]) -> list[str]:
     certain = (each for each in actions if each.event is Event.FINISH and each.is_certain)
     return list(dict.fromkeys(name for each in certain for name in each.subjects))

@@ -56,6 +56,12 @@ class Support:
         for each in caveats:
             self._caveats.setdefault(each.gang, []).append(each)
 
+    def without(self, subject: str) -> Support:
+        """Return the doubts that remain if the caveats with this subject do not apply."""
+        return Support(
+            self._cluster, (each for own in self._caveats.values() for each in own if each.subject != subject)
+        )
+
     def _caveats_of(self, gang: str) -> list[Caveat]:
         return [*self._caveats.get(gang, ()), *self._caveats.get("", ())]
 

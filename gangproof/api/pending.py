@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 from gangproof._notebook import Viewed
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
+from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget
@@ -59,6 +60,8 @@ class PendingReport(Viewed):
     """The owners that text shows in place of generated names."""
     has_unread_work: bool = False
     """Whether no gang waits, but objects that were skipped may have some."""
+    samples: tuple[PoolSamples, ...] = ()
+    """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
 
     @property
     def is_decided(self) -> bool:
@@ -131,7 +134,9 @@ def why_pending(
         every = prospects(cluster, chosen, options=options, time_limit=time_limit)
         starting = every.placement.admitted
         reported = _messages(cluster, starting)
-        return PendingReport(chosen, every.pending, starting, caveats=every.caveats, last_reported=reported)
+        return PendingReport(
+            chosen, every.pending, starting, caveats=every.caveats, last_reported=reported, samples=every.samples
+        )
     deadline = time.monotonic() + time_limit
     analysis = Analysis(cluster, chosen, options)
     one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
@@ -156,7 +161,7 @@ def why_pending(
             explanation, caveats = found, tuple(dict.fromkeys((*caveats, *alone.caveats)))
         else:
             explanation = replace(found, status=Status.BLOCKED, blocking=explanation.blocking)
-    return PendingReport(chosen, pending, (), explanation, caveats)
+    return PendingReport(chosen, pending, (), explanation, caveats, samples=one.samples)
 
 
 def _with_enforced_maxima(analysis: Analysis) -> Cluster:

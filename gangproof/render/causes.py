@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.samples import PoolSamples
+from gangproof.render.text import counted
 from reference.cluster import Reason, ReasonCode
+from reference.errors import series
 
 _OUTLOOKS: Final = {
     Outlook.STUCK: "{is} blocked by work that cannot finish",
@@ -15,6 +18,7 @@ _OUTLOOKS: Final = {
     Outlook.UNKNOWN: "may or may not start (unknown)",
     Outlook.WAIT: "can start after other work finishes",
 }
+_MAX_SAMPLED_GANGS: Final = 3
 _URGENCY: Final = tuple(_OUTLOOKS)
 _VERBS: Final = ("has ", "holds ", "runs ", "starts ")
 """A reason that begins with one of these has the gang as its subject."""
@@ -25,7 +29,11 @@ def outlook_in_words(gang: Diagnosis, count: int = 1) -> str:
     text = _OUTLOOKS[gang.outlook]
     if gang.depends_on_order:
         text = "start{s} only in some orders of events"
-    elif gang.likely:
+    elif gang.risk:
+        text = "start{s} only under a condition that is often false"
+    elif gang.provided and gang.outlook is Outlook.UNKNOWN:
+        text = "start{s} under stated conditions"
+    elif gang.likely and gang.is_probable:
         text = f"probably {'start{s}' if gang.likely is Outlook.WAIT else 'stay{s} pending'} (no proof)"
     elif gang.is_one_by_one:
         text = "start{s} {its} pods one by one as running pods finish"
@@ -46,7 +54,26 @@ def by_outlook(gangs: Iterable[Diagnosis]) -> list[list[Diagnosis]]:
 
 def _urgency(alike: Sequence[Diagnosis]) -> tuple[int, bool, bool, int]:
     first = alike[0]
-    return _URGENCY.index(first.outlook), not first.depends_on_order, first.likely is Outlook.WAIT, -len(alike)
+    outlook = Outlook.UNKNOWN if first.risk else first.outlook
+    is_hopeful = not first.risk and (first.likely is Outlook.WAIT or bool(first.provided))
+    return _URGENCY.index(outlook), not first.depends_on_order, is_hopeful, -len(alike)
+
+
+def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
+    """Yield one sentence for each pool in which a gang was left waiting or evicted, or else one for all."""
+
+    def gangs(counts: Mapping[str, int]) -> str:
+        return series([f"{name} (in {count})" for name, count in counts.items()], _MAX_SAMPLED_GANGS)
+
+    eventful = [each for each in samples if each.left_waiting or each.evicted]
+    for each in eventful:
+        parts = [f"left waiting: {gangs(each.left_waiting)}" if each.left_waiting else "every gang started"]
+        if each.evicted:
+            parts.append(f"evicted: {gangs(each.evicted)}")
+        where = f" of {'pools' if each.pools[1:] else 'pool'} {series(each.pools, 3)}" if each.pools else ""
+        yield f"In {counted(each.runs, 'sample run')}{where}, {'; '.join(parts)}."
+    if samples and not eventful:
+        yield f"In {counted(min(each.runs for each in samples), 'sample run')}, the undecided gangs always started."
 
 
 def about(gang: str, reason: str) -> str:

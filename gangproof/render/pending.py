@@ -10,7 +10,7 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.holders import in_words
 from gangproof.api.inputs import RAY
 from gangproof.api.pending import PendingReport
-from gangproof.render.causes import about, by_outlook, cause_key, outlook_in_words
+from gangproof.render.causes import about, by_outlook, cause_key, outlook_in_words, samples_in_words
 from gangproof.render.messages import evidence
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import caveats_text, cut, release_text
@@ -54,6 +54,8 @@ def pending_text(report: PendingReport, *, verbose: bool = False) -> str:
 
 def _text(report: PendingReport, size: _Size, verbose: bool) -> str:
     parts = list(_one(report, report.explanation, verbose) if report.explanation else _summary(report, size))
+    if samples := list(samples_in_words(report.samples)):
+        parts.append("\n".join(paragraph(each, indent="  ") for each in samples))
     if report.to_launch:
         parts.append(paragraph("Nodes to launch: " + ", ".join(f"{n} x {name}" for name, n in report.to_launch) + "."))
     return "\n\n".join([*parts, caveats_text(report.caveats, size.caveats)] if report.caveats else parts)
@@ -155,6 +157,8 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
         progress = "" if "placeholders" in first.reason.details else _progress(first)
         yield paragraph(f"- {about(first.gang + progress, first.reason)}.", indent="  ")
         lines = list(_advice(first)) if size.advised is None or number < size.advised else []
+        if not lines and first.provided and number == 0:
+            lines.append(f"Will waiting help? {first.advice}")
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
         if others:
             lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")
@@ -168,7 +172,10 @@ def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
     causes: dict[object, list[Diagnosis]] = {}
     for each in gangs:
         is_own = each.reason.code in _OWN_CAUSES or not (each.reason.details or each.starts_in_likeliest_order)
-        causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message), []).append(each)
+        conditions = tuple(condition.code for condition in each.provided)
+        causes.setdefault((cause_key(each.reason), each.gang if is_own else "", each.message, conditions), []).append(
+            each
+        )
     groups, leading = sorted(causes.values(), key=len, reverse=True), dict[ReasonCode, Diagnosis]()
     for own in groups:
         leading.setdefault(own[0].reason.code, own[0])
@@ -177,9 +184,12 @@ def _by_cause(gangs: Sequence[Diagnosis]) -> list[list[Diagnosis]]:
 
 def _advice(gang: Diagnosis) -> Iterator[str]:
     """Advice that only repeats the heading is left out."""
-    if gang.after_timeouts or gang.times_out or Outlook.WAIT not in (gang.outlook, gang.likely):
+    if gang.risk:
+        yield f"It {gang.risk}."
+    is_plain = gang.outlook is Outlook.WAIT or (gang.likely is Outlook.WAIT and gang.is_probable and not gang.risk)
+    if gang.after_timeouts or gang.times_out or gang.provided or not is_plain:
         yield f"Will waiting help? {gang.advice}"
-    elif gang.holders and "holder" not in gang.reason.details:
+    if is_plain and not gang.after_timeouts and gang.holders and "holder" not in gang.reason.details:
         yield f"Held by {_holders(gang, 2)}."
 
 

@@ -13,6 +13,7 @@ from gangproof.analysis.verification import Event, Question, Violation
 from gangproof.fixes import Problem
 from gangproof.review.build import Review
 from gangproof.review.overview import main_resource, with_unit
+from gangproof.review.problems import at_risk
 from reference.cluster import Cluster, ReasonCode
 
 _EXAMPLES: Final = 2
@@ -58,6 +59,9 @@ def actions(review: Review) -> Iterator[Action]:
     costs = _Costs(cluster)
     found = list(_violated(review, costs, problems))
     found += _blocked(review, costs, problems, {gang for each in found for gang in each.gangs})
+    covered = {gang for each in found for gang in each.gangs}
+    for risk in at_risk([each for each in review.diagnoses if each.gang not in covered]):
+        found.append(Action(risk.title, " ".join(risk.why), (), "gangs", None, risk.gangs, is_present=False))
     yield from sorted(found, key=lambda each: (not (each.is_present and each.idle), -each.idle))
     numbers = {check.result.question: number for number, check in enumerate(review.checks, 1)}
     for result in (each for each in review.lasting if each.violations):

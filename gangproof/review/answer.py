@@ -170,13 +170,14 @@ _OUTLOOK = View(
     "GangOutlook",
     "Whether waiting helps a pending gang. message is the real scheduler's.",
     "gang outlook advice message depends_on_order after_timeouts holders is_sampled owner likely orders_tried",
+    "provided",
 )
 _REVIEW = View(
     "Review",
     "The review of one input. dropped lists the rules that both placements ignore.",
     "subject.title subject.system subject.release advisories placed.gap",
     At("placed", Placed.idle_json),
-    "placed.dropped placed.refusals cautions subject.warnings",
+    "placed.dropped placed.refusals cautions subject.warnings samples",
     At(_snapshot, SNAPSHOT),
     checks=each("checks", _CHECK),
     fixes=each(_problems, _PROBLEM),

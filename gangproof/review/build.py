@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import ignores_released_argument, moved_names
-from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, prospects
+from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.one_order import POD_LOSS
+from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.editing.source import Source
@@ -77,11 +78,18 @@ class Review(Displayed):
     """For each check that holds, whether it still does when more gangs of the same shapes arrive."""
     is_own: bool = False
     """Whether the gangs are diagnosed under the cluster's own scheduler."""
+    samples: tuple[PoolSamples, ...] = ()
+    """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
 
     @property
     def decided(self) -> bool:
         """Whether every check has an answer and the optimum is proved."""
         return self.placed.proven and all(check.outcome is not Outcome.UNKNOWN for check in self.checks)
+
+    @property
+    def diagnoses(self) -> list[Diagnosis]:
+        """The cause and the outlook of each pending gang."""
+        return [row.diagnosis for row in self.waiting if row.diagnosis]
 
     def __repr__(self) -> str:
         return f"<Review of {self.subject.title}>"
@@ -122,18 +130,19 @@ def build(
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
-        verified, diagnoses, losses = _analysed(question, placed, budget, options)
+        verified, diagnoses, found = _analysed(question, placed, budget, options)
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
         from gangproof.systems.ray.demand import RayAnalysis
         from gangproof.systems.ray.verdicts import verify_ray
 
-        ray, losses = RayAnalysis(question, budget.check_seconds), []
+        ray, found = RayAnalysis(question, budget.check_seconds), None
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
     is_same_policy = not options and placed.policy == verified.policy
     caveats = (each for check in checks for each in check.result.caveats)
+    losses = [each for each in found.caveats if each.subject == POD_LOSS] if found else []
     return Review(
         subject,
         checks,
@@ -145,6 +154,7 @@ def build(
         tuple(dict.fromkeys((*caveats, *placed.caveats, *subject.caveats, *losses))),
         lasting=lasting(cluster, results, time_limit=budget.check_seconds / 10) if cluster is question else (),
         is_own=is_same_policy and not placed.refusals,
+        samples=found.samples if found else (),
     )
 
 
@@ -204,11 +214,8 @@ def with_fixes(
 
 def _analysed(
     cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None
-) -> tuple[Verification, dict[str, Diagnosis], list[Caveat]]:
-    """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed.
-
-    The caveats name the gangs that start, but may then fail.
-    """
+) -> tuple[Verification, dict[str, Diagnosis], Prospects | None]:
+    """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
     analysis, seconds = Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
     is_own = not options and placed.policy == default_policy(cluster)
     verified = verify(cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None)
@@ -216,7 +223,7 @@ def _analysed(
     diagnoses = {each.gang: each for each in found.pending} if found else {}
     if is_own:
         verified = replace(verified, results=tuple(_with_outlooks(each, diagnoses) for each in verified.results))
-    return verified, diagnoses, [each for each in found.caveats if each.subject == POD_LOSS] if found else []
+    return verified, diagnoses, found
 
 
 def _with_outlooks(result: Result, diagnoses: Mapping[str, Diagnosis]) -> Result:

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Final
 
+from gangproof.analysis.samples import pool_of
 from gangproof.review.inventory import queue_usage
 from reference.cluster import NOTHING, VCORE, Cluster, Node, Resources
 from reference.cluster.amounts import resource_name, show
@@ -17,8 +18,6 @@ MAX_QUEUES: Final = 40
 MAX_POOLS: Final = 12
 MAX_CELLS: Final = 400
 """A larger pool shows evenly spaced nodes."""
-_POOL_LABELS: Final = ("pool", "nodepool", "nodegroup", "agentpool", "gpu.product", "instance-type")
-"""The endings of the labels that name a node's pool, best first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,8 +122,7 @@ def pools(cluster: Cluster) -> list[Pool]:
     alike: dict[tuple[str, str, int], list[Node]] = {}
     for node in cluster.nodes:
         resource = next((name for name, amount in node.capacity.items() if is_gpu(name) and amount > 0), VCORE)
-        label = next((v for end in _POOL_LABELS for k, v in node.labels.items() if k.endswith(end)), node.node_type)
-        alike.setdefault((label, resource, -(-node.capacity.amount(resource) // 1000)), []).append(node)
+        alike.setdefault((pool_of(node), resource, -(-node.capacity.amount(resource) // 1000)), []).append(node)
     free = cluster.free_by_node()
     largest = sorted(alike.items(), key=lambda each: (each[0][1] == VCORE, -len(each[1]), each[0]))[:MAX_POOLS]
     return [_pool(label, resource, size, nodes, free) for (label, resource, size), nodes in largest]

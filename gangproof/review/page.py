@@ -18,6 +18,7 @@ from gangproof.analysis.one_order import POD_LOSS
 from gangproof.fixes.report import describe
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
+from gangproof.render.causes import samples_in_words
 from gangproof.render.owners import showing_owners, with_owners
 from gangproof.render.placement import lacking
 from gangproof.render.text import percent
@@ -28,7 +29,7 @@ from gangproof.review.difference import Changes
 from gangproof.review.inventory import gang_table, node_table, queue_table
 from gangproof.review.overview import pools, queue_bars, queue_resource
 from gangproof.review.pictures import gang_colours, node_pictures, quota_pictures, shown_resources, side_by_side
-from gangproof.review.problems import Problem, problems, remedies
+from gangproof.review.problems import Problem, open_questions, problems, remedies
 from gangproof.review.summary import answers, lasting_summary, placement_summary, problem_count, system_name
 from model.display import environment
 from reference.cluster import Cluster, Placement
@@ -67,6 +68,8 @@ def render(review: Review, changed: Changes | None = None) -> str:
         system=system_name(review),
         colours=colours,
         problems=found,
+        open_questions=open_questions(review, found),
+        samples=list(samples_in_words(review.samples)),
         costs=_costs(review, found),
         remedies=remedies(found, review.fixes),
         problem_count=problem_count(review, len(found)),

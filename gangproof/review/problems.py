@@ -12,7 +12,7 @@ from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Verdict, Violation
 from gangproof.fixes import Fix, Fixes
 from gangproof.fixes.report import without_fix
-from gangproof.render.causes import about, cause_key, cause_sentence, is_same_quota
+from gangproof.render.causes import about, by_outlook, cause_key, cause_sentence, is_same_quota, outlook_in_words
 from gangproof.review.build import Review
 from gangproof.review.deadlock import Deadlock, deadlock_of
 from reference.cluster import Reason, ReasonCode
@@ -68,7 +68,31 @@ def problems(review: Review) -> list[Problem]:
     waiting = (violations.get(question, ()) for question in _SERIOUS_FIRST[:2])
     covered = {gang for own in waiting for each in own for gang in each.reasons}
     found += _blocked([each for name, each in diagnoses.items() if name not in covered])
+    found += at_risk([each for name, each in diagnoses.items() if name not in covered])
     return [*found, *_failing(review), *_in_future(review)]
+
+
+def at_risk(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
+    """Yield the gangs that start only under a condition which is usually false."""
+    groups: dict[str, dict[str, Reason]] = {}
+    for each in (each for each in diagnoses if each.risk):
+        groups.setdefault(each.risk, {})[each.gang] = each.reason
+    for risk, reasons in groups.items():
+        yield Problem(f"{listed(reasons)} {risk}", _cause(reasons), tuple(reasons))
+
+
+def open_questions(review: Review, found: Sequence[Problem]) -> list[Problem]:
+    """Return the gangs that are undecided or on hold and are in none of the problems, with a cause for each outlook."""
+    covered, questions = {gang for each in found for gang in each.gangs}, []
+    unknown = [each for each in review.diagnoses if each.outlook is Outlook.UNKNOWN and each.gang not in covered]
+    for own in by_outlook(unknown):
+        reasons = {each.gang: each.reason for each in own}
+        why = [*_cause(reasons), f"Will waiting help? {own[0].advice}"]
+        questions.append(Problem(f"{listed(reasons)} {outlook_in_words(own[0], len(own))}", why, tuple(reasons)))
+    covered.update(each.gang for each in unknown)
+    if holds := {name: hold for name, hold in review.placed.cluster.on_hold().items() if name not in covered}:
+        questions.append(Problem(f"{listed(holds, 'is', 'are')} on hold", _cause(holds), tuple(holds)))
+    return questions
 
 
 def _deadlock(violation: Violation) -> Problem:

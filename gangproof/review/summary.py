@@ -16,6 +16,7 @@ from gangproof.review.build import Review
 from gangproof.review.difference import Changes
 from gangproof.review.effects import doubts_text, effects_text
 from gangproof.review.placing import Placed
+from gangproof.review.problems import open_questions
 from model.display import counted
 from model.verdict import Outcome
 from reference.cluster import EvictionRule
@@ -112,8 +113,13 @@ def system_name(review: Review) -> str:
 
 
 def problem_count(review: Review, problems: int) -> str:
-    """Say how many problems there are. Finding none means little if a check has no answer."""
+    """Say how many problems there are. Finding none means little if a gang or a check has no answer."""
     text = counted(problems, "problem") if problems else "no problem found"
+    if undecided := sum(each.outlook is Outlook.UNKNOWN and not each.depends_on_order for each in review.diagnoses):
+        text = f"{text}, " if problems else ""
+        text += f"{counted(undecided, 'gang')} undecided"
+    elif not problems and (waiting := open_questions(review, ())):
+        text = f"{counted(sum(len(each.gangs) for each in waiting), 'gang')} not sure to start"
     unknown = sum(check.outcome is Outcome.UNKNOWN for check in review.checks) + len(review.not_checked)
     return f"{text}, {counted(unknown, 'check')} unanswered" if unknown else text
 

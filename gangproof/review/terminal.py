@@ -9,11 +9,11 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.fixes.report import describe, fixes_text
-from gangproof.render.causes import by_outlook, outlook_in_words
+from gangproof.render.causes import by_outlook, outlook_in_words, samples_in_words
 from gangproof.render.placement import caveat_lines, doubts_first
 from gangproof.render.text import counted, paragraph
 from gangproof.review.build import Review
-from gangproof.review.problems import Problem, remedies
+from gangproof.review.problems import Problem, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.summary import details_text, headline, placement_summary
 from reference.cluster import Cluster
@@ -42,6 +42,7 @@ def _short(review: Review, found: Sequence[Problem], count: int, notes: int, *, 
     parts = (
         [paragraph(headline(review, len(found)))],
         _problems(found, count),
+        _open_questions(review, found, None if verbose else max(count - len(found), 0)),
         _fixes(review, found, count, verbose),
         _verdicts(review, found),
         _outlooks(review),
@@ -61,6 +62,12 @@ def _problems(found: Sequence[Problem], count: int) -> Iterator[str]:
             yield paragraph(_INDENT + one_line(" ".join(each.why)), indent=_INDENT)
     if rest := len(found[count:]):
         yield f"... and {counted(rest, 'more problem')}; --verbose lists all"
+
+
+def _open_questions(review: Review, found: Sequence[Problem], count: int | None) -> Iterator[str]:
+    for each in open_questions(review, found)[:count]:
+        yield _wrapped(f"{each.title}.")
+        yield paragraph(_INDENT + one_line(" ".join(each.why)), indent=_INDENT)
 
 
 def _fixes(review: Review, found: Sequence[Problem], count: int, verbose: bool) -> Iterator[str]:
@@ -109,7 +116,7 @@ def _remark(result: Result, found: Sequence[Problem]) -> str:
 
 
 def _outlooks(review: Review) -> Iterator[str]:
-    pending = [row.diagnosis for row in review.waiting if row.diagnosis]
+    pending = review.diagnoses
     groups = by_outlook(pending)
     if len(groups) == 1:
         yield _wrapped(f"{counted(len(pending), 'pending gang')} {outlook_in_words(pending[0], len(pending))}.")
@@ -120,6 +127,7 @@ def _outlooks(review: Review) -> Iterator[str]:
     may_starve = {name for each in starving if each.verdict is Verdict.VIOLATED for name in each.gangs}
     if lucky := [e.gang for e in pending if e.outlook is Outlook.WAIT and e.gang in may_starve]:
         yield _wrapped(f"For {series(lucky, 3)}, that relies on the order in which the gangs are submitted.")
+    yield from map(_wrapped, samples_in_words(review.samples))
     yield from _reported(review, pending)
     yield _wrapped(placement_summary(review))
 

@@ -130,10 +130,11 @@ _DIAGNOSIS = View(
     """The present cause of a pending gang, and whether waiting helps. message is the real scheduler's.
     depends_on_order is true if it starts in some orders of events only. after_timeouts are the gangs whose timeout
     must pass first. holders have most of what it lacks. is_sampled is true if only some orders were tried:
-    the outlook is then unknown, and likely is that of the orders_tried.""",
+    the outlook is then unknown, and likely is that of the orders_tried.
+    provided has the conditions under which it is proved to start.""",
     _reason,
     "outlook advice message bound minimum depends_on_order after_timeouts holders is_sampled owner",
-    "likely orders_tried",
+    "likely orders_tried provided",
 )
 _CONSTRAINT = View("Constraint", "A constraint that blocks a gang.", "kind where what text")
 _CORRECTION = View(
@@ -158,7 +159,7 @@ PENDING = View(
     blocking is a minimal set of constraints that block it, and other_blocking are further such sets.
     last_reported has the real scheduler's last message about each admitted gang that has one.""",
     At("explanation", _EXPLANATION),
-    "caveats warnings release owner",
+    "caveats warnings release owner samples",
     after="policy",
     pending=each("pending", _DIAGNOSIS),
     admitted="starting",

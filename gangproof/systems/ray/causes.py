@@ -12,7 +12,7 @@ from reference.cluster import Reason, ReasonCode
 from reference.errors import sample
 from reference.schedulers.ray import NodeStatus, SchedulingReply, Source, schedule
 from reference.schedulers.ray.dynamics import Demand, Dynamics, by_node
-from reference.schedulers.ray.holdings import UNIT, exact, free_devices, take_devices
+from reference.schedulers.ray.holdings import UNIT, exact, free_devices, reserved_on, take_devices
 from reference.schedulers.ray.request import GPU, IMPLICIT_PREFIX, NodeTypeConfig, ResourceRequest
 
 
@@ -40,6 +40,20 @@ def blocked_shares(dynamics: Dynamics, reply: SchedulingReply) -> dict[ResourceR
                 before = found[bundle][0] if bundle in found else 0
                 found[bundle] = before + count, Reason(text, ReasonCode.NO_NODE_FITS, resource=GPU)
     return found
+
+
+def is_behind_groups(dynamics: Dynamics, demand: Demand) -> bool:
+    """Return whether it is a task or actor that fits some node, but none beside the bundles of placement groups."""
+    if demand.group is not None:
+        return False
+    request, unit, (bundle,) = dynamics.request, dynamics.unit, demand.bundles
+    ask, fits_a_node = exact(bundle.bundle, unit), False
+    for node in (each for each in request.instances if each.name in dynamics.totals and matches(bundle, each.labels)):
+        total = dynamics.totals[node.name]
+        fits_a_node = fits_a_node or bool(copies(ask, total, 1))
+        if copies(ask, Counter(total) - reserved_on(request, node), 1):
+            return False
+    return fits_a_node
 
 
 def why_infeasible(dynamics: Dynamics, reply: SchedulingReply, demand: Demand) -> Reason:

@@ -10,9 +10,10 @@ from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
+from gangproof.analysis.conditions import PLACEMENT_GROUPS_END, provided_that
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.systems.ray.capacity import copies
-from gangproof.systems.ray.causes import blocked_shares, why_infeasible
+from gangproof.systems.ray.causes import blocked_shares, is_behind_groups, why_infeasible
 from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
 from gangproof.systems.ray.releases import release_caveats
 from gangproof.systems.releases import Effect
@@ -26,6 +27,7 @@ from reference.schedulers.ray.holdings import exact, group_of, plain_name
 from reference.schedulers.ray.request import IMPLICIT_PREFIX, NodeKind, ResourceRequest
 
 CONSTRAINT: Final = "request_resources"
+_STARVED: Final = "will wait forever if the placement groups that fill the nodes need the result"
 _BETTER_EXPORT: Final = "`gangproof snapshot --ray ADDRESS` collects that"
 
 
@@ -152,6 +154,10 @@ class RayAnalysis:
                     f"Yes. It starts once idle nodes have timed out, after {self._idle_seconds(nodes)} s of idleness."
                 )
                 return replace(answer, outlook=Outlook.WAIT, advice=advice, after_timeouts=tuple(nodes))
+            if is_behind_groups(self.dynamics, demand):
+                provided = (PLACEMENT_GROUPS_END,)
+                advice = f"It starts, {provided_that(provided)}."
+                return replace(answer, outlook=Outlook.WAIT, advice=advice, provided=provided, risk=_STARVED)
             return replace(answer, outlook=Outlook.WAIT, advice="Yes. It fits after other work finishes.")
         if fate.starts is Starts.SOMETIMES:
             good, bad = (", ".join(map(describe, each)) for each in (fate.good, fate.bad))

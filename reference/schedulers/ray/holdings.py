@@ -66,6 +66,14 @@ def holdings_of(request: SchedulingRequest) -> Iterator[Holding]:
             yield Holding(f"the work on {node.name}", node.name, tuple(sorted(rest.items())), devices)
 
 
+def reserved_on(request: SchedulingRequest, node: Instance) -> Counter[str]:
+    """Return what placement groups reserve of a node."""
+    unit, named = request.arithmetic.unit, Counter[str]()
+    for own in _bundles(node, unit).values():
+        named.update(own)
+    return named | Counter(exact(request.export.reserved.get(node.name, ()), unit))
+
+
 def _used(node: Instance, unit: int) -> dict[str, int]:
     implicit = {name: UNIT for name in node.available if name.startswith(IMPLICIT_PREFIX)}
     total, free = implicit | exact(node.total.items(), unit), exact(node.available.items(), unit)

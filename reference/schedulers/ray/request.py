@@ -216,6 +216,8 @@ class Export:
     """The groups with a ``topology_strategy``, which is not modelled, each with its label."""
     hides_node_types: bool = False
     """Whether no configuration is given, so that the nodes are all that is known."""
+    reserved: Mapping[str, tuple[tuple[str, Amount], ...]] = field(default_factory=dict)
+    """By instance, the resources of placement groups that are not named."""
 
 
 @dataclass(frozen=True, slots=True)

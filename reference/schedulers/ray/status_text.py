@@ -67,6 +67,7 @@ def with_status(request: SchedulingRequest, root: Field, bundle: ReadBundle) -> 
         unknown=dict.fromkeys(status.guessed, "`ray status` shows the bundles of only one group of each strategy"),
         in_groups=tuple((ResourceRequest(amounts(each)), count) for each, count in status.in_groups),
         lasting_work=tuple((_MAYBE_RESCHEDULING, node, amounts(own)) for node, own in reserved),
+        reserved={node: amounts(own) for node, own in status.reserved.items()},
     )
     instances = tuple(replace(each, node_id=status.ids.get(each.name, "")) for each in request.instances)
     return replace(request, instances=instances, export=export)

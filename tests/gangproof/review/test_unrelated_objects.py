@@ -1,0 +1,113 @@
+"""Objects that cannot affect a gang change no answer about it, and those that can put it in doubt."""
+
+from dataclasses import replace
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from review_objects import VOLCANO, obj, pod, queue, volcano_group, written
+from test_returning_pods import ELSEWHERE, GANGS, host
+
+from gangproof.analysis.diagnosis import BLOCKED, Outlook, prospects
+from gangproof.analysis.verification import Question, Verdict, verify
+from gangproof.systems import default_policy
+from reference.manifests import System, load
+
+
+def requesting(**amounts):
+    return {"containers": [{"name": "c", "resources": {"requests": amounts}}]}
+
+
+def stray(name, owner="ReplicaSet", **more):
+    return pod(name, owner, {"namespace": "shop"}, schedulerName="default-scheduler", **more)
+
+
+def on_node(name):
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [name]}]}
+    return {
+        "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}}
+    }
+
+
+def other_pool(name, **more):
+    node = host(name, 2)
+    node["metadata"]["labels"], node["spec"]["taints"] = {"pool": name}, [{"key": name, "effect": "NoSchedule"}]
+    return [node, stray(name, nodeSelector={"pool": name}, tolerations=[{"key": name, "operator": "Exists"}], **more)]
+
+
+NOISE = {
+    "no-label": lambda name: [stray(name, **ELSEWHERE)],
+    "no-label-urgent": lambda name: [stray(name, priority=1000, **ELSEWHERE)],
+    "no-label-job": lambda name: [stray(name, "Job", priority=1000, **ELSEWHERE)],
+    "too-large": lambda name: [stray(name, **requesting(cpu="999"))],
+    "no-device": lambda name: [stray(name, **requesting(**{"example.com/fpga": "1"}))],
+    "no-requests": lambda name: [stray(name, **requesting())],
+    "gated": lambda name: [stray(name, schedulingGates=[{"name": "later"}])],
+    "lost-node": lambda name: [stray(name, "DaemonSet", **on_node("gone"))],
+    "other-pool": other_pool,
+    "other-pool-urgent": lambda name: other_pool(name, priority=1000),
+    "other-scheduler": lambda name: [pod(name, "ReplicaSet", {"namespace": "shop"}, schedulerName="acme", **ELSEWHERE)],
+    "config": lambda name: [obj("v1", "ConfigMap", name, data={})],
+}
+
+
+def read(folder, system, *objects):
+    return load(written(folder / "cluster.json", list(objects)), system=System(system)).cluster
+
+
+def outlook(cluster, gang="g"):
+    found = prospects(cluster, default_policy(cluster), time_limit=200)
+    return next((each.outlook for each in found.pending if each.gang.rpartition("/")[2] == gang), "starts now")
+
+
+def busy(system, nodes, jobs, size):
+    running = [pod(f"job-{i}", "Job", nodeName=f"n{i % nodes}") for i in range(jobs)]
+    return [*(host(f"n{i}", 2) for i in range(nodes)), *running, *GANGS[system](size)]
+
+
+@pytest.mark.parametrize("system", GANGS)
+@settings(max_examples=20, deadline=None)
+@given(data=st.data(), noise=st.lists(st.sampled_from(sorted(NOISE)), min_size=1, max_size=5))
+def test_noise_changes_no_outlook(system, tmp_path_factory, data, noise):
+    folder, nodes = tmp_path_factory.mktemp("noise"), data.draw(st.sampled_from([1, 2, 20]))
+    objects = busy(system, nodes, 2 * nodes - data.draw(st.integers(0, 2)), data.draw(st.integers(1, 4)))
+    added = [each for i, kind in enumerate(noise) for each in NOISE[kind](f"{kind}-{i}")]
+    assert outlook(read(folder, system, *objects, *added)) == outlook(read(folder, system, *objects))
+
+
+@pytest.mark.parametrize("jobs", [0, 4])
+@pytest.mark.parametrize("more", [{}, on_node("n1")])
+def test_a_waiting_service_of_another_scheduler_is_charged_at_its_worst(jobs, more, tmp_path):
+    def beside(size, count):
+        services = [stray(f"web-{i}", **more) for i in range(count)]
+        return outlook(read(tmp_path, "volcano", *busy("volcano", 2, jobs, size), *services))
+
+    assert beside(3, 1) == (Outlook.WAIT if jobs else "starts now")
+    assert beside(4, 1) is beside(3, 2) is Outlook.UNKNOWN
+
+
+def test_a_stored_cluster_without_the_pod_keeps_its_doubt(tmp_path):
+    cluster = read(tmp_path, "volcano", *busy("volcano", 2, 4, 4), stray("web"))
+    assert outlook(replace(cluster, expected=())) is Outlook.UNKNOWN
+
+
+@pytest.mark.parametrize("owner", ["Job", "ReplicaSet"])
+@pytest.mark.parametrize(("node", "expected"), [("n0", Verdict.UNKNOWN), ("n1", Verdict.HOLDS)])
+def test_a_preemptor_of_another_scheduler_threatens_only_the_gangs_on_its_nodes(owner, node, expected, tmp_path):
+    running, urgent = volcano_group("g", 2, 2, nodeName="n0"), stray("urgent", owner, priority=9, **on_node(node))
+    cluster = read(tmp_path, "volcano", host("n0", 2), host("n1", 2), queue("a"), running, urgent)
+    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is expected
+
+
+@pytest.mark.parametrize("pods", [0, 1])
+@pytest.mark.parametrize(("cpus", "limit"), [(64, {"capability": {"cpu": "12"}}), (12, {})])
+def test_a_group_that_lacks_pods_keeps_its_min_resources_from_gangs_on_other_nodes(pods, cpus, limit, tmp_path):
+    def group(name, count, phase, **more):
+        wanted = {"queue": "a", "minMember": 8, "minResources": {"cpu": "8"}}
+        return [
+            obj(VOLCANO, "PodGroup", name, spec=wanted, status={"phase": phase}),
+            *volcano_group(name, 8, count, **more)[1:],
+        ]
+
+    groups = group("old", pods, "Inqueue", **ELSEWHERE), group("g", 8, "Pending")
+    assert outlook(read(tmp_path, "volcano", host("n0", cpus), queue("a", **limit), *groups)) in BLOCKED
