@@ -3,7 +3,6 @@
 # float: seconds only
 from __future__ import annotations
 
-import contextlib
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
@@ -83,18 +82,15 @@ class Outlooks:
         )
         placement = self._placement(admitted)
         caveats = (*analysis.caveats, *doomed, *failing_starts(self._model, present, admitted))
-        timed_out = self._budget.timed_out  # further sample runs change no answer
-        return Prospects(
-            placement, tuple(pending), caveats, analysis.first_cycle, timed_out, self._samples(pending, waiting)
-        )
+        samples = self._samples(pending, waiting)
+        return Prospects(placement, tuple(pending), caveats, analysis.first_cycle, self._budget.timed_out, samples)
 
     def _samples(self, pending: Sequence[Diagnosis], waiting: Collection[str]) -> tuple[PoolSamples, ...]:
         if not (names := {each.gang for each in pending if each.likely or each.depends_on_order}.intersection(waiting)):
             return ()
         regions = [each for each in self._analysis.starts.regions if not names.isdisjoint(each.gangs)]
-        with contextlib.suppress(Exhausted):
-            for region in regions:
-                list(region.sample(self._analysis.sample_runs, self._budget))
+        for region in regions:
+            list(region.sample(self._analysis.sample_runs, self._budget))
         return tuple(by_pool(regions))
 
     def _pending(self, name: str, *, is_waiting: bool, starts: bool) -> Diagnosis | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Hashable, Iterator, Sequence
 from dataclasses import dataclass
@@ -60,20 +61,18 @@ class Region:
         return len(self._runs) + len({each.end.steps for each in self.samples})
 
     def sample(self, count: int, budget: Budget) -> Iterator[Sample]:
-        """Yield up to ``count`` sample runs, as far as the size of the region allows. Raises Exhausted."""
+        """Yield up to ``count`` sample runs, as far as the size of the region and half of the time allow."""
         yield from self.samples
         first = next(self._model.initial_states())
         jobs = acting(self.transitions.model, first, first.members)
+        half = Budget(budget.seconds_left / 2, sys.maxsize)  # float: seconds
         while self._can_sample and len(self.samples) < count:
             costs = [each.cost for each in self.samples]
             if (left := _SAMPLE_EFFORT * self.effort - sum(costs)) < max(costs, default=_STEPS_PER_JOB * len(jobs)):
                 return
-            share = budget.share(left)
             try:
-                self.samples.append(self._sample_run(len(self.samples), share))
+                self.samples.append(self._sample_run(len(self.samples), half.share(left)))
             except Exhausted:
-                if not share.is_share_spent:
-                    raise
                 self._can_sample = False
             else:
                 yield self.samples[-1]

@@ -6,7 +6,7 @@ those caveats with ones for the gangs that the pods can really affect.
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace
 
 from reference.cluster import Application, Caveat, Cluster, Effect, Node, TaskGroup
@@ -15,6 +15,7 @@ from reference.cluster.controller import SUBMITTERS
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.constraints import NODE_NAME
 from reference.manifests.core.pods import LASTING, Pod
+from reference.manifests.scheduler_names import HOW_TO_NAME
 
 
 class ForeignPods:
@@ -44,7 +45,7 @@ class ForeignPods:
         """Note the caveats, and return the cluster with the pods among the expected ones."""
         if not (self._services or self._preemptors):
             return cluster
-        nodes = tuple(replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in cluster.nodes)
+        nodes = _with_names(cluster.nodes)
         expected: list[Application] = []
         for subject, pods in ((FOREIGN_SERVICE, self._services), (FOREIGN_PREEMPTOR, self._preemptors)):
             if not (doubtful := [pod for pod in pods if not self._is_known(pod, cluster)]):
@@ -93,6 +94,25 @@ class ForeignPods:
         priority = self._builder.priorities.value(pod.spec)
         text = f"pod {pod.full_name} waits for kube-scheduler with priority {priority} and may evict a gang's pods"
         return Caveat(subject, text, effects=Effect.EVICTS)
+
+
+def note_unmodelled_scheduler(builder: ClusterBuilder, pods: Sequence[Pod], consequence: str) -> None:
+    """Such a scheduler may put its pods on any node. A pod that fits none puts only its own gang in doubt."""
+    if not pods:
+        return
+    nodes = _with_names(builder.nodes.values())
+    gangs = {pod: name for name, parts in builder.parts.items() if len(parts) == 1 for pod in parts[0].pods}
+    for pod in pods:
+        is_idle = False
+        if pod in gangs and builder.shapes.stated(pod):
+            shape = builder.shapes.of(pod)
+            is_idle = not _fits_a_node(TaskGroup("pod", 1, shape.request, shape.constraints), nodes)
+        text = f"the scheduler {pod.scheduler} {consequence}. {HOW_TO_NAME}"
+        builder.notices.caveat(pod.source, Caveat("spec.schedulerName", text, gangs[pod] if is_idle else ""))
+
+
+def _with_names(nodes: Iterable[Node]) -> tuple[Node, ...]:
+    return tuple(replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes)
 
 
 def _is_submitter(pod: Pod) -> bool:

@@ -10,11 +10,11 @@ from reference.cluster import (
     Effect,
 )
 from reference.manifests.assembly.builder import DEFAULT_QUEUE, ClusterBuilder
+from reference.manifests.assembly.foreign_pods import note_unmodelled_scheduler
 from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
 from reference.manifests.kubernetes import COSCHEDULING, GROUP, LABELS
-from reference.manifests.scheduler_names import HOW_TO_NAME
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -58,9 +58,9 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
     for pod in pods:
         if pod.is_bound and pod.namespace in quotas and pod.full_name not in builder.running:
             builder.run(pod, quotas[pod.namespace])
-        elif pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles) and not _is_coscheduled(pod):
-            text = f"the scheduler {pod.scheduler} is not modelled: its pods are placed as kube-scheduler would"
-            builder.notices.caveat(pod.source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
+    others = (pod for pod in pods if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles))
+    unmodelled = [pod for pod in others if not _is_coscheduled(pod)]
+    note_unmodelled_scheduler(builder, unmodelled, "is not modelled: its pods are placed as kube-scheduler would")
     if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(_is_coscheduled, pods)):
         builder.system = System.COSCHEDULING.value
         text = (

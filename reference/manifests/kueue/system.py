@@ -7,13 +7,13 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
 from reference.cluster import (
-    Caveat,
     Queue,
     QueueTree,
 )
 from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import Flavors
 from reference.manifests.assembly.builder import ClusterBuilder
+from reference.manifests.assembly.foreign_pods import note_unmodelled_scheduler
 from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
@@ -22,7 +22,6 @@ from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.claims import apply_claims
 from reference.manifests.kueue.configuration import documents, installed_configuration
 from reference.manifests.kueue.management import Management
-from reference.manifests.scheduler_names import HOW_TO_NAME
 
 if TYPE_CHECKING:
     from reference.manifests.contents import Contents
@@ -88,10 +87,8 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
         return UNMANAGED
 
     profiles = read_gangs(builder, [pod for pod in pods if pod not in managed], unmanaged, claimed=managed)
-    for pod in pods:
-        if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles):
-            text = f"the scheduler {pod.scheduler} and its queues are not modelled: kube-scheduler places its pods"
-            notices.caveat(pod.source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
+    unmodelled = [pod for pod in pods if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles)]
+    note_unmodelled_scheduler(builder, unmodelled, "and its queues are not modelled: kube-scheduler places its pods")
 
 
 KUEUE: Final = QueueSystem(

@@ -32,7 +32,7 @@ def test_a_short_timeout_that_is_running_is_a_problem(busy, seconds, is_problem,
     found = review(written(tmp_path / "cluster.json", [host("n1", 4), yunikorn_conf(a=9), gang, jobs]))
     (answer,) = review_json(found)["outlooks"]
     assert (answer["outlook"], [each["code"] for each in answer["provided"]]) == ("wait", ["before_timeout"])
-    assert [each.gangs for each in problems(found)] == ([("g",)] if is_problem else [])
+    assert [each.gangs for each in problems(found) if each.gangs] == ([("g",)] if is_problem else [])
     assert found.decided
 
 
