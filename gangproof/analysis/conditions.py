@@ -36,4 +36,5 @@ PLACEMENT_GROUPS_END: Final = Condition(
 
 def provided_that(conditions: Sequence[Condition]) -> str:
     """Return the conditions as one clause."""
-    return "provided that " + ", and ".join(each.text for each in conditions)
+    *others, last = (each.text for each in conditions)
+    return f"provided that {', '.join(others)}, and {last}" if others else f"provided that {last}"

@@ -16,6 +16,7 @@ from typing import Final
 
 from gangproof.analysis.arrivals import Arrivals
 from gangproof.analysis.verification import Question, Result, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.analysis.verification.rules import Rules
 from gangproof.systems import PROFILES
@@ -134,7 +135,11 @@ class _Prover:
         key = question, tuple(copies.items())
         if key not in self._answers or (self._answers[key].verdict is Verdict.UNKNOWN and states > _LIKELY_STATES):
             cluster = self._arrivals.with_copies(copies)
-            found = verify(cluster, questions=[question], time_limit=self._seconds, max_states=states)
+            analysis = Analysis(cluster, self._profile.policy)
+            analysis.sample_runs = 0  # these gangs are copies, so no order of them is the ordinary one
+            found = verify(
+                cluster, questions=[question], time_limit=self._seconds, max_states=states, analysis=analysis
+            )
             self._answers[key] = found[question]
         return self._answers[key]
 

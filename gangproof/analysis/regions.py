@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import sys
 from collections import Counter
 from collections.abc import Callable, Collection, Generator, Hashable, Iterator, Sequence
 from dataclasses import dataclass
@@ -37,6 +36,12 @@ class Sample:
     evicted: frozenset[str]
     cost: int
 
+    @property
+    def had_choice(self) -> bool:
+        """Whether several jobs could end at some point. If not, every sample run is the same."""
+        offered = (action for node in self.nodes if node.edges and node.state.is_idle for action in node.actions or ())
+        return any(each.event is Event.FINISH and each.is_certain and each.subjects[1:] for each in offered)
+
 
 class Region:
     """The search of one part. Each ``reader`` is shown every state once, whichever question has found it."""
@@ -65,22 +70,24 @@ class Region:
         yield from self.samples
         first = next(self._model.initial_states())
         jobs = acting(self.transitions.model, first, first.members)
-        half = Budget(budget.seconds_left / 2, sys.maxsize)  # float: seconds
+        half = Budget(budget.seconds_left / 2, 0)  # float: seconds
         while self._can_sample and len(self.samples) < count:
             costs = [each.cost for each in self.samples]
             if (left := _SAMPLE_EFFORT * self.effort - sum(costs)) < max(costs, default=_STEPS_PER_JOB * len(jobs)):
                 return
             try:
-                self.samples.append(self._sample_run(len(self.samples), half.share(left)))
+                self.samples.append(self._sample_run(len(self.samples), budget.share(left), half))
             except Exhausted:
                 self._can_sample = False
             else:
+                self._can_sample = self.samples[-1].had_choice
                 yield self.samples[-1]
 
-    def _sample_run(self, seed: int, budget: Budget) -> Sample:
+    def _sample_run(self, seed: int, budget: Budget, time: Budget) -> Sample:
         """It has a graph of its own, because a state keeps the steps of the first run that reaches it."""
 
         def is_open(state: State, action: Action) -> bool:
+            time.check()
             return not state.is_idle or any(gang.lacks_pods for gang in state.gangs.values())
 
         alone = Region(self._model, Part(self.gangs, self.workloads), is_small=self.is_small)

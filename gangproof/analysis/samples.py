@@ -38,7 +38,7 @@ def pool_of(node: Node) -> str:
 def by_pool(regions: Sequence[Region]) -> Iterator[PoolSamples]:
     """Summarise the sample runs. Regions are independent, so those of one pool are read side by side."""
     members: dict[tuple[str, ...], dict[str, Region]] = {}
-    for region in (each for each in regions if each.samples):
+    for region in (each for each in regions if each.samples and each.samples[0].had_choice):
         for name, pools in _pools_of_gangs(region).items():
             members.setdefault(pools, {})[name] = region
     for pools, gangs in sorted(members.items()):

@@ -159,6 +159,8 @@ def _items(gangs: Sequence[Diagnosis], size: _Size) -> Iterator[str]:
         lines = list(_advice(first)) if size.advised is None or number < size.advised else []
         if not lines and first.provided and number == 0:
             lines.append(f"Will waiting help? {first.advice}")
+        elif first.provided and number and first.advice == shown[number - 1][0].advice:
+            lines = [line.replace(first.advice, "As above.") for line in lines]
         lines += evidence(first) if first.outlook is Outlook.UNKNOWN else []
         if others:
             lines.append(f"Similar cause: {series([e.gang for e in others], _SHOWN if size.causes else len(others))}.")

@@ -53,9 +53,10 @@ class PriorityProofs:
             yield from names.difference(self._count(variant, unable.union(blocked)))
 
     def _highest_priority(self, workload: str) -> int:
-        gangs, others = self._state.members[workload]
-        own = (priority for gang in gangs for priority in self._rules.priorities(gang.name))
-        return max(*own, *(pod.priority for pod in others), -(2**31))
+        gangs, _ = self._state.members[workload]
+        own = [group.priority for gang in gangs for group in gang.definition.task_groups if group.priority is not None]
+        own += [gang.definition.priority for gang in gangs]
+        return max([*own, *(pod.priority for pod in self._state.pods_of(workload))])
 
     def _beside_single_victims(self, blocked: Collection[str]) -> Collection[str]:
         """An evicted job of one pod holds no node, so at rest it is like one that has never started."""

@@ -37,7 +37,8 @@ class Prover:
     def __init__(self, model: Model, rules: Rules, counting: str, starts_alone: Callable[[str], bool]) -> None:
         self._model, self._state, self._rules = model, model.snapshot, rules
         self._proof: Callable[[Rules, Model, Callable[[str], bool]], Proof] = pkgutil.resolve_name(counting)
-        self._counting, self._by_priority = self._proof(rules, model, starts_alone), cache(self._new_by_priority)
+        self._counting: Proof = self._proof(rules, model, starts_alone)
+        self._by_priority = cache(self._new_by_priority)
         self._count, self._solver = cache(self._new_count), cache(self._new_solver)
         self.victims = Victims(model, rules)
         self.hints: list[Hint] = []

@@ -12,7 +12,7 @@ from typing import Final
 from gangproof.analysis.verification.bounds import UNLIMITED, Room
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.systems.kueue.room import Pods, Rival
-from reference.cluster import PODS, Application, GangState, Resources, RunningPod
+from reference.cluster import PODS, Application, GangState, Node, Resources, RunningPod, TaskGroup
 from reference.cluster.flavor_quota import FlavorResource, QuotaNode, quota_tree, usage_of
 from reference.cluster.flavors import Flavors, with_flavors
 from reference.cluster.settings.kueue import KueueSettings, PodSet, PreemptionPolicy, ResourceFlavor, Workload
@@ -53,6 +53,10 @@ class Contest:
         holds = ((w, hold) for name, w in self.workloads.items() if (hold := inventory.gangs[name].hold))
         self.held = [w.name for w, hold in holds if w.admission or (w.is_queued and is_queued_despite(hold))]
         """The gangs on hold that have quota or may get it, and then keep it."""
+        self.apart = {
+            name for name, app in inventory.left.items() if name not in self.workloads and self._is_apart(app)
+        }
+        """The unmanaged gangs that can evict no pod, whatever their priority."""
         self.victims = self._victims()
         evicted = {name: self._requeued(name) for name in self.victims}
         variant = replace(
@@ -69,6 +73,38 @@ class Contest:
         for name in {*inventory.staying, *self.held} - self.entries.keys():
             if workload := self.workloads.get(name):
                 self.tree[workload.queue].charge(usage_of(workload.admission))
+
+    def _is_apart(self, app: Application) -> bool:
+        """Return whether no pod of a lower priority is on a node that it can use, or can get there."""
+        priority = max([app.priority, *(each.priority for each in app.task_groups if each.priority is not None)])
+        return not any(
+            lowest < priority
+            and node.admits(pods.constraints)
+            and node.counted(pods.pod_resource).fits_in(node.capacity)
+            for node, lowest in self._lowest_priorities
+            for pods in app.task_groups
+        )
+
+    @cached_property
+    def _lowest_priorities(self) -> list[tuple[Node, int]]:
+        """Each node with the lowest priority of the pods that it has or admits, under any flavor."""
+        cluster = self.inventory.cluster
+        bound, added = (*cluster.running, *cluster.foreign), [t for f in self.settings.flavors for t in f.tolerations]
+        kinds = {(pod.constraints, pod.priority) for pod in bound if not pod.is_pinned}
+        for pod_set in (each for workload in self.workloads.values() for each in workload.pod_sets):
+            kinds.add(
+                (
+                    replace(pod_set.constraints, tolerations=(*pod_set.constraints.tolerations, *added)),
+                    pod_set.pod_priority,
+                )
+            )
+        for app in (app for app in cluster.applications if app.name not in self.workloads):
+            kinds.update((g.constraints, app.priority if g.priority is None else g.priority) for g in app.task_groups)
+        ordered = sorted(kinds, key=lambda kind: kind[1])
+        lowest = {n.name: next((p for rules, p in ordered if n.admits(rules)), UNLIMITED) for n in cluster.nodes}
+        for pod in (pod for pod in bound if pod.node in lowest):
+            lowest[pod.node] = min(lowest[pod.node], pod.priority)
+        return [(node, lowest[node.name]) for node in cluster.nodes]
 
     def root(self, workload: Workload) -> QuotaNode:
         """Return the top cohort of the Workload's queue, or that queue."""
@@ -174,7 +210,8 @@ class Contest:
 
     def _outranked(self, admitted: Mapping[str, Workload]) -> list[str]:
         """Return the Workloads of which kube-scheduler may evict some pods, and leave the others waiting for them."""
-        own = (self.workloads.get(name) or app for name, app in self.inventory.left.items() if app.can_preempt)
+        preemptors = (app for name, app in self.inventory.left.items() if app.can_preempt and name not in self.apart)
+        own = (self.workloads.get(app.name) or app for app in preemptors)
         ranks = ([s.pod_priority for s in w.pod_sets] if isinstance(w, Workload) else [w.priority] for w in own)
         highest = max(itertools.chain.from_iterable(ranks), default=-UNLIMITED)
         several = (each for each in admitted.values() if sum(s.count for s in each.pod_sets) > 1)
@@ -201,8 +238,7 @@ class Contest:
         ]
         if workload is None:
             own = [
-                Pods(g.pod_resource, g.max_pods, g.max_pods, (({}, self.room.eligible(g.constraints)),))
-                for g in app.task_groups
+                Pods(g.pod_resource, g.max_pods, g.max_pods, (({}, self._large_enough(g)),)) for g in app.task_groups
             ]
             has_settings = self.inventory.cluster.settings.kueue is not None  # otherwise any queue has a quota
             return Entry(app, None, Rival(name, None, [*own, *bound]), False, False, False, False, has_settings)
@@ -221,6 +257,13 @@ class Contest:
             bool(levels) and all(any(each[-1] == HOSTNAME for each in own) for own in levels),
             any(levels),
             all(len(own) < _MAX_CHOICES for own in choices),
+        )
+
+    def _large_enough(self, pods: TaskGroup) -> frozenset[str]:
+        eligible = self.room.eligible(pods.constraints)
+        nodes = (node for node in self.inventory.cluster.nodes if node.name in eligible)
+        return (
+            eligible if any(node.counted(pods.pod_resource).fits_in(node.capacity) for node in nodes) else frozenset()
         )
 
     def _odd_pods(self, name: str, workload: Workload | None) -> Iterator[RunningPod]:

@@ -99,7 +99,9 @@ class KueueRules(Rules):
             and (not p.queue or is_long_running(p))
         ]
         staying += [min(self._pod_priorities(name)) for name in now.services if name in now.gangs]
-        highest = max(max(self._pod_priorities(name)) for name in contest.entries)
+        highest = max(
+            (max(self._pod_priorities(n)) for n in contest.entries.keys() - contest.apart), default=-UNLIMITED
+        )
         if (self._preempts and now.services & contest.workloads.keys()) or min(staying, default=highest) < highest:
             return EVICTIONS
         others = (name for name in self.at_risk if name not in contest.entries)

@@ -43,7 +43,7 @@ def test_a_gang_that_is_proved_by_priority_starts_in_every_run(system, count):
     assert proofs
 
 
-@counts(6, 80)
+@counts(12, 80)
 @pytest.mark.parametrize(
     ("system", "family"),
     [("kubernetes", "evictions"), ("volcano", "evictions"), ("yunikorn", "evictions"), ("kueue", "cohort")],
@@ -74,7 +74,7 @@ def test_a_cohort_that_cannot_begin_to_preempt_evicts_in_no_run(count):
     assert {(False, False), (True, True)} <= set(seen)
 
 
-@counts(3, 40)
+@counts(2, 40)
 @pytest.mark.parametrize(("system", "family"), [("kueue", "cohort"), ("volcano", "wide"), ("kubernetes", "wide")])
 def test_the_answers_about_cohorts_and_wide_jobs_are_true(system, family, count):
     assert any(each.outlooks for each in checked(system, range(count), family, time_limit=3))

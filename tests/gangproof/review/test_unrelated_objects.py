@@ -10,6 +10,7 @@ from test_returning_pods import ELSEWHERE, GANGS, host
 
 from gangproof.analysis.diagnosis import BLOCKED, Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
+from gangproof.analysis.verification.analysis import Analysis
 from gangproof.systems import default_policy
 from reference.manifests import System, load
 
@@ -84,6 +85,19 @@ def test_a_waiting_service_of_another_scheduler_is_charged_at_its_worst(jobs, mo
 
     assert beside(3, 1) == (Outlook.WAIT if jobs else "starts now")
     assert beside(4, 1) is beside(3, 2) is Outlook.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("noise", "is_harmless"),
+    [
+        (NOISE["no-label-urgent"]("urgent"), True),
+        (other_pool("urgent", priority=9), True),
+        ([stray("urgent", priority=9)], False),
+    ],
+)
+def test_under_kueue_an_urgent_pod_stops_the_proofs_only_if_it_can_meet_a_service(noise, is_harmless, tmp_path):
+    cluster = read(tmp_path, "kueue", *busy("kueue", 2, 3, 2), stray("web", nodeName="n1"), *noise)
+    assert (Analysis(cluster, default_policy(cluster)).rules.gap() is None) == is_harmless
 
 
 def test_a_stored_cluster_without_the_pod_keeps_its_doubt(tmp_path):
