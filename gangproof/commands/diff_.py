@@ -61,7 +61,7 @@ def command(
     Without OLD, NEW must be a variation, and is compared with its base. NAME=VALUE goes to each spec that has NAME.
 
     Exit status: 0 nothing got worse, 1 a new violation or no refinement, 2 bad input, 3 unknown, 4 a property became
-    vacuous or disappeared.
+    vacuous or disappeared, or a part of the change never runs.
     """
     from gangproof.api.specs import check_properties
     from gangproof.render.diff import difference_text

@@ -197,6 +197,19 @@ def source_node(site: Site | None) -> ast.AST | None:
     return source.parents[node] if source and node and isinstance(getattr(node, "ctx", None), ast.Store) else node
 
 
+def assignment_text(site: Site | None) -> str | None:
+    """Return the statement of a body that gives a name to what ``site`` has built, if there is one."""
+    if site is None:
+        return None
+    *_, (code, offset) = site.stack()
+    source = source_of(code)
+    node = None if source is None else source.expression(code, offset)
+    match source.parents[node] if source and node else None:
+        case ast.Assign(targets=[ast.Name()]) as statement:
+            return ast.unparse(statement)
+    return None
+
+
 def _literal(value: object) -> str:
     """Return the text of an argument, or nothing for one that only carries the spec's variables, such as ``self``."""
     if isinstance(value, enum.Enum | VariableBase | Table | Derived):

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any
 
-from model.explain.helpers import HelperWording, construct_text, source_node
+from model.explain.helpers import HelperWording, assignment_text, construct_text, source_node
 from model.explain.wording import Wording
 from model.language import Action, Const, Expr, Location, Machine, Op, Property, Read, Symbol, Update, VariableBase
 from model.language.data.base import View
@@ -183,11 +183,12 @@ def _body(action: Action, wording: Wording) -> Iterator[str]:
     for choice in action.choices:
         yield f"choose {_typed((choice,))}"
     loops: tuple[Symbol, ...] = ()
+    assignments = _assignments(action) if isinstance(wording, HelperWording) else {}
     for stage in (None, *action.later_stages):
         guards = [each for each in action.guards if _stage_in(action, each) is stage]
         updates = [u for u in action.updates if u.stage is stage and (u.is_copy or not u.variable.is_generated)]
         conditions = [as_written(each.condition) if stage else each.condition for each in guards]
-        lines = list(_lets([*conditions, *expressions_of(updates)], wording))
+        lines = [*assignments.get(stage, ()), *_lets([*conditions, *expressions_of(updates)], wording)]
         for guard, condition in zip(guards, conditions, strict=True):
             lines += _require(action, guard, condition, wording)
         lines += _writes(updates, wording)
@@ -219,6 +220,18 @@ def _lets(roots: Iterable[Expr], wording: Wording) -> Iterator[str]:
     for each in uses_in(roots):
         if not each.is_encoding and each.stage is None:
             yield f"let {wording.text(each(), {})} = {wording.text(each.body, {})}"
+
+
+def _assignments(action: Action) -> dict[Stage | None, list[str]]:
+    """Return the statements that name elements and sets. Those that use them are shown as source, with these names."""
+    roots = [*(as_written(each.condition) for each in action.guards), *expressions_of(action.updates)]
+    bodies = [each.body for each in uses_in(roots) if each.is_encoding]
+    found: dict[Stage | None, list[str]] = {}
+    for body in sorted(bodies, key=lambda each: each.origin.number if each.origin else 0):
+        lines = found.setdefault(body.stage if body.stage in action.later_stages else None, [])
+        if (text := assignment_text(body.origin)) is not None and text not in lines:
+            lines.append(text)
+    return found
 
 
 def _require(action: Action, guard: Guard, condition: Expr, wording: Wording) -> Iterator[str]:

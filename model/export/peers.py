@@ -63,6 +63,7 @@ def run_tlc(module: Module, folder: Path, timeout: int = 300) -> Found:
     options = [
         f"-Djava.io.tmpdir={folder}",
         "-Xmx2g",
+        "-Xss64m",
         "-XX:+UseSerialGC",
         "-XX:TieredStopAtLevel=1",
         "-cp",
@@ -95,7 +96,8 @@ def run_spin(model: Model, folder: Path, timeout: int = 300, *, deadlocks: bool 
     if not (folder / "pan").exists():
         raise RuntimeError(f"Spin or gcc failed:\n{said}")
     said = _run(["./pan", "-m1000000", "-w22", *([] if deadlocks else ["-E"])], folder, timeout)
-    states = re.search(r"(\d+) states, stored", said)
+    # A breadth-first search also stores the states inside an atomic sequence.
+    states = re.search(r"(\d+) nominal states \(stored-atomic\)", said) or re.search(r"(\d+) states, stored", said)
     if states is None or "errors:" not in said:
         raise RuntimeError(f"the verifier said:\n{said}")
     stored = int(states[1]) - (model.starts > 1)

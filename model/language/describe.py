@@ -36,7 +36,10 @@ _WORDS = tuple(each for each in language.__all__ if each not in _LATER_WORDS)
 
 def describe(machine: Machine, docs: Mapping[str, str] | None = None) -> str:
     """``machine`` as the source of a module with one spec function. ``docs`` replaces all docstrings, by name."""
-    return "\n".join(_Writer(inlined(machine, lambda each: each.is_encoding), docs).module()) + "\n"
+    # Stored digests have each argmin written out. That is slow, and none of them is of a spec with local variables.
+    if not any(each.variable.is_local for action in machine.actions for each in action.updates):
+        machine = inlined(machine, lambda each: each.is_encoding)
+    return "\n".join(_Writer(machine, docs).module()) + "\n"
 
 
 def describe_expression(machine: Machine, expr: Expr) -> str:
@@ -291,8 +294,6 @@ class _Writer:
                 )
             case Op(op=op, args=(left, right)):
                 return f"({self.expression(left, names)} {op} {self.expression(right, names)})"
-            case Let(definition=definition) if definition.is_encoding:
-                return self.expression(expr.body, names)
             case Let(definition=definition, arguments=arguments):
                 return f"{self._function(definition)}({', '.join(self.bare(x, names) for x in arguments)})"
             case Quantified():

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import sys
 from types import FrameType
-from typing import Any, Generic, TypeVar, overload
+from typing import Any, Generic, TypeVar, cast, overload
 
 from model.language import bytecode
-from model.language.data.base import fresh, sorts_of, write
+from model.language.data.base import Handle, fresh, sorts_of, write
+from model.language.data.elements import ElementArray
 from model.language.data.sets import SetValue
 from model.language.definitions import define
 from model.language.errors import SpecError, where
@@ -20,29 +21,35 @@ from model.language.sorts import Sort
 from model.language.stages import begin_stage, sequential
 from model.language.tracing import OPEN
 from model.language.types import SortType
-from model.language.variables import Scalar, Variable, check_indices, local_variable
+from model.language.variables import Scalar, Variable, VariableBase, check_indices, local_variable
 from model.language.walking import conjunction
 
+V = TypeVar("V")
 S = TypeVar("S", bound=Sort)
 I = TypeVar("I")  # noqa: E741
 
 
-class Cells(NoPythonValue, Generic[I]):
+class Cells(NoPythonValue, Generic[I, V]):
     """The values that the cells of a variable had at one point of an action."""
 
     _hint = " without its index"
 
-    def __init__(self, name: str, variable: Variable[I]) -> None:
+    def __init__(self, name: str, variable: VariableBase, *, holds_elements: bool = False) -> None:
         symbols = fresh(variable.sorts)
-        self._name, self._sorts = name, variable.sorts
+        self._name, self._sorts, self._holds_elements = name, variable.sorts, holds_elements
         self._definition = define(name, variable._read(symbols), *symbols)
 
     def __repr__(self) -> str:
         return self._name
 
-    def __getitem__(self, index: I | ComputedElement[I]) -> Expr:
+    def __getitem__(self, index: I | ComputedElement[I]) -> V:
         selection = Selection(index)
-        return selection.read(self._definition(*check_indices(self._name, self._sorts, selection.indices)))
+        if not self._holds_elements:
+            indices = check_indices(self._name, self._sorts, selection.indices)
+            return cast(V, selection.read(self._definition(*indices)))
+        indices, held = check_indices(self._name, self._sorts[:-1], selection.indices), bound_symbol(self._sorts[-1])
+        is_held = define(self._name, selection.read(self._definition(*indices, held)), held)
+        return cast(V, DefinedElement(f"{self._name}[{', '.join(map(repr, selection.given))}]", is_held, True))
 
     def __eq__(self, other: object) -> bool:
         raise SpecError(f"{self._name} is compared without its index; write {self._name}[...]", where())
@@ -61,7 +68,9 @@ def let(value: ComputedElement[I]) -> ComputedElement[I]: ...
 @overload
 def let(value: SetValue[I]) -> SetValue[I]: ...
 @overload
-def let(value: Variable[I]) -> Cells[I]: ...
+def let(value: Variable[I]) -> Cells[I, Expr]: ...
+@overload
+def let(value: ElementArray[I, S]) -> Cells[I, ComputedElement[S]]: ...
 def let(value: Any) -> Any:
     """The value at this point, which later writes do not change: ``before = let(free)``.
 
@@ -80,6 +89,10 @@ def let(value: Any) -> Any:
         return _built(SetValue(name, value._sorts, lambda indices: is_member(*indices)))
     if isinstance(value, Variable):
         return _built(Cells(name, value))
+    if isinstance(value, ElementArray):
+        return _built(Cells(name, value.variable, holds_elements=True))
+    if isinstance(value, Handle):
+        raise SpecError(f"let() cannot keep all of {value!r}; keep one of its values, such as its length", where())
     expr = lift(value)
     if isinstance(expr, Const | Symbol):
         return expr

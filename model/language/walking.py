@@ -36,7 +36,7 @@ def with_children(expr: Expr, below: Sequence[Expr], *, is_plain: bool = False) 
     other = copy.copy(expr)
     if isinstance(other, Op) and is_plain:
         other = Op(other.op, other.type, *below)
-        other.at, other.origin = expr.at, expr.origin
+        other.at, other.origin, other.stage = expr.at, expr.origin, expr.stage
     elif isinstance(other, Op):
         other.args = tuple(below)
     elif isinstance(other, Ite):

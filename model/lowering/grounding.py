@@ -30,12 +30,13 @@ class Grounder:
         # Keep the expression alive, because an id is unique only among live objects.
         self._free: dict[int, tuple[Expr, tuple[int, ...]]] = {}
         self._done: dict[tuple[int, tuple[int, ...], bool], Node] = {}
+        self._chains: dict[tuple[object, ...], list[Node]] = {}
         self._written: Mapping[int, Node] = {}
 
     def reading(self, written: Mapping[int, Node]) -> Grounder:
         """A grounder for the middle of a step, where these cells have new values."""
         other = copy.copy(self)
-        other._written, other._done = {**self._written, **written}, {}
+        other._written, other._done, other._chains = {**self._written, **written}, {}, {}
         return other
 
     def ground(self, expr: Expr, env: Environment, after: bool = False) -> Node:
@@ -118,7 +119,11 @@ class Grounder:
         parts = []
         for each in operands(expr, op):
             if isinstance(each, Let) and each.definition.is_encoding:
-                parts += self._chain(each.definition.body, op, each.environment(env), after)
+                inner = each.environment(env)
+                key = (each.definition, op, after, *inner.values())
+                if key not in self._chains:
+                    self._chains[key] = self._chain(each.definition.body, op, inner, after)
+                parts += self._chains[key]
             else:
                 parts.append(self.ground(each, env, after))
         return parts

@@ -209,11 +209,12 @@ def available_memory() -> int:
 def _page_cache(cgroup: Path) -> int:
     """Bytes of cached files, which count as used although the kernel frees them on demand. tmpfs is not among them."""
     try:
-        counters = dict(re.findall(r"^(\w+) (\d+)$", (cgroup / "memory.stat").read_text(), re.MULTILINE))
+        text = (cgroup / "memory.stat").read_text()
     except OSError:
         return 0
+    counters = {name: int(value) for name, value in re.findall(r"^(\w+) (\d+)$", text, re.MULTILINE)}
     # In cgroup v1, only the totals include the groups below this one.
-    return sum(int(counters.get(f"total_{name}", counters.get(name, 0))) for name in ("active_file", "inactive_file"))
+    return sum(counters.get(f"total_{name}", counters.get(name, 0)) for name in ("active_file", "inactive_file"))
 
 
 def addresses_are_free() -> bool:

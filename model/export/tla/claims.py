@@ -175,7 +175,7 @@ class Claims:
     def configuration(self, spec: str, sets: Sequence[tuple[str, str]]) -> str:
         """The text of the .cfg: what TLC is to check."""
         lines = [
-            f"\\* java -cp tla2tools.jar tlc2.TLC -deadlock {self.writer.naming.module}.tla",
+            f"\\* java -Xss64m -cp tla2tools.jar tlc2.TLC -deadlock {self.writer.naming.module}.tla",
             rf"\* (-deadlock turns off TLC's own check; {self.deadlock_free} allows terminal states)",
             f"SPECIFICATION {spec}",
         ]

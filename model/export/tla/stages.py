@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import re
 from collections.abc import Iterable
 
 from model.export.tla.expressions import WIDTH, Writer, hanging, indented
@@ -28,6 +29,7 @@ class Passes:
         self.final: dict[VariableBase, str] = {}
         self.clashes: list[str] = []
         self.names, self._writer = dict(names), writer
+        self._together: set[str] = set()
         naming = writer.naming
         for variable in dict.fromkeys(each.variable for each in updates if each.variable.is_local):
             self.final[variable] = self._bind(variable.name, [self._start(variable)])
@@ -51,7 +53,13 @@ class Passes:
         # The suffix sets it apart from the names that quantifiers inside the expressions get.
         name = self._writer.naming.local(f"{stem}_v{len(self.names)}", self.names)
         self.names[-10 - len(self.names)] = name
-        self.bindings += hanging(f"\\E {name} \\in {{", [*lines[:-1], lines[-1] + "} :"])
+        # Independent names share a quantifier, because TLC needs stack for each level.
+        if self._together and self._together.isdisjoint(re.findall(r"\w+", " ".join(lines))):
+            quantifier, self.bindings[-1] = "  ", self.bindings[-1].removesuffix(" :") + ","
+        else:
+            quantifier, self._together = "\\E", set()
+        self._together.add(name)
+        self.bindings += hanging(f"{quantifier} {name} \\in {{", [*lines[:-1], lines[-1] + "} :"])
         return name
 
     def reading(self, expressions: Iterable[Expr]) -> Writer:
@@ -85,7 +93,7 @@ def condition_lines(writer: Writer, condition: Expr, names: Names, room: int = W
         return writer.block(condition, names, room)
     values = Passes(writer, (), names)
     lines = values.reading([condition]).block(condition, values.names, room)
-    return [*values.bindings, *indented(lines)]
+    return _as_value([*values.bindings, *indented(lines)])
 
 
 def body_of(writer: Writer, definition: Definition, names: Names) -> list[str]:
@@ -96,4 +104,9 @@ def body_of(writer: Writer, definition: Definition, names: Names) -> list[str]:
     body = writes.reading([definition.body]).block(definition.body, writes.names)
     if writes.clashes:
         body = [*(f"\\/ {each}" for each in writes.clashes), *hanging("\\/ ", body)]
-    return [*writes.bindings, *indented(body)]
+    return _as_value([*writes.bindings, *indented(body)])
+
+
+def _as_value(lines: list[str]) -> list[str]:
+    """In an action, TLC would take each quantifier and disjunction as a branch, and run out of stack."""
+    return hanging("TRUE = (", [*lines[:-1], lines[-1] + ")"])

@@ -355,7 +355,7 @@ def act(k: Job):
         ("t = local(0)\nt += 1\nx.next = t", "write t.next"),
         ("t = local(k)\nx.next = 1", "cannot hold an element"),
         ("x.next = 1\ny[k] = let(x)", "read after it was written"),
-        ("old = let(line)\nx.next = old.length()", "use its methods"),
+        ("old = let(line)\nx.next = old.length()", "one of its values"),
         ("for j in Job:\n  line.append(j)", "no order"),
         ("line.append(k)\nx.next = line.length()", "read after it was written"),
         ("require(argmin(Node, lambda n: 1).is_none())", "is_argmin"),
