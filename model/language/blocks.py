@@ -21,7 +21,7 @@ class Names:
 
     def __init__(self, frame: FrameType, stop: CodeType) -> None:
         """``frame`` runs the block. ``stop`` is the code of `record`, whose caller declares the action."""
-        self.frame = frame
+        self.frame, self._line = frame, frame.f_lineno
         self.frames = list(_user_frames(frame, stop))
         self.before = [_contents(f.f_locals) for f in self.frames]
         self.globals = _contents(frame.f_globals)
@@ -41,7 +41,9 @@ class Names:
                     return name
                 if old is value or (old is _ABSENT and not new_ones):
                     continue
-                if frame is not self.frame or is_read(frame.f_code, frame.f_lasti, name):
+                if frame is not self.frame or is_read(
+                    frame.f_code, frame.f_lasti, name, self._line if new_ones else None
+                ):
                     return name
         for name, (value, inside) in _contents(self.frame.f_globals).items():
             old, old_inside = self.globals.get(name, (_ABSENT, None))
@@ -83,12 +85,15 @@ def _inside(value: object) -> object:
     return tuple((k, id(v)) for k, v in attributes.items()) if type(attributes) is dict else None
 
 
-def is_read(code: CodeType, offset: int, name: str) -> bool:
+def is_read(code: CodeType, offset: int, name: str, block: int | None = None) -> bool:
     """Whether some path from the instruction at ``offset`` (bytes) loads ``name`` before it stores it.
 
-    A name that a nested function captures counts as read: the function may be called on the way.
+    A name that a nested function captures counts as read: the function may be called on the way. That does not
+    hold for a lambda below the line ``block``, such as a key: it can leave that block only through another name.
     """
     nested = [c for c in code.co_consts if isinstance(c, CodeType) and c.co_name != "<genexpr>"]
+    if block is not None:
+        nested = [c for c in nested if c.co_name != "<lambda>" or c.co_firstlineno <= block]
     if name in code.co_cellvars and any(name in c.co_freevars for c in nested):
         return True
     instructions = bytecode.instructions(code)

@@ -65,12 +65,15 @@ def bodies(has_locals=True):
 
 def body_from(random, has_locals=True):
     writer, scope = _Writer(random, has_locals), {"symbol": ["k"]}
-    lines = writer.block(scope, "", random.randint(3, 6))
+    # In a short body, one refused line does not hide the others.
+    lines = writer.block(scope, "", random.choice([0, 1, 1, 2, 3, 5])) + writer.loop(scope, "")
+    lines += writer.block(scope, "", random.choice([0, 0, 1, 2]))
     # Use the names, so that a wrong value shows in the successor.
     uses = [*scope.get("int", ()), *scope.get("local", ()), *(f"ite({c}, 1, 0)" for c in scope.get("bool", ()))]
     uses += [f"ite({e} == k, 1, 0)" for e in (*scope.get("element", ()), *scope.get("optional", ()))]
     uses += [f"{s}.size()" for s in scope.get("set", ())] + [f"{a}[k]" for a in scope.get("array", ())]
-    return "\n".join([*lines, "for _ in in_order(range(1)):", f"    y.next += ({' + '.join(['0', *uses])}) % 7"])
+    use = f"y.next += ({' + '.join(['0', *uses])}) % 7"
+    return "\n".join([*lines, f"for _ in in_order(range(1)):\n    {use}" if writer.written else use])
 
 
 class _Writer:

@@ -152,6 +152,7 @@ def test_a_second_name_for_a_changing_variable_is_a_slip(spec, body):
         "old = team_of[line.head()]\n_place()\ncharged.next = 1 + _used(old)",
         "with when(twice == 4):\n  _place()\n  charged.next = 2",
         "def charge(state):\n  _place(state.pool)\n  charged.next = 2 - state.pool\ncharge(s)",
+        "with when(free > 0):\n  j = line.head()\n  charged.next = 1 + line.position(argmin(Job, lambda i: j == i))",
         "charged.next += 2 - _place()",
         "pool = free  # intended\n_place()\ncharged.next = 2 - pool",
     ],

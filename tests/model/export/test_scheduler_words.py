@@ -353,6 +353,8 @@ def act(k: Job):
         ("for j in in_order(range(2), key=lambda i: i):\n  x.next = 1", "one sort or queue"),
         ("t = local(0)\nt.next += 1", "writes nothing"),
         ("t = local(0)\nt += 1\nx.next = t", "write t.next"),
+        ("with when(x > 0):\n  v = y[k]\n  f = lambda: v\nx.next = f()", "set inside a when block"),
+        ("with when(x > 0):\n  v = y[k]\nx.next = y[argmin(Job, lambda j: v)]", "set inside a when block"),
         ("t = local(k)\nx.next = 1", "cannot hold an element"),
         ("x.next = 1\ny[k] = let(x)", "read after it was written"),
         ("old = let(line)\nx.next = old.length()", "one of its values"),

@@ -70,7 +70,7 @@ def compare(body):
 
 
 @pytest.mark.no_cover
-@settings(max_examples=120, deadline=None, derandomize=True)
+@settings(max_examples=250, deadline=None, derandomize=True)
 @given(bodies(has_locals=False))
 def test_names_helpers_conditions_and_loops(body):
     compare(body)
