@@ -16,6 +16,8 @@ import coverage
 import pytest
 from hypothesis import HealthCheck, settings
 
+pytest_plugins = ["tiers"]
+
 ROOT = Path(__file__).resolve().parent.parent
 
 # How long an example takes depends on the machine's load, not on the code: no deadline, no check for slow generation.

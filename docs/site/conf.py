@@ -36,7 +36,7 @@ CHAPTERS = {
     "Systems": ["specs/*/README", "specs/**"],
     "Schedulers": ["docs/reference/schedulers/*", "reference/**"],
     "Examples": ["examples/*/README", "notebooks/README", "notebooks/data/README"],
-    "How it is built": ["ARCHITECTURE"],
+    "How it is built": ["ARCHITECTURE", "CONTRIBUTING"],
 }
 """Which pages stand under which heading; globs. A page stands where it is named first."""
 

@@ -13,7 +13,7 @@ PATH = re.compile(rf"(?<![\w/.-])(?:{'|'.join([*PACKAGES, 'tests', 'notebooks', 
 
 
 def text() -> str:
-    return (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8")
+    return "".join((ROOT / name).read_text(encoding="utf-8") for name in ("ARCHITECTURE.md", "CONTRIBUTING.md"))
 
 
 def rooms(root: Path) -> list[str]:
