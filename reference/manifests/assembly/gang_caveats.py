@@ -30,7 +30,10 @@ def note_added_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Po
 def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod], minimum: int) -> None:
     """Where succeeded pods do not count, a Job's last pods may be too few, because pods do not end together."""
     workloads = {id(pod.workload): pod.workload for pod in pods if pod.workload and not pod.workload.finished}
-    if minimum > 1 and any(each.count and each.runs_in_waves for own in workloads.values() for each in own.pod_sets):
+    jobs = [own for own in workloads.values() if any(each.count and each.runs_in_waves for each in own.pod_sets)]
+    is_last_wave = all(job.succeeded and not job.later for job in jobs)
+    is_partly_bound = any(pod.is_bound for pod in pods) and any(pod.is_waiting for pod in pods)
+    if minimum > 1 and jobs and (is_partly_bound or not is_last_wave):
         text = f"the last of its completions can be fewer than minCount {minimum} and may never start"
         notices.caveat(field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS))
 
