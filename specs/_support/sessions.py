@@ -26,6 +26,8 @@ class Observed(Protocol):
 
 Code = TypeVar("Code", bound=Observed)
 Subject = TypeVar("Subject")
+Report = tuple[str, ...] | Mapping[str, Value]
+"""A step with its arguments, or cells of the state, as a driver returns them."""
 
 
 class SessionFollower(SpecWalk, Generic[Subject, Code]):
@@ -43,6 +45,13 @@ class SessionFollower(SpecWalk, Generic[Subject, Code]):
     def step(self, step: Any) -> None:
         """Take the actions that correspond to a session step."""
         raise NotImplementedError
+
+    def _judge(self, event: object, reports: Sequence[Report]) -> None:
+        for each in reports:
+            if isinstance(each, tuple):
+                self._take(*each)
+            else:
+                self.compare(event, each)
 
     def _take(self, action: str, *arguments: str) -> None:
         self.fire((action, arguments))

@@ -36,7 +36,7 @@ from reference.schedulers.volcano import (
     tiers,
 )
 from reference.schedulers.volcano.plugins.plugin import Key
-from specs._support.sessions import SessionFollower, SessionPoint, lead
+from specs._support.sessions import Report, SessionFollower, SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.predicate_cache import state as spec
 from specs.predicate_cache.parameters import Annotation, Constraint, First, Scope, Workload, scope
@@ -114,41 +114,45 @@ def _constraints(selection: Selection) -> Constraints:
     return Constraints(selection.selector, affinity_terms=terms)
 
 
+class Reporter:
+    """Translates what a scheduler does into steps and states. Set ``is_idle`` for a session without pending tasks."""
+
+    def __init__(self, subject: Subject, scheduler: Scheduler) -> None:
+        self._subject, self._scheduler, self.is_idle = subject, scheduler, False
+
+    def of_record(self, record: Record) -> list[Report]:
+        """Return the action of an event between sessions, and the state."""
+        state = observed(self._subject, self._scheduler)
+        return [("finish", record.subject), state] if record.event is EventName.DELETE_JOB else [state]
+
+    def of_step(self, step: Step) -> list[Report]:
+        """Return the actions of a session step, and the state."""
+        steps: list[Report] = []
+        if step.kind in (StepKind.ALLOCATE, StepKind.DISCARD):
+            (task,) = [step.task] if step.kind is StepKind.ALLOCATE else self._scheduler.jobs[step.job].fit_errors
+            steps.append(("pop_task", step.job, _template(task)))
+            steps += [("check_node", step.job, _template(task), node.name) for node in self._subject.nodes]
+        if (call := _call(step)) and not (self.is_idle and step.kind in (StepKind.OPEN, StepKind.CLOSE)):
+            steps.append((call[0], *call[1]))
+        return [*steps, observed(self._subject, self._scheduler, self.is_idle)]
+
+
 class Follower(SessionFollower[Subject, Scheduler]):
-    """Follows a scheduler in the spec, as its observer."""
+    """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
+
+    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
+        super().__init__(machine, subject, scheduler)
+        self._reporter = Reporter(subject, scheduler)
 
     def follow(self, record: Record) -> None:
-        """Take the action of an event between sessions: a job ends."""
-        if record.event is EventName.DELETE_JOB:
-            self._take("finish", record.subject)
-        self.compare(record, observed(self.subject, self.scheduler))
+        """Take the action of an event between sessions."""
+        self._judge(record, self._reporter.of_record(record))
 
     def step(self, step: Step) -> None:
-        """Take the actions of a session step. Raise Divergence if one is disabled or the states differ."""
-        match step.kind:
-            case StepKind.OPEN:
-                self._is_idle = not self.is_enabled(("open_session", ()))
-                if not self._is_idle:
-                    self._take("open_session")
-            case StepKind.CLOSE if not self._is_idle:
-                self._take("close_session")
-            case StepKind.POP:
-                self._take("pop_job", step.job)
-            case StepKind.ALLOCATE:
-                self._check_nodes(step.job, step.task)
-                self._take("allocate", step.job, _template(step.task), step.node)
-            case StepKind.COMMIT:
-                self._take("commit", step.job)
-            case StepKind.DISCARD:
-                (failed,) = self.scheduler.jobs[step.job].fit_errors
-                self._check_nodes(step.job, failed)
-                self._take("discard", step.job)
-        self.compare(step, observed(self.subject, self.scheduler, self._is_idle))
-
-    def _check_nodes(self, job: str, task: str) -> None:
-        self._take("pop_task", job, _template(task))
-        for node in self.subject.nodes:
-            self._take("check_node", job, _template(task), node.name)
+        """Take the actions of a session step."""
+        if step.kind is StepKind.OPEN:
+            self._reporter.is_idle = not self.is_enabled(("open_session", ()))
+        self._judge(step, self._reporter.of_step(step))
 
 
 def observed(subject: Subject, scheduler: Scheduler, is_idle: bool = False) -> dict[str, Value]:

@@ -39,7 +39,7 @@ from reference.schedulers.volcano import (
 from reference.schedulers.volcano.plugins.drf import Drf
 from reference.schedulers.volcano.plugins.plugin import Key
 from reference.schedulers.volcano.plugins.proportion import Proportion
-from specs._support.sessions import SessionFollower, SessionPoint, lead
+from specs._support.sessions import Report, SessionFollower, SessionPoint, lead
 from specs._support.walking import Call, Divergence
 from specs.volcano import state as spec
 from specs.volcano.parameters import Edition as SpecEdition
@@ -47,6 +47,8 @@ from specs.volcano.parameters import Layout, Scope, Sizes, scope
 
 UNIT = 1000
 """Milli-cores in a unit of the spec."""
+
+_JOB_ACTIONS = {EventName.ADD_JOB: "submit", EventName.DELETE_JOB: "finish", EventName.UPDATE_JOB: "policy_arrives"}
 
 Place = tuple[str, str, str]
 """A job of the spec: queue, namespace, number."""
@@ -161,54 +163,65 @@ class SessionReader:
         return None
 
 
+class Reporter:
+    """Translates what a scheduler does into steps and states. Set ``is_idle`` for a session without pending tasks."""
+
+    def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
+        self._subject, self._scheduler, self._reader = subject, scheduler, SessionReader(subject)
+        self._cells = set(map(machine.show_cell, machine.cells()))
+        self._places = {job_name(place): place for place in subject.jobs}
+        self.is_idle = self._is_over = False
+
+    def of_record(self, record: Record) -> list[Report]:
+        """Return the action of an event between sessions, and the state."""
+        tasks, state = self._scheduler.tasks, self._state()
+        match record.event:
+            case event if event in _JOB_ACTIONS and record.subject in self._places:
+                return [(_JOB_ACTIONS[event], *self._places[record.subject]), state]
+            case EventName.ADD_TASK:
+                return [("pod_arrives", *self._places[tasks[record.subject].job.name]), state]
+            case EventName.DRAIN_NODE:
+                (task,) = record.evicted
+                return [("drain_node", *self._places[tasks[task].job.name]), state]
+            case EventName.SET_QUOTA:
+                namespace, quota = record.subject.split("/")
+                weight = self._scheduler.quotas.get((namespace, quota), 0)
+                return [("change_quota", namespace, quota, str(weight)), state]
+            case EventName.UNCORDON_NODE:
+                return [("return_node",), state]
+        return [state]
+
+    def of_step(self, step: Step) -> list[Report]:
+        """Return the action of a session step, and the state."""
+        if step.kind is StepKind.OPEN:
+            self._reader = SessionReader(self._subject)
+        call = self._reader.read(step)
+        if call is None or self.is_idle:
+            return [] if step.kind is StepKind.BIND_FAILED else [self._state()]  # its commit is under way
+        self._is_over |= step.kind is StepKind.CLOSE
+        return [(call[0], *call[1]), self._state()]
+
+    def _state(self) -> dict[str, Value]:
+        seen = observed(self._subject, self._scheduler, self._reader.turn, self.is_idle, self._is_over)
+        return {cell: value for cell, value in seen.items() if cell in self._cells}
+
+
 class Follower(SessionFollower[Subject, Scheduler]):
-    """Follows a scheduler in the spec, as its observer."""
+    """Follows a scheduler in the spec, as its observer. Raises Divergence for a disabled step or another state."""
 
     def __init__(self, machine: Machine, subject: Subject, scheduler: Scheduler) -> None:
         super().__init__(machine, subject, scheduler)
-        self._places = {job_name(place): place for place in subject.jobs}
-        self._reader = SessionReader(subject)
+        self._reporter = Reporter(machine, subject, scheduler)
 
     def follow(self, record: Record) -> None:
-        """Take the action of an event between sessions. Raise Divergence if it is disabled or the states differ."""
-        place = self._places.get(record.subject)
-        match record.event:
-            case EventName.ADD_JOB if place:
-                self._take("submit", *place)
-            case EventName.DELETE_JOB if place:
-                self._take("finish", *place)
-            case EventName.UPDATE_JOB if place:
-                self._take("policy_arrives", *place)
-            case EventName.ADD_TASK:
-                self._take("pod_arrives", *self._places[self.scheduler.tasks[record.subject].job.name])
-            case EventName.DRAIN_NODE:
-                (task,) = record.evicted
-                self._take("drain_node", *self._places[self.scheduler.tasks[task].job.name])
-            case EventName.SET_QUOTA:
-                namespace, quota = record.subject.split("/")
-                weight = self.scheduler.quotas.get((namespace, quota), 0)
-                self._take("change_quota", namespace, quota, str(weight))
-            case EventName.UNCORDON_NODE:
-                self._take("return_node")
-        self._compare(record)
+        """Take the action of an event between sessions."""
+        self._judge(record, self._reporter.of_record(record))
 
     def step(self, step: Step) -> None:
-        """Take the action of a session step."""
+        """Take the actions of a session step."""
         if step.kind is StepKind.OPEN:
-            self._is_idle = not self.is_enabled(("open_session", ()))
-            self._reader = SessionReader(self.subject)
-        call = self._reader.read(step)
-        if call is not None and not self._is_idle:
-            self._take(call[0], *call[1])
-        if step.kind is not StepKind.BIND_FAILED:  # its commit is under way
-            self._compare(step)
-
-    def _compare(self, what: Record | Step) -> None:
-        """Compare the cells that exist in this scope."""
-        shown = self.shown()
-        is_over = ("close_session", ()) in self.taken
-        seen = observed(self.subject, self.scheduler, self._reader.turn, self._is_idle, is_over)
-        self.compare(what, {cell: value for cell, value in seen.items() if cell in shown})
+            self._reporter.is_idle = not self.is_enabled(("open_session", ()))
+        self._judge(step, self._reporter.of_step(step))
 
 
 def observed(

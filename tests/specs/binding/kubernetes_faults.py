@@ -70,13 +70,13 @@ def condition_is_no_latch(patch: pytest.MonkeyPatch) -> None:
 
 
 FAULTS = [
-    (binds_half_a_gang, "does not enable fail_pod"),
-    (forgets_nothing_when_a_binding_fails, "spec BACKOFF, code OUTSIDE"),
-    (evicts_while_victims_leave, "does not enable post_filter"),
-    (backs_off_not_at_all, "spec BACKOFF, code ACTIVE"),
-    (overfills_nodes, "does not enable place_pod"),
-    (gate_is_open, "does not enable pre_enqueue"),
-    (condition_is_no_latch, "spec SCHEDULED, code UNSCHEDULABLE"),
+    (binds_half_a_gang, "took fail_pod"),
+    (forgets_nothing_when_a_binding_fails, "OUTSIDE in the scheduler but BACKOFF"),
+    (evicts_while_victims_leave, "took post_filter"),
+    (backs_off_not_at_all, "ACTIVE in the scheduler but BACKOFF"),
+    (overfills_nodes, "took place_pod"),
+    (gate_is_open, "took pre_enqueue"),
+    (condition_is_no_latch, "UNSCHEDULABLE in the scheduler but SCHEDULED"),
 ]
 
 

@@ -7,7 +7,6 @@ import functools
 import re
 from collections.abc import Hashable
 from dataclasses import dataclass, field
-from random import Random
 
 from model.language import Machine
 from model.semantics import State
@@ -37,26 +36,6 @@ def offers_differ(subject: Subject, follower: Follower) -> set[Call]:
     missing = {call for call in external - offered if call[0] not in left_out}
     waiting = set() if subject.scheduler.running else {call for call in enabled if call[0] in INTERNAL}
     return (offered - external) | missing | waiting
-
-
-def run(parameters: Parameters, draw: Random, steps: int, thrift: float = 0.25) -> list[Call]:
-    """Perform a random run and return its actions. Raise at the first difference.
-
-    ``thrift`` is the relative weight of finishing a gang. Running gangs can be preempted.
-    """
-    machine = machine_for(parameters)
-    subject, follower = Subject(machine), Follower(machine)
-    taken: list[Call] = []
-    for number in range(steps):
-        events = subject.events()
-        if not events:
-            break
-        lasting = [event for event in events if event[0] != "finish"]
-        event = draw.choice(lasting if lasting and draw.random() > thrift else events)
-        taken += follower.follow(subject, event, subject.apply(event))
-        if number % 4 == 0:
-            assert offers_differ(subject, follower) == set()
-    return taken
 
 
 def play(parameters: Parameters, events: str, subject: Subject | None = None) -> list[Call]:

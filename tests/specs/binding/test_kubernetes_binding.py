@@ -2,15 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from random import Random
-
 import pytest
-from hypothesis import given as for_all
-from hypothesis import settings
-from hypothesis import strategies as st
-from kubernetes_faults import FAULTS, Fault, assert_is_found, fault_name
-from kubernetes_walk import Parameters, given, machine_for, play, run, walk
+from driving import covered, fuzz
+from kubernetes_driver import KubernetesDriver
+from kubernetes_faults import FAULTS, Fault, fault_name
+from kubernetes_walk import Parameters, given, machine_for, play, walk
 
 from reference.schedulers.kubernetes import Place
 from specs.kubernetes import Cycle, Edition
@@ -31,32 +27,28 @@ SCOPES = [
     given(groups=3, pods=2, nodes=2, misfits=0, ranked=False, edition=Edition.SEED),
 ]
 TINY = given(pods=1, min_count=1, nodes=1, misfits=0, failures=0)
-SEEDS = st.integers(0, 2**32)
-
-
-@settings(max_examples=12, deadline=None)
-@for_all(st.sampled_from(SCOPES), SEEDS)
-def test_every_event_is_an_enabled_step_of_the_spec(scope: Parameters, seed: int) -> None:
-    run(scope, Random(seed), 30)
 
 
 @pytest.mark.slow
-@settings(max_examples=1000, deadline=None)
-@for_all(st.sampled_from(SCOPES), SEEDS)
-def test_every_event_of_long_runs_is_an_enabled_step_of_the_spec(scope: Parameters, seed: int) -> None:
-    run(scope, Random(seed), 80)
+@pytest.mark.parametrize("scope", SCOPES)
+def test_every_event_of_long_runs_is_an_enabled_step_of_the_spec(scope: Parameters) -> None:
+    covered(machine_for(scope), KubernetesDriver, 10_000)
+
+
+FAILS_IN_THE_CYCLE = """
+create_pod_group(podgroup1) create_pod_group(podgroup2) create_pod(podgroup1) create_pod(podgroup2)
+create_pod(podgroup1) create_pod(podgroup1) pop(podgroup1) create_pod(podgroup2) create_pod(podgroup2) decide()
+pop(podgroup2) bind(podgroup1,node2) bind_fails(podgroup1,node1) bind(podgroup1,node1) decide()
+"""
 
 
 def test_a_group_whose_binding_failed_during_the_cycle_is_still_preempted() -> None:
-    assert ("preempt", ("podgroup2",)) in run(given(capacity=2, nodes=2, misfits=0), Random(430364), 15)
+    assert ("preempt", ("podgroup2",)) in play(given(capacity=2, nodes=2, misfits=0), FAILS_IN_THE_CYCLE)
 
 
 def test_every_action_is_taken() -> None:
-    taken: Counter[str] = Counter()
-    for seed in range(8):
-        taken.update(name for scope in (SCOPES[0], SCOPES[1]) for name, _ in run(scope, Random(seed), 60, 0.05))
-    print("steps of the spec that were taken:", dict(sorted(taken.items())))
-    assert {action.name for action in machine_for(SCOPES[1]).actions if action.must_fire} <= set(taken)
+    taken = {name for scope in (TINY, SCOPES[1]) for name in covered(machine_for(scope), KubernetesDriver, 1200)}
+    assert {action.name for action in machine_for(SCOPES[1]).actions if action.must_fire} <= taken
 
 
 def test_every_run_of_a_tiny_scope() -> None:
@@ -117,9 +109,5 @@ def test_unbound_parameters_are_rejected() -> None:
 
 @pytest.mark.parametrize(("fault", "message"), FAULTS, ids=fault_name)
 def test_a_fault_is_found(fault: Fault, message: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert_is_found(fault, message, monkeypatch, many_runs)
-
-
-def many_runs() -> None:
-    for seed in range(60):
-        run(given(misfits=0), Random(seed), 40, 0.05)
+    fault(monkeypatch)
+    assert message in fuzz(machine_for(given(misfits=0)), KubernetesDriver, 30_000).failure.message

@@ -6,14 +6,13 @@ import functools
 import itertools
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
+from driving import covered, fuzz
+from volcano_drivers import PredicateCacheDriver
 
 from model.language import Machine
 from reference.schedulers.volcano import TaskStatus
 from reference.schedulers.volcano.actions.allocate import ErrorCache
 from specs._support.loading import build_spec
-from specs._support.walking import Divergence
 from specs.predicate_cache.binding import Follower, Subject, subject_for
 from specs.predicate_cache.parameters import Annotation, Constraint, Edition, First, Workload
 
@@ -60,16 +59,10 @@ def run(given_scope: Parameters, ends: list[int]) -> Follower:
     return follower
 
 
-@settings(max_examples=20)
-@given(st.sampled_from(SCOPES), st.lists(st.integers(0, 2), max_size=4))
-def test_a_run_is_a_run_of_the_spec(given_scope: Parameters, ends: list[int]) -> None:
-    run(given_scope, ends)
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("given_scope", SCOPES)
 def test_every_scope(given_scope: Parameters) -> None:
-    run(given_scope, [0, 1, 2, 0])
+    covered(machine_for(given_scope), PredicateCacheDriver, 100)
 
 
 @pytest.mark.parametrize(
@@ -91,5 +84,5 @@ def test_whether_the_job_of_the_report_starts(edition: Edition, annotation: Anno
 def test_a_fault_of_the_reference_diverges(monkeypatch: pytest.MonkeyPatch) -> None:
     """A cache that forgets lets the master's nodes be tried for the worker, where the spec refuses them."""
     monkeypatch.setattr(ErrorCache, "best", lambda self, task, domain, near: self._session.best(task))
-    with pytest.raises(Divergence):
-        run(scope(edition=Edition.SEED, annotation=Annotation.NONE, first=First.MASTER), [])
+    machine = machine_for(scope(edition=Edition.SEED, annotation=Annotation.NONE, first=First.MASTER))
+    assert fuzz(machine, PredicateCacheDriver, 100).failure.kind.name == "STEP"

@@ -6,8 +6,8 @@ import functools
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
+from driving import covered, fuzz
+from ray_driver import RayDriver
 
 from model.language import Machine
 from reference.schedulers.ray.edition import Edition as Release
@@ -16,13 +16,14 @@ from reference.schedulers.ray.request import InstanceStatus
 from specs._support.loading import build_spec
 from specs._support.walking import Divergence
 from specs.ray import Edition, Timers
-from specs.ray.following import Follower, NoRowLeft
+from specs.ray.following import Follower
 from specs.ray.life_cycle import published
 
 SEED = {"edition": Edition.SEED, "crash": False}  # 2.48 ends every loop once the GCS has forgotten a node
 SCOPES: dict[str, dict[str, Any]] = {
     "current": {"instances": 4},
     "kuberay": {"kuberay": True, "instances": 4, "min_workers": 1},
+    "restarts": {"kuberay": True, "instances": 4, "autoscaler_crashes": 2},
     "seed": SEED | {"instances": 4, "upscaling_speed": 2},
     "fast": {"upscaling_speed": 2, "instances": 6, "max_workers": 3, "jobs": 4},
     "any timers": {"timers": Timers.FREE, "vanish": False, "crash": False, "instances": 5},
@@ -37,43 +38,10 @@ def machine_for(name: str) -> Machine:
     return build_spec("ray", {"errors": True, **SCOPES[name]})
 
 
-def walk(data: st.DataObject, machine: Machine, steps: int) -> None:
-    """Perform a random run that mostly makes progress and sometimes has a fault."""
-    follower = Follower(machine)
-    follower.loop()
-    try:
-        for _ in range(data.draw(st.integers(1, steps))):
-            around = follower.around() if data.draw(st.sampled_from((True, True, False))) else []
-            if around:
-                calm = [call for call in around if call[0].split("_")[0] not in ("fail", "lose", "kill")]
-                faults = data.draw(st.sampled_from((False, False, True))) or not calm
-                follower.happen(data.draw(st.sampled_from(around if faults else calm)))
-            else:
-                jumps = data.draw(st.sampled_from((False, False, True))) and follower.may_jump()
-                follower.loop(jumps=jumps, idle=data.draw(st.booleans()))
-    except NoRowLeft:
-        return
-
-
-@pytest.mark.parametrize("name", ["current", "seed"])
-def test_loops_are_steps_of_the_spec(name: str) -> None:
-    @settings(max_examples=settings.default.max_examples // 30)  # a step of the spec costs a millisecond or two
-    @given(st.data())
-    def holds(data: st.DataObject) -> None:
-        walk(data, machine_for(name), 20)
-
-    holds()
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("name", SCOPES)
 def test_long_runs_are_steps_of_the_spec(name: str) -> None:
-    @settings(max_examples=60)
-    @given(st.data())
-    def holds(data: st.DataObject) -> None:
-        walk(data, machine_for(name), 60)
-
-    holds()
+    assert {"launch", "ray_running", "terminated"} <= set(covered(machine_for(name), RayDriver, 3000))
 
 
 def started(name: str = "current") -> Follower:
@@ -132,6 +100,7 @@ def test_a_launch_too_many_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
         follower.happen(("submit_job", ()))
     with pytest.raises(Divergence, match="nothing is REQUESTED"):
         follower.loop()
+    assert "took launch" in fuzz(follower.machine, RayDriver, 3000).failure.message
 
 
 def test_an_instance_that_is_gone_and_stays_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -144,6 +113,7 @@ def test_an_instance_that_is_gone_and_stays_is_caught(monkeypatch: pytest.Monkey
     monkeypatch.setattr(sync, "terminated", lambda *_: [])
     with pytest.raises(Divergence):
         follower.loop()
+    assert fuzz(follower.machine, RayDriver, 3000).failure.kind.name in ("STEP", "STATE")
 
 
 @pytest.mark.parametrize(("edition", "release"), [(Edition.CURRENT, Release.CURRENT), (Edition.SEED, Release.SEED)])

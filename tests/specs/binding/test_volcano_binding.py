@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
+from driving import covered, fuzz
+from volcano_drivers import VolcanoDriver
 from volcano_faults import FAULTS
-from volcano_walk import Parameters, Walk
+from volcano_walk import Parameters, Walk, machine_for
 
 from reference.schedulers.volcano import TaskStatus
 from specs._support.walking import Divergence
@@ -31,30 +31,10 @@ SCOPES = [
 ]
 
 
-@settings(max_examples=12)
-@given(st.sampled_from(SCOPES[::4]), st.data())
-def test_a_run_is_a_run_of_the_spec(given_scope: Parameters, data: st.DataObject) -> None:
-    _run(given_scope, data)
-
-
-@pytest.mark.slow
-@settings(max_examples=300)
-@given(st.sampled_from(SCOPES), st.data())
-def test_many_runs_are_runs_of_the_spec(given_scope: Parameters, data: st.DataObject) -> None:
-    _run(given_scope, data)
-
-
-def _run(given_scope: Parameters, data: st.DataObject) -> None:
-    walk = Walk(given_scope)
-    for _ in range(data.draw(st.integers(1, 9))):
-        moves, may_fail = walk.moves(), walk.may_fail()
-        if may_fail and data.draw(st.booleans()):
-            walk.scheduler.failing_binds.add(data.draw(st.sampled_from(may_fail)))
-        if moves and data.draw(st.booleans()):
-            walk.take(data.draw(st.sampled_from(moves)))
-        else:
-            walk.session()
-    walk.session()
+@pytest.mark.parametrize(("every", "inputs"), [(4, 50), pytest.param(1, 500, marks=pytest.mark.slow)])
+def test_a_run_is_a_run_of_the_spec(every, inputs):
+    for seed, given_scope in enumerate(SCOPES[::every]):
+        covered(machine_for(given_scope), VolcanoDriver, inputs, seed)
 
 
 @pytest.mark.parametrize(
@@ -129,6 +109,7 @@ def test_a_fault_of_the_reference_diverges(
         walk.take(move)
     with pytest.raises(Divergence):
         walk.session()
+    assert fuzz(walk.machine, VolcanoDriver, 1000).failure.kind.name in ("STEP", "STATE")
 
 
 def test_unbound_parameters_are_rejected() -> None:

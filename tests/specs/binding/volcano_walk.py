@@ -28,39 +28,24 @@ def machine_for(given: Parameters) -> Machine:
     return build_spec("volcano", {name: kinds.get(name, lambda v: v)(value) for name, value in given})
 
 
-class Walk:
-    """A scheduler and its follower."""
+class Environment:
+    """A scheduler, and the events that the machine's parameters allow."""
 
-    def __init__(self, given: Parameters) -> None:
-        self.machine = machine_for(given)
+    def __init__(self, machine: Machine) -> None:
+        self.machine = machine
         self.subject: Subject = subject_for(self.machine)
         self.scheduler: Scheduler = self.subject.scheduler()
-        self.follower = Follower(self.machine, self.subject, self.scheduler)
         self.used: dict[str, int] = {}
         self.done: set[str] = set()
         self.grown: set[tuple[str, Place]] = set()
 
-    def session(self) -> Record:
-        """Run a session; the follower hears of each step."""
-        record = self.scheduler.run_session()
-        assert self.scheduler.check_invariants() == []
-        return record
-
-    def may_fail(self) -> list[str]:
-        """The tasks of which the next bind may fail: one at a time, and as often as the machine's parameters allow."""
-        failed = sum(action == "commit_fails" for action, _ in self.follower.taken)
-        if self.scheduler.failing_binds or failed >= self.machine.parameters["bind_failures"]:
-            return []
-        return [name for name, task in self.scheduler.tasks.items() if task.status is TaskStatus.PENDING]
-
-    def take(self, move: Move) -> None:
+    def apply(self, move: Move) -> Record:
         """Let an event happen."""
         (action, arguments), event = move
         if action == "policy_arrives" or action == "pod_arrives":
             self.grown.add((action, arguments[:3]))  # type: ignore[arg-type]
         self.used[action] = self.used.get(action, 0) + 1
-        self.follower.follow(event())
-        assert self.scheduler.check_invariants() == []
+        return event()
 
     def moves(self) -> list[Move]:
         """Everything that may happen between two sessions, within what the machine's parameters allow."""
@@ -113,3 +98,19 @@ class Walk:
     def _finish(self, name: str) -> Record:
         self.done.add(name)
         return self.scheduler.delete_job(name)
+
+
+class Walk(Environment):
+    """The same with a follower, for scripted and exhaustive runs."""
+
+    def __init__(self, given: Parameters) -> None:
+        super().__init__(machine_for(given))
+        self.follower = Follower(self.machine, self.subject, self.scheduler)
+
+    def session(self) -> None:
+        self.scheduler.run_session()
+        assert self.scheduler.check_invariants() == []
+
+    def take(self, move: Move) -> None:
+        self.follower.follow(self.apply(move))
+        assert self.scheduler.check_invariants() == []

@@ -26,7 +26,7 @@ def parameters(**values: object) -> Parameters:
 @functools.lru_cache(maxsize=64)
 def machine_for(given: Parameters) -> Machine:
     """One machine per parameter set: building it costs as much as some hundred steps."""
-    return build_spec("yunikorn", {"edition": Edition.SEED, **dict(given)})
+    return build_spec("yunikorn", {"edition": Edition.SEED, "strict_order": True, **dict(given)})
 
 
 def new_core(machine: Machine) -> Core:
