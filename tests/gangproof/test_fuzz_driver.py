@@ -22,7 +22,7 @@ from gangproof.api.drivers.vocabulary import Vocabulary
 from gangproof.cli import run
 from gangproof.testing import assert_conforms, state_machine
 from model.conform import conform
-from model.language import Machine, Sort, require
+from model.language import Machine, Sort, choose, require
 from model.semantics import Fault, Semantics
 from model.strategies import machines
 from model.trace import named_state
@@ -189,6 +189,31 @@ def test_a_property_is_checked_unless_it_is_ignored():
     failure = gangproof.fuzz_driver(pool, Pool, most=2).failure
     assert (failure.kind, len(failure.trace), bool(failure.trace.evidence)) == (Kind.PROPERTY, 3, True)
     assert_conforms(pool, Pool, most=2, ignore="bounded", inputs=200)
+
+
+@pytest.mark.parametrize("forgets", [False, True])
+def test_a_set_and_an_integer_are_python_values(forgets):
+    def marks() -> Machine:
+        m = Machine("marks")
+        m.sort(Job, 3)
+        seen, level = m.set("seen", Job), m.scalar("level", range(3), init=0)
+
+        @m.action
+        def mark(j: Job):
+            seen.add(j)
+            level.next = choose(range(3))
+
+        return m
+
+    class Marks:
+        inputs, observed = ("mark",), None
+
+        def perform(self, _, job, level):
+            earlier = self.observed["seen"] if self.observed and not forgets else set()
+            self.observed = {"seen": earlier | {job}, "level": level}
+
+    failure = gangproof.fuzz_driver(marks, Marks, inputs=100).failure
+    assert (failure and (failure.kind, len(failure.exchanges))) == ((Kind.STATE, 2) if forgets else None)
 
 
 def test_a_failure_that_does_not_repeat_is_still_one():

@@ -70,7 +70,9 @@ class RayDriver:
                 steps.append(("readopt", world.row[change.instance]))
                 continue
             if change.source is None:
-                if not (free := [row for row in fitting if row not in (*world.row.values(), *self.earlier_rows.values())]):
+                if not (
+                    free := [row for row in fitting if row not in (*world.row.values(), *self.earlier_rows.values())]
+                ):
                     self.is_out_of_rows = True
                     return steps
                 world.row[change.instance] = free[0]

@@ -173,4 +173,5 @@ def test_a_kueue_queue_of_weight_zero_that_does_not_borrow_has_no_share():
 
 def test_a_fault_of_kueue_is_found(monkeypatch):
     monkeypatch.setattr("reference.schedulers.kueue.preemption.Preemption._is_fair", lambda *_: True)
-    assert "took preempt" in fuzz(gangproof.machine("kueue"), KueueDriver, 3000).failure.message
+    machine = gangproof.machine("kueue", nominal=(1, 3), queue=(1, 0), size=(4, 4), priority=(0, 0))
+    assert "took preempt" in fuzz(machine, KueueDriver, 3000).failure.message

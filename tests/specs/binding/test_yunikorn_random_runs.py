@@ -4,7 +4,6 @@ invariants."""
 from __future__ import annotations
 
 import itertools
-from functools import partial
 
 import pytest
 from driving import covered
@@ -39,6 +38,10 @@ CRAMPED = parameters(apps=1, size=2, nodes=2, capacity=1, timers=Timers.OFF)
 
 @pytest.mark.parametrize("inputs", [150, pytest.param(3000, marks=pytest.mark.slow)])
 def test_every_event_is_an_enabled_step_of_the_spec(inputs):
-    runs = (covered(machine_for(scope), YuniKornDriver, inputs, seed) for seed, scope in enumerate([*GANGS_MEET, *OTHERS]))
+    runs = (
+        covered(machine_for(scope), YuniKornDriver, inputs, seed) for seed, scope in enumerate([*GANGS_MEET, *OTHERS])
+    )
     taken = sum(runs, covered(machine_for(CRAMPED), YuniKornDriver, 6000))
-    assert {each.name for each in machine_for(parameters(queues=Queues.TWO_LEAVES)).actions if each.must_fire} <= set(taken)
+    assert {each.name for each in machine_for(parameters(queues=Queues.TWO_LEAVES)).actions if each.must_fire} <= set(
+        taken
+    )
