@@ -14,7 +14,6 @@ from typing import Final
 
 import numpy as np
 
-from solver_placement.methods.compiled import compiled_for
 from solver_placement.over_time.partial import BOUND, NEVER, STARTED, STARTS, WAIT, Instance, Ints, expand
 from solver_placement.over_time.problem import Problem
 
@@ -48,7 +47,6 @@ class _Search:
         self._root = np.zeros((1, row_length), np.int64)
         self._root[0, STARTED] = (1 << first) - 1
         self._root[0, STARTS : STARTS + len(starts)] = instance.arrivals
-        self._expand = compiled_for(expand, instance, self._root, self._root, starts, 0, 0)
         self.starts, self.wait = starts, int((starts - instance.arrivals)[first:].sum())
         self.bound = int(instance.suffix_bounds.max())
 
@@ -73,7 +71,7 @@ class _Search:
         for at in range(0, len(order), batch):
             if count >= width or time.monotonic() >= deadline:
                 return rows[:count], int(parents[order[at], BOUND])
-            count = self._expand(self._instance, parents[order[at : at + batch]], rows, buckets, count, self.wait)
+            count = expand(self._instance, parents[order[at : at + batch]], rows, buckets, count, self.wait)
         return rows[:count], NEVER
 
 

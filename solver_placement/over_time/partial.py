@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 import numpy as np
 import numpy.typing as npt
 
-from solver_placement.methods.compiled import compiled_part
+from solver_placement.methods.compiled import compiled_for, compiled_part
 
 Ints = npt.NDArray[np.int64]
 
@@ -164,7 +164,7 @@ def _enter(instance: Instance, rows: Ints, buckets: Ints, new: int, jobs_left: i
     return True
 
 
-def expand(instance: Instance, parents: Ints, rows: Ints, buckets: Ints, count: int, cutoff: int) -> int:
+def _expand(instance: Instance, parents: Ints, rows: Ints, buckets: Ints, count: int, cutoff: int) -> int:
     """Add to the first ``count`` rows each child of the ``parents`` that may beat ``cutoff``. Return the new count."""
     for number in range(len(parents)):
         parent, first_end, waiting = parents[number], NEVER, 0
@@ -188,3 +188,8 @@ def expand(instance: Instance, parents: Ints, rows: Ints, buckets: Ints, count: 
             if child[BOUND] < cutoff and _enter(instance, rows, buckets, count, waiting - 1):
                 count += 1
     return count
+
+
+_ROW, _TABLE = np.zeros(2, np.int64), np.zeros((2, 2), np.int64)
+_EXAMPLE = Instance(_ROW, _ROW, _ROW, _TABLE, _ROW, _TABLE, _ROW, _ROW, _TABLE, _ROW, _TABLE)
+expand = compiled_for(_expand, _EXAMPLE, _TABLE, _TABLE, _ROW, 0, 0)

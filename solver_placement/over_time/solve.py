@@ -107,6 +107,8 @@ class _Best:
             return
         from solver_placement.over_time.branching import least_pooled_wait
 
+        # The import may have compiled the kernels, so the time is divided only now.
+        deadline = _part(deadline, 0.6 if self.problem.is_pooled else 0.2)
         bound, starts = least_pooled_wait(self.problem, self.solution.starts, deadline)
         self.bound = max(self.bound, bound)
         if self.problem.is_pooled:
@@ -118,7 +120,7 @@ def _improve(best: _Best, deadline: float) -> None:
     if has_exact:
         best.solve_exactly(_part(deadline, 0.2), _FIRST_EFFORT / (10 if problem.is_pooled else 1))
     if len(problem.jobs) <= MAX_JOBS:
-        best.branch_and_bound(_part(deadline, 0.6 if problem.is_pooled else 0.2))
+        best.branch_and_bound(deadline)
     if best.is_done(deadline):
         return
     from solver_placement.over_time.prices import price_bound
