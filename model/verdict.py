@@ -38,9 +38,6 @@ AS_WRITTEN = "holds as written, but see"
 CHECKS_NOTHING = "checks nothing: "
 """How the reason begins if a property holds whatever the actions do."""
 
-FROM_RANGES = "; follows from values_in_range"
-"""How the reason ends if only a value outside its range could violate a property."""
-
 _WORST_FIRST = (Outcome.VIOLATED, Outcome.UNKNOWN, Outcome.VACUOUS)
 
 

@@ -22,7 +22,7 @@ from model.language import Const, Expr, Machine, Property, PropertyKind, Read, S
 from model.language.generic_mutants import GenericMutant, generic_mutants, paired_guards
 from model.language.walking import walk
 from model.vacuity import Broken, Vacuity
-from model.verdict import CHECKS_NOTHING, FROM_RANGES, Outcome, Verdict
+from model.verdict import CHECKS_NOTHING, Outcome, Verdict
 
 _DEADLOCK = "deadlock_free"
 _TIMES, _MORE = 4, 50_000
@@ -155,9 +155,9 @@ class _MutantSearch:
             return
         self.tried += 1
         result = exploration.verdict
-        breaks = [name for name in self.left if _breaks(result, self._checked_as(name))]
+        breaks = [name for name in self.left if _breaks(result, name)]
         for name in breaks:
-            trace = result[self._checked_as(name)].trace
+            trace = result[name].trace
             self.broken[name] = Broken(name, mutant.edit.what, None if trace is None else len(trace))
             self.left.remove(name)
         for name in self.left:
@@ -168,9 +168,6 @@ class _MutantSearch:
             self.unchanged.append(mutant.edit.what)
         if self._progress is not None:
             self._progress(self.tried, len(self.left))
-
-    def _checked_as(self, name: str) -> str:
-        return "values_in_range" if self._verdict[name].how.endswith(FROM_RANGES) else name
 
     def _changes_nothing(self, exploration: Exploration) -> bool:
         return _steps(exploration.verdict) == _steps(self._verdict) and _states(exploration) == self._states

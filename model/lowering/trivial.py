@@ -13,7 +13,7 @@ from model.language.walking import walk
 from model.lowering.ground import Graph, Node
 from model.lowering.grounding import Grounder
 from model.lowering.validity import is_valid
-from model.verdict import CHECKS_NOTHING, FROM_RANGES, Outcome, PropertyVerdict
+from model.verdict import CHECKS_NOTHING, Outcome, PropertyVerdict
 
 
 def is_audited(claim: Property) -> bool:
@@ -37,7 +37,7 @@ def unless_trivial(machine: Machine, verdict: PropertyVerdict, *, is_met_initial
     if valid and claim.kind.is_universal:
         valid = is_valid(_condition(_WithoutRanges(machine, Graph(has_64_bits=False)), claim))
         if valid is False:  # a step beyond a range is a violation, so this is checked
-            return replace(verdict, how=verdict.how.removesuffix(FROM_RANGES) + FROM_RANGES)
+            return replace(verdict, how=f"{verdict.how}; follows from values_in_range")
     if valid is None:
         how = f"holds, but z3 could not tell whether any values violate it {where}"
         return replace(verdict, outcome=Outcome.UNKNOWN, how=how)

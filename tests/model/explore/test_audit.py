@@ -100,9 +100,10 @@ def test_a_trivial_property_is_vacuous_unless_it_is_marked(spec, decorator, body
 )
 def test_a_bound_that_a_range_gives_is_checked_through_the_range(spec, decorator, body):
     path = spec(claim(decorator, body))
-    found = gangproof.check(path, vacuity=True)
+    found = gangproof.check(path)
     assert found.outcome is Outcome.HOLDS
     assert "values_in_range" in found["claim"].how
+    assert gangproof.check(path, vacuity=True)["claim"].outcome is Outcome.VACUOUS
     assert gangproof.prove(path)["claim"].verdict.outcome is Outcome.HOLDS
 
 
