@@ -2,7 +2,7 @@
 
 The scheduler does not wait for the last step. Each step makes a new version of the cluster, which inherits what was
 created, admitted, bound and evicted in the earlier ones. The first step meets the snapshot as it is, and no work ends
-before the last one.
+before the last one. The pods that a step deletes end one by one, and the step is over when all are gone.
 """
 
 from __future__ import annotations
@@ -18,9 +18,9 @@ from gangproof.analysis.reductions import Immediate
 from gangproof.analysis.search import Search
 from gangproof.analysis.verification.budget import Exhausted
 from gangproof.editing.text import NotEditable
+from gangproof.fixes.deletions import order_matters, with_deleted_pods, with_late_pods
 from reference.dynamics import Action, Cycle, Event, Model, State, Transitions
 from reference.dynamics.meter import charge
-from reference.dynamics.pods import refreshed
 from reference.errors import InputError
 
 _NOT_CARRIED: Final = "what the scheduler does between the steps cannot be followed"
@@ -43,6 +43,10 @@ class Version:
     """Whether the next step comes only when the scheduler is idle."""
     is_looser: bool = False
     """Whether it may allow something that the last version does not."""
+    returning: Collection[str] = ()
+    """The gangs whose controllers replace the pods that the step deletes, each at its own time."""
+    arriving: Collection[str] = ()
+    """The gangs that are submitted only when the deleted pods are gone."""
 
     @cached_property
     def runs(self) -> Immediate:
@@ -64,6 +68,8 @@ class Moment:
 
     state: State
     history: tuple[tuple[Cycle, ...], ...] = ()
+    is_deleting: bool = False
+    """Whether pods of the last step have yet to end, or to be replaced."""
 
     @property
     def version(self) -> int:
@@ -84,7 +90,7 @@ class Rollout:
     def landings(self) -> Iterator[State]:
         """Yield each state in which the last step can leave the cluster. Raises Exhausted."""
         last = len(self._versions) - 1
-        return (each.state for each in self._moments(last) if each.version == last)
+        return (each.state for each in self._moments(last) if each.version == last and not each.is_deleting)
 
     def stays_within_last_rules(self) -> bool:
         """Return whether the scheduler decides nothing in a looser version, so that proofs apply. Raises Exhausted."""
@@ -94,8 +100,15 @@ class Rollout:
 
     def keeps_order(self) -> bool:
         """Return whether there is only one step, after which no gang is served out of turn. Raises Exhausted."""
+        if len(self._versions) > 2 or self.deletes_pods():
+            return False
         actions = (each for state in self.landings() for each in self._versions[-1].runs.actions(state))
-        return len(self._versions) == 2 and not any(each.event is Event.CYCLE and each.subjects for each in actions)
+        return not any(each.event is Event.CYCLE and each.subjects for each in actions)
+
+    def deletes_pods(self) -> bool:
+        """Return whether the steps delete pods of the snapshot in an order that can matter. Raises Exhausted."""
+        first, last = self._versions[0], self._versions[-1]
+        return self._deleting(last, first.model.initial, last.model.initial) is not None
 
     def _moments(self, last: int) -> Iterator[Moment]:
         """Yield the moments up to version ``last``.
@@ -125,6 +138,8 @@ class Rollout:
     def actions(self, moment: Moment) -> list[Action | Operator]:
         """Return what the scheduler and the controllers can do, and then the next step."""
         version = self._versions[moment.version]
+        if moment.is_deleting:
+            return [*version.runs.actions(moment.state)]
         if version is self._versions[-1]:
             return []
         own = version.runs.actions(moment.state) if moment.version else []
@@ -136,7 +151,8 @@ class Rollout:
         """Yield each state that an action can lead to."""
         version = self._versions[moment.version]
         if isinstance(action, Action):
-            yield from (replace(moment, state=each) for each in version.runs.successors(moment.state, action))
+            for each in version.runs.successors(moment.state, action):
+                yield self._after_deletion(moment, each) if moment.is_deleting else replace(moment, state=each)
             return
         history = (*moment.history, moment.state.decisions or ())
         after = self._versions[len(history)]
@@ -145,21 +161,47 @@ class Rollout:
         for state in self._after_step(moment.state, history):
             charge()
             for each in model.scheduler.after_change(state, has_new_nodes=has_new_nodes, is_restarted=self._restarts):
-                yield Moment(replace(each, is_settling=True, decisions=None if is_last else ()), history)
+                each = replace(each, is_settling=True, decisions=None if is_last else ())
+                yield Moment(each, history)
+                if deleting := self._deleting(after, moment.state, each):
+                    yield Moment(deleting, history, is_deleting=True)
 
     def key(self, moment: Moment) -> Hashable:
         """Return a value that is equal for states with the same future."""
         evicted = frozenset(each.victim for each in moment.state.evictions)
-        return moment.version, self._versions[moment.version].runs.key(moment.state), evicted
+        return moment.version, moment.is_deleting, self._versions[moment.version].runs.key(moment.state), evicted
 
     def _after_step(self, old: State, history: Sequence[Sequence[Cycle]]) -> Iterator[State]:
         """Yield the states in which the next version can begin. There may be one for each order of the gangs."""
         version = self._versions[len(history)]
         yield (inherited := self._inherited(version, old, history))
-        if late := _backing_off(version.model, inherited, self._late):
+        if (late := with_late_pods(version.model, inherited, self._late)) is not inherited:
             yield late
         if not (version is self._versions[-1] or any(history)):
             yield from version.runs.initial_states()
+
+    def _deleting(self, version: Version, old: State, new: State) -> State | None:
+        """Return the state in which the step from ``old`` to ``new`` has just begun, if it takes time."""
+        if not order_matters(self._versions[-1].model):
+            return None
+        state = with_late_pods(version.model, with_deleted_pods(old, new), version.returning)
+        if state is new:
+            return None
+        state = state.without_workloads({gang.workload for name, gang in new.gangs.items() if name in version.arriving})
+        return state if any(gang.waiting or gang.uncreated for gang in state.gangs.values()) else None
+
+    def _after_deletion(self, moment: Moment, state: State) -> Moment:
+        """Return the next moment of a step that deletes pods. After the last pod, the drained nodes go too."""
+        charge()
+        version, state = self._versions[moment.version], replace(state, is_settling=True)
+        model = version.model
+        if state.ending or any(name in version.returning for name in model.controllers.retrying(state)):
+            return replace(moment, state=state)
+        if len(state.base.nodes) > len(model.cluster.nodes):
+            nodes = tuple(node for node in state.base.nodes if node.name in model.labels)
+            state = replace(state, base=replace(state.base, nodes=nodes))
+        state = state.with_gangs(gang for name, gang in model.initial.gangs.items() if name in version.arriving)
+        return Moment(replace(state.changed(), broken=state.broken), moment.history)
 
     def _inherited(self, version: Version, old: State, history: Sequence[Sequence[Cycle]]) -> State:
         """Repeat the earlier decisions in a version. Raises Exhausted if they do not have the same result there."""
@@ -200,11 +242,3 @@ def _gained(state: State, model: Model, gang: str) -> Counter[str]:
     """Return the nodes of the pods that a gang has got since the snapshot."""
     first = model.initial.gangs.get(gang)
     return Counter(pod.node for pod in state.gangs[gang].pods) - Counter(p.node for p in (first.pods if first else ()))
-
-
-def _backing_off(model: Model, state: State, names: Collection[str]) -> State | None:
-    """Return the state in which the waiting pods of these gangs have yet to be created."""
-    gangs = [state.gangs[name] for name in names if name in state.gangs and state.gangs[name].waiting]
-    late = (replace(g, waiting={}, uncreated=Counter(g.waiting) + Counter(g.uncreated)) for g in gangs)
-    state = state.with_gangs(refreshed(gang, model.labels) for gang in late)
-    return replace(state, backing_off=state.backing_off | {gang.name for gang in gangs}) if gangs else None

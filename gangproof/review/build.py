@@ -122,15 +122,16 @@ def build(
     *,
     options: Mapping[str, object] | None = None,
     objectives: Sequence[str] = (),
+    analysis: Analysis | None = None,
 ) -> Review:
-    """Review an input that is already loaded."""
+    """Review an input that is already loaded. ``analysis`` is one of it under this policy, if the caller has that."""
     budget, system, question = budget or Budget(), subject.system.value, subject.question
     if isinstance(question, Cluster):
         question = replace(question, system=system)
     placed = place(question, policy, budget.place_seconds, options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
-        verified, diagnoses, found = _analysed(question, placed, budget, options)
+        verified, diagnoses, found = _analysed(question, placed, budget, options, analysis)
         waiting = tuple(_waiting(cluster, placed, budget, diagnoses))
     else:
         from gangproof.systems.ray.demand import RayAnalysis
@@ -213,10 +214,10 @@ def with_fixes(
 
 
 def _analysed(
-    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None
+    cluster: Cluster, placed: Placed, budget: Budget, options: Mapping[str, object] | None, known: Analysis | None
 ) -> tuple[Verification, dict[str, Diagnosis], Prospects | None]:
     """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
-    analysis, seconds = Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
+    analysis, seconds = known or Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
     is_own = not options and placed.policy == default_policy(cluster)
     verified = verify(cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None)
     found = None if placed.refusals else prospects(cluster, placed.policy, time_limit=seconds, analysis=analysis)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -19,6 +19,7 @@ from gangproof.fixes.rollout import Rollout, Version
 from gangproof.render.change import Change
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed, changed
+from gangproof.whatif.cordons import with_cordon_caveats
 from gangproof.whatif.durations import Durations
 from gangproof.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
 from gangproof.whatif.losses import lost_in, uncertain_losses
@@ -35,6 +36,7 @@ if TYPE_CHECKING:
     from gangproof.review import Changes
 
 __all__ = ["GangAnswer", "Moves", "Victim", "WhatIf", "what_if"]
+_MAY_BE_PENDING = "may be pending"
 
 
 @with_checked_limits
@@ -71,13 +73,13 @@ def what_if(
         check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
     source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
     found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
-    found = with_missed_losses(found, time_limit)
+    found = with_cordon_caveats(with_missed_losses(found, time_limit), time_limit)
     known = Durations(found.after, None if durations is None else os.fspath(durations))
     named = _gangs_named(found.cluster, asked)
-    rollout = partial(_at_once, found) if is_changed and not drained else None
+    rollout = partial(_in_one_step, found) if is_changed else None
     forecast = Forecast(replace(found.after, cluster=found.cluster), time_limit, rollout=rollout)
     names = list(dict.fromkeys([*found.submitted, *named]))
-    result = _consequences(found, forecast, names, time_limit, is_changed=is_changed, is_rolled_out=bool(rollout))
+    result = _consequences(found, forecast, names, time_limit, is_changed=is_changed)
     answers = [
         with_timing(each, forecast.analysis, known, time_limit) if each.gang in named or durations else each
         for each in result.gangs
@@ -86,7 +88,7 @@ def what_if(
         why = f"it depends on whether the drain fails {sample(list(found.may_be_lost))}"
         answers = [replace(each, start_time=None, why_no_time=why) if each.start_time else each for each in answers]
     answers = [with_moves(each, forecast.analysis, time_limit) if moves else each for each in answers]
-    comparison = _compared(found, time_limit) if output or is_changed else None
+    comparison = _compared(found, forecast, time_limit) if output or is_changed else None
     if comparison is not None and output is not None:
         from gangproof.review import render
 
@@ -125,12 +127,12 @@ def _snapshot(inputs: Sequence[str], system: str | None, *, only_submits: bool) 
 
 
 def _consequences(
-    found: Changed, forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool, is_rolled_out: bool
+    found: Changed, forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool
 ) -> WhatIf:
     """Return what happens at once: which of the gangs start, and which other work is delayed or lost."""
     answers, caveats, delays, lost = list[GangAnswer](), found.cluster.caveats, tuple[str, ...](), found.lost
     if names:
-        answers, caveats = answers_now(forecast, names, seconds, is_changed=is_changed, is_rolled_out=is_rolled_out)
+        answers, caveats = answers_now(forecast, names, seconds, is_changed=is_changed)
         delays = delayed_gangs(found, forecast.analysis, seconds)
         lost += tuple(each for each in lost_victims(forecast.analysis, answers) if each not in lost)
     lost, may_be_lost = _lost_in_any_order(forecast, lost) if is_changed else (lost, ())
@@ -158,10 +160,12 @@ def _consequences(
     )
 
 
-def _at_once(found: Changed, after: Model) -> Rollout:
+def _in_one_step(found: Changed, after: Model) -> Rollout:
     """The supposed changes are one step, which meets the same races as the last step of a fix."""
     before = Forecast(found.before, 0)
-    return Rollout([Version(lambda: before.analysis.model), Version(lambda: after)], before.backing_off)
+    returning = {*found.requeued, *(f"{name} (recreated)" for name in found.requeued)}
+    last = Version(lambda: after, returning=returning, arriving=found.submitted)
+    return Rollout([Version(lambda: before.analysis.model), last], before.backing_off)
 
 
 def _lost_in_any_order(after: Forecast, known: tuple[str, ...]) -> tuple[tuple[str, ...], tuple[str, ...]]:
@@ -190,7 +194,7 @@ def _one_gang(cluster: Cluster, name: str) -> str:
     raise InputError(f"{'several gangs are' if found else 'no gang is'} named {name!r}; choose one of {choices}", "")
 
 
-def _compared(found: Changed, seconds: float) -> Changes:
+def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
     from gangproof.review import Budget as ReviewBudget
     from gangproof.review import changes
     from gangproof.review.build import build
@@ -201,14 +205,25 @@ def _compared(found: Changed, seconds: float) -> Changes:
         subject_of(found.after), question=found.cluster, title=f"if you {' and '.join(found.texts) or 'wait'}"
     )
     budget = ReviewBudget(check_seconds=seconds, place_seconds=seconds)
-    compared = changes(build(before, budget=budget), build(after, budget=budget))
+    compared = changes(build(before, budget=budget), build(after, budget=budget, analysis=forecast.analysis))
     lost = (Change("gang", name, "running", "lost", "nothing creates its pods again", True) for name in found.lost)
     why = "it depends on whether an operator sees a drained pod before it is gone"
     at_risk = (Change("gang", name, "running", "may be lost", why, True) for name in found.may_be_lost)
     effects = (
-        replace(each, name=name, before="running", regression=each.after == "pending")
+        replace(each, name=name, before="running", regression=each.after in ("pending", _MAY_BE_PENDING))
         if (name := each.name.removesuffix(" (recreated)")) != each.name and name in found.requeued
         else each
-        for each in compared.effects
+        for each in _with_races(compared.effects, forecast)
     )
     return replace(compared, effects=(*lost, *at_risk, *sorted(effects, key=lambda each: not each.regression)))
+
+
+def _with_races(effects: Sequence[Change], after: Forecast) -> Iterator[Change]:
+    """A comparison shows the likeliest order of events. Mark the gangs that start in some orders and not in others."""
+    for each in effects:
+        if each.after in ("admitted", "pending") and each.before != "blocked":
+            gangs = (state.gangs[each.name] for state in after.openings()[0] if each.name in state.gangs)
+            if len({gang.lacks_pods for gang in gangs}) > 1:
+                why, is_worse = "it depends on which gang gets the room first", each.before in ("admitted", "running")
+                each = Change("gang", each.name, each.before, _MAY_BE_PENDING, why, is_worse)
+        yield each

@@ -24,14 +24,14 @@ from reference.errors import sample
 
 
 def answers_now(
-    forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool, is_rolled_out: bool
+    forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool
 ) -> tuple[list[GangAnswer], tuple[Caveat, ...]]:
-    """Say whether each gang starts now. A change of the cluster, and its rollout, open further races."""
+    """Say whether each gang starts now. A change of the cluster opens further races."""
     cluster, analysis = forecast.cluster, forecast.analysis
     now = prospects(cluster, default_policy(cluster), gangs=names, time_limit=seconds, analysis=analysis)
     pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
     pending = {name: _with_doubt(analysis, each) for name, each in pending.items()}
-    pending |= {name: race for name in now.placement.admitted if is_rolled_out and (race := _raced(forecast, name))}
+    pending |= {name: race for name in now.placement.admitted if is_changed and (race := _raced(forecast, name))}
     bound = {pod.name for pod in cluster.running}
     new = (p for g in analysis.present().gangs.values() for p in g.pods if not (p.is_placeholder or p.name in bound))
     placed = Counter(pod.application for pod in new)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Hashable
+from collections.abc import Collection
 from dataclasses import replace
 from itertools import combinations
 from typing import Final
@@ -31,7 +31,7 @@ def with_missed_losses(found: Changed, seconds: float) -> Changed:
     is_complete = len(jobs) <= _MAX_JOBS
     sizes = range(len(jobs), 0, -1) if is_complete else [len(jobs)]
     waiting = {*(app.name for app in cluster.applications), *cluster.on_hold()} - racing
-    expected, victims = _answers(cluster, waiting, seconds / 2)
+    expected, victims = outcomes(cluster, waiting, seconds / 2)
     doubted, may_be_lost = set() if is_complete else set(waiting), set(racing.intersection(found.lost))
     for missed in (each for size in sizes for each in combinations(jobs, size)):
         if (left := deadline - time.monotonic()) <= 0:
@@ -39,7 +39,7 @@ def with_missed_losses(found: Changed, seconds: float) -> Changed:
             break
         before = _replacing_pods(found.after.cluster, frozenset[str]().union(*missed))
         after = drain_nodes(replace(found.after, cluster=before), found.drained, found.submitted).cluster
-        answers, lost = _answers(after, waiting - doubted, left)
+        answers, lost = outcomes(after, waiting - doubted, left)
         doubted |= {name for name in waiting if answers.get(name) != expected.get(name)}
         may_be_lost |= lost ^ victims
     text = f"the operator may replace the drained pods of {sample(sorted(racing & may_be_lost))} and not fail the job"
@@ -52,14 +52,14 @@ def with_missed_losses(found: Changed, seconds: float) -> Changed:
     )
 
 
-def _answers(cluster: Cluster, gangs: Collection[str], seconds: float) -> tuple[dict[str, Hashable], set[str]]:
+def outcomes(cluster: Cluster, gangs: Collection[str], seconds: float) -> tuple[dict[str, str], set[str]]:
     """Return each gang's outlook, or whether it evicts if it starts now, and the work that evictions end."""
     analysis = Analysis(cluster, default_policy(cluster))
     now = prospects(cluster, analysis.policy, gangs=gangs, time_limit=seconds, analysis=analysis)
     evictions = [each for each in now.placement.evictions if each.preemptor]
     preemptors = {each.preemptor for each in evictions}
-    answers: dict[str, Hashable] = {name: name in preemptors for name in now.placement.admitted}
-    answers |= {each.gang: each.outlook for each in now.pending}
+    answers = {name: "starts by evicting" if name in preemptors else "starts now" for name in now.placement.admitted}
+    answers |= {each.gang: each.outlook.value for each in now.pending}
     return answers, set(losses(analysis.model, {each.victim for each in evictions}, is_drain=False).lost)
 
 
