@@ -8,9 +8,11 @@ from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
 from gangproof.editing.edits import END, address
+from gangproof.fixes.forecast import Prospect
 from gangproof.fixes.ranking import blocks_other_gangs, is_harmless
 from gangproof.fixes.results import Fix
 from gangproof.fixes.trials import Goal, Obstacle, Trials
+from gangproof.remedies.node_pools import only_waits_for_nodes
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Remedy, Risk, Setting
 
@@ -48,6 +50,7 @@ class Candidates:
         assert first.scope is not None
         self._trials, self._numbers = trials, itertools.count()
         self._heap: list[Candidate] = []
+        self._gangs = first.scope.causes.keys()
         self._seen = {first.signature}
         self._combinations_left: int | None = None
         self._max_risk = Risk.NODES.level
@@ -80,6 +83,9 @@ class Candidates:
         elif fix.risk is Risk.NODES and not blocks_other_gangs(fix):
             self._combinations_left = _MAX_EXTRA_COMBINATIONS // 2  # another change may save some of the nodes
 
+    def _is_blocked(self) -> bool:
+        return any(self._trials.before.prospect(name) is Prospect.BLOCKED for name in self._gangs)
+
     def _add(self, goal: Goal, base: Values, depth: int, scope: Scope) -> None:
         least = max((each.risk.level for each in changes_of(base)), default=0)
         taken = _places(changes_of(base))
@@ -88,7 +94,8 @@ class Candidates:
             remedy = [each for each in whole if not taken or taken.isdisjoint(_places([each.at(1)]))]
             if goal.only_waits:  # no reason to end anyone's work
                 remedy = [each for each in remedy if not (each.at(1).deletes or each.at(1).evicts)]
-            if remedy:
+            # To wait for nodes completes a change that unblocks a gang. It is no fix on its own.
+            if remedy and (not only_waits_for_nodes(remedy) or (base and self._is_blocked())):
                 risk = max(least, remedy[0].at(max(remedy[0].guess, 1)).risk.level)
                 heapq.heappush(self._heap, Candidate(risk, depth, next(self._numbers), goal, base, remedy))
 

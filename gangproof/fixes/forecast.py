@@ -3,6 +3,7 @@
 # float: seconds only
 from __future__ import annotations
 
+import contextlib
 import enum
 import pkgutil
 import sys
@@ -18,9 +19,11 @@ from gangproof.analysis.opening import starts_in
 from gangproof.analysis.verification import Question, Result, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from gangproof.editing.source import Source
 from gangproof.editing.work import identity
 from gangproof.fixes.parts import Part, part_of
+from gangproof.fixes.results import PendingPods
 from gangproof.fixes.rollout import Rollout
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.scope import Scope, is_small
@@ -28,7 +31,7 @@ from gangproof.remedies.workloads import leaks
 from gangproof.systems import PROFILES, default_policy
 from gangproof.systems.releases import Effect
 from reference.cluster import Cluster, Reason, ReasonCode
-from reference.dynamics import Event, Model, State
+from reference.dynamics import Event, Gang, Model, State
 from reference.manifests.core.objects import is_stored
 from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 
@@ -80,6 +83,10 @@ def _after_rollout(analysis: Analysis, rollout: Rollout, seconds: float) -> None
             analysis.admits_in_order = not analysis.model.scheduler.has_admission or rollout.keeps_order()
     except Exhausted:
         analysis.has_known_races = False
+
+
+def _size(gang: Gang) -> int:
+    return sum(group.max_pods for group in gang.definition.task_groups)
 
 
 def _rollout_budget(analysis: Analysis, seconds: float) -> Budget:
@@ -299,6 +306,29 @@ class Forecast:
     def starts_first(self, gang: str) -> bool:
         """Return whether a gang has started before any work ended, in each order that was tried."""
         return starts_in(self.analysis.model, self.present, gang) and not self.rivals(gang)
+
+    def pods_left(self, name: str) -> tuple[PendingPods, Reason] | None:
+        """Return the waiting pods that stay pending when a gang starts, with the cause.
+
+        A gang that does not start at once is judged after the other batch work has ended.
+        """
+        model = self.analysis.model
+        if (first := model.snapshot.gangs.get(name)) is None:
+            return None
+        waiting, size = sum(first.waiting.values()) + sum(first.uncreated.values()), _size(first)
+        is_atomic = first.definition.is_gang and first.status.minimum >= size and not self.cluster.settings.kueue
+        if not waiting or is_atomic:
+            return None
+        state = self.present
+        if name in state.gangs and self.prospect(name) is not Prospect.RUNS:
+            with contextlib.suppress(Exhausted):
+                state = DefaultRuns(model, Budget(self._seconds, sys.maxsize)).alone(state, first.workload)
+        if (gang := state.gangs.get(name)) is None:
+            return None
+        left = sum(gang.waiting.values()) + max(size - _size(gang), 0)  # Kueue can admit a part of a Job
+        if not model.workloads[gang.workload].has_stages:
+            left += sum(gang.uncreated.values())
+        return (PendingPods(name, min(left, waiting), waiting), cause_of(state, name)) if left else None
 
     def prospect(self, gang: str) -> Prospect:
         """Return what a gang can expect."""

@@ -21,18 +21,25 @@ def blocks_other_gangs(fix: Fix) -> bool:
     return not _SERIOUS.isdisjoint(fix.worsens)
 
 
+def _tier(fix: Fix) -> int:
+    if fix.risk.is_costly or fix.worsens:
+        return max(fix.risk.level, Risk.EVICTION.level)
+    if fix.deleted_pods or fix.still_pending:
+        return 2
+    return 0 if fix.risk is Risk.CAUSE else 1
+
+
 def rank(fix: Fix) -> tuple[object, ...]:
     """Removing the cause comes first and costly changes last. Between them, a fix that lasts is better.
 
     A fix that makes another verdict worse counts as costly. One that is only likely follows all the verified ones.
+    One that ends running pods, or leaves pods pending, follows the other fixes that are not costly.
     """
-    tier = 0 if fix.risk is Risk.CAUSE else fix.risk.level if fix.risk.is_costly else 1
     lasts = Verdict.HOLDS if fix.lasts_for else fix.lasting.verdict if fix.lasting else Verdict.UNKNOWN
-    tier = max(tier, Risk.EVICTION.level) if fix.worsens else tier
     return (
         fix.orders_tried > 0,
         len(_SERIOUS.intersection(fix.worsens)),
-        tier,
+        _tier(fix),
         len(fix.worsens),
         lasts is not Verdict.HOLDS,
         lasts is Verdict.VIOLATED,

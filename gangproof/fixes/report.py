@@ -30,21 +30,36 @@ def describe(fix: Fix, *, verbose: bool = True) -> str:
     if fix.lasts_for:
         own = series(fix.lasts_for, 3)
         lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
-    text = f"{changes[0].upper()}{changes[1:]}. {basis}: {'; '.join(_effects(fix)) or 'it resolves the problem'}."
+    effects = "; ".join(_effects(fix)) or "it resolves the problem"
+    if fix.assumptions:
+        basis, effects, lasts = "Not verified", f"it helps only if {', and '.join(fix.assumptions)}", []
+    text = f"{changes[0].upper()}{changes[1:]}. {basis}: {effects}."
     cautions = [f"Caution: {each}" for each in fix.cautions]
     if cautions and not verbose:
         cautions = ["First read its caution, with --verbose."]
-    return one_line(" ".join([*_harms(fix), text, *lasts, *cautions]))
+    return one_line(" ".join([*_harms(fix), text, *_costs(fix), *lasts, *cautions]))
 
 
 def _harms(fix: Fix) -> Iterator[str]:
     if fix.loses:
         yield f"This change leaves {counted(len(fix.loses), 'gang')} worse off: {series(fix.loses, 3)}."
+    if fix.deleted_pods:
+        yield f"It deletes {counted(fix.deleted_pods, 'running pod')}."
     for question, _, after in fix.verdicts:
         if question in fix.worsens:
             yield f"With it, '{question.title}' becomes {after.name}."
     if fix.at_risk:
         yield f"With it, {series(fix.at_risk, 3)} can be left behind work that may never end."
+
+
+def _costs(fix: Fix) -> Iterator[str]:
+    if fix.still_pending:
+        pods = [
+            f"{each.pending} of the {counted(each.waiting, 'waiting pod')} of {each.gang}" for each in fix.still_pending
+        ]
+        yield f"It leaves {series(pods, 3)} pending."
+    if fix.prices:
+        yield f"Price: {'; '.join(fix.prices)}."
 
 
 def _effects(fix: Fix) -> Iterator[str]:
@@ -95,6 +110,8 @@ def without_fix(problem: Problem) -> str:
     """Say why a problem has no fix."""
     if problem.likely:
         return "No fix is proved. The likely ones resolve it in all the orders that were tried."
+    if problem.suggestions:
+        return "No fix is verified. The suggestions depend on nodes that the input does not show."
     if not problem.complete and problem.is_outlook_unknown:
         return "Whether this gang needs a fix is unknown. Name it with --gang to search for one."
     if not problem.complete and problem.only_waits:

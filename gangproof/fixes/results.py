@@ -12,6 +12,15 @@ from gangproof.remedies.setting import Risk
 
 
 @dataclass(frozen=True, slots=True)
+class PendingPods:
+    """Of the waiting pods of a gang, pending do not start with the others."""
+
+    gang: str
+    pending: int
+    waiting: int
+
+
+@dataclass(frozen=True, slots=True)
 class Fix:
     """A change and its effects. ``diff`` is empty if the input cannot be edited as text."""
 
@@ -48,6 +57,14 @@ class Fix:
     """For one of ``Problem.likely``: in how many orders it resolved the problem."""
     cautions: tuple[str, ...] = ()
     """What to check before applying it, because the input cannot show it."""
+    still_pending: tuple[PendingPods, ...] = ()
+    """The gangs that it starts with only some of their waiting pods."""
+    deleted_pods: int = 0
+    """How many running pods its steps end. Their gangs are in ``loses``."""
+    prices: tuple[str, ...] = ()
+    """What the new settings cost from then on."""
+    assumptions: tuple[str, ...] = ()
+    """For one of ``Problem.suggestions``: what its effects depend on, and the input does not show."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:
@@ -77,11 +94,13 @@ class Problem:
     """Whether such a gang is not known to start either."""
     likely: tuple[Fix, ...] = ()
     """Further changes that resolve it in all the orders that were tried, which were not all."""
+    suggestions: tuple[Fix, ...] = ()
+    """Further changes that resolve it only if an autoscaler adds nodes of a kind that the input does not show."""
 
     @property
     def offered(self) -> tuple[Fix, ...]:
-        """The verified fixes, and then the likely ones."""
-        return (*self.fixes, *self.likely)
+        """The verified fixes, the likely ones, and then the suggestions."""
+        return (*self.fixes, *self.likely, *self.suggestions)
 
     @property
     def name(self) -> str:

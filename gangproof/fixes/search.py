@@ -10,7 +10,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.slots import room
@@ -126,6 +126,12 @@ def _as_fix_of(goal: Goal, trial: Trial, fix: Fix, orders: int) -> Fix | None:
     return replace(fix, orders_tried=orders)
 
 
+class _Attempt(NamedTuple):
+    values: Values
+    obstacle: Obstacle | None
+    pods_left: int = 0
+
+
 class _Search:
     """Solves the problems of one cluster in turn. A later problem may reuse the fix of an earlier one."""
 
@@ -142,9 +148,12 @@ class _Search:
         self._offers_likely = False
         """Whether a likely fix is worth offering. It is not if the goal is as likely without it."""
 
-    def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False) -> bool:
+    def _meets(self, goal: Goal, trial: Trial, *, needs_proof: bool = False, pods_left: int | None = None) -> bool:
+        """The acceptance test of all remedies. At most ``pods_left`` waiting pods of its gangs may stay pending."""
         obstacle = self._trials.obstacle(goal, trial)
-        return obstacle is None or (obstacle.orders > 0 and self._offers_likely and not needs_proof)
+        if obstacle and (needs_proof or not (obstacle.orders and self._offers_likely)):
+            return False
+        return pods_left is None or self._trials.pods_left(goal, trial)[0] <= pods_left
 
     def solve(self, goal: Goal) -> Problem:
         """Return the problem of an unmet goal, with its fixes."""
@@ -167,7 +176,9 @@ class _Search:
             is_complete = False
         # A fix that stops other gangs for good is offered only if there is no other.
         safe = [each for each in found.values() if not blocks_other_gangs(each)]
-        best = tuple(sorted(safe or found.values(), key=partial(self._position, _question(goal)))[: self._wanted])
+        ranked = sorted(safe or found.values(), key=partial(self._position, _question(goal)))
+        best = [each for each in ranked if not each.assumptions][: self._wanted]
+        best += [each for each in ranked if each.assumptions][: self._wanted]
         # What starts a named gang at once is often more than a check needs.
         if not _is_for_named_gang(goal) or not trials.is_small:
             self._solutions += [(self._trial_of[each.changes], set(first.scope.causes)) for each in best]
@@ -185,10 +196,12 @@ class _Search:
                 yield fix
 
     def _is_enough(self, fixes: Iterable[Fix], scope: Scope) -> bool:
-        """Where trials are cheap, only proved fixes count. Those that make a check worse usually do not."""
+        """Where trials are cheap, only proved and whole fixes count. Those that worsen a check usually do not."""
         is_small = self._trials.is_small
         takes_any = not (is_small or scope.is_present)  # only new nodes are left, and seldom help
-        counted = (each for each in fixes if not (each.orders_tried and is_small))
+        counted = (
+            each for each in fixes if not (is_small and (each.orders_tried or each.still_pending or each.assumptions))
+        )
         return sum(takes_any or not each.worsens for each in counted) >= self._wanted
 
     def _problem(
@@ -202,14 +215,15 @@ class _Search:
         return Problem(
             _question(goal),
             tuple(sorted(scope.causes)),
-            tuple(each for each in best if not each.orders_tried),
+            tuple(each for each in best if not (each.orders_tried or each.assumptions)),
             is_complete,
             scope.named_queues,
             names,
             scope.cluster.system == "yunikorn" and any(scope.statuses[name].definition.is_gang for name in names),
             (*ruled_out, *rejected.items()),
             goal.only_waits,
-            likely=tuple(each for each in best if each.orders_tried),
+            likely=tuple(each for each in best if each.orders_tried and not each.assumptions),
+            suggestions=tuple(each for each in best if each.assumptions),
         )
 
     def _position(self, question: Question | None, fix: Fix) -> tuple[object, ...]:
@@ -254,9 +268,10 @@ class _Search:
         is_held = first.scope.causes.keys() <= trials.before.cluster.on_hold().keys()
         candidates = Candidates(trials, goal, first)
         for candidate in candidates:
-            own_goal, (values, obstacle) = candidate.goal, self._attempt(candidate)
+            own_goal, (values, obstacle, left) = candidate.goal, self._attempt(candidate)
             if obstacle is None or (obstacle.orders and self._offers_likely):
-                values, trial = smallest(trials, values, partial(self._meets, own_goal, needs_proof=obstacle is None))
+                is_enough = partial(self._meets, own_goal, needs_proof=obstacle is None, pods_left=left)
+                values, trial = smallest(trials, values, is_enough)
                 if not self._quick:
                     trials.resume_checks(trial)
                 if not self._meets(own_goal, trial):  # a resumed check has found a violation
@@ -268,7 +283,9 @@ class _Search:
                         own_goal = _also_repairing(own_goal, fix)
                 if trial.harm:
                     rejected.setdefault(_in_words(values), trial.harm)
-                obstacle = trials.obstacle(own_goal, trial) if trials.is_small else None
+                obstacle = None
+                if trials.is_small:
+                    obstacle = trials.obstacle(own_goal, trial) or trials.pods_left(own_goal, trial)[1]
             elif not (candidate.base or (is_held and obstacle.signature == first.signature)) and changes_of(values):
                 rejected.setdefault(_in_words(values), obstacle.text)
             if obstacle:
@@ -299,29 +316,32 @@ class _Search:
                 found.append(whole)
         return found
 
-    def _attempt(self, candidate: Candidate) -> tuple[Values, Obstacle | None]:
-        """Try a remedy at growing sizes. Return the first that is proved, else the first likely one, else the last."""
-        trials, values, obstacle = self._trials, candidate.base, Obstacle("it changes nothing")
-        likely: tuple[Values, Obstacle] | None = None
+    def _attempt(self, candidate: Candidate) -> _Attempt:
+        """Try a remedy at growing sizes, until one is proved to start all pods. Return the best, or else the last."""
+        trials, accepted = self._trials, list[_Attempt]()
+        last = _Attempt(candidate.base, Obstacle("it changes nothing"))
         for steps in first_sizes(candidate.remedy, is_small=trials.is_small):
             values = (*candidate.base, *zip(candidate.remedy, steps, strict=True))
-            trial = trials.run(changes_of(values))
-            if (found := Obstacle(trial) if isinstance(trial, str) else trials.obstacle(candidate.goal, trial)) is None:
-                return values, None
-            if found.orders and self._offers_likely:
-                likely = likely or (values, found)
-            obstacle = found
-            if found.is_timeout:
+            if isinstance(trial := trials.run(changes_of(values)), str):
+                last = _Attempt(values, Obstacle(trial))
+                continue
+            last = _Attempt(values, obstacle := trials.obstacle(candidate.goal, trial))
+            if self._meets(candidate.goal, trial):
+                accepted.append(_Attempt(values, obstacle, left := trials.pods_left(candidate.goal, trial)[0]))
+                if not (obstacle or left):
+                    break
+            if obstacle and obstacle.is_timeout:
                 self._is_undecided = True
                 break
-        return likely or (values, obstacle)
+        return min(accepted, key=lambda each: (each.obstacle is not None, each.pods_left), default=last)
 
     def _safeguarded(self, goal: Goal, values: Values, trial: Trial) -> Iterator[Trial]:
         """If the problem can return, yield the fix together with a setting that prevents that."""
         trials, question = self._trials, _question(goal)
 
         def verdict(each: Trial) -> Verdict | None:
-            fix = trials.fix(each, question) if trials.obstacle(goal, each) is None else None
+            is_enough = self._meets(goal, each, needs_proof=True, pods_left=trials.pods_left(goal, trial)[0])
+            fix = trials.fix(each, question) if is_enough else None
             return fix.lasting.verdict if fix and fix.lasting else None
 
         is_optional = trials.before.result(Question.DEADLOCK).verdict is not Verdict.VIOLATED and goal.to_start

@@ -16,17 +16,19 @@ from gangproof.analysis.lasting import lasting
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.analysis.verification.budget import OutOfTime
+from gangproof.analysis.verification.runs import cause_of
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
 from gangproof.fixes.forecast import Forecast, Prospect, as_changed, prospect_of, remedies_of
 from gangproof.fixes.patches import base_directory, patched_texts, unified_diff
 from gangproof.fixes.plan import Plan, Refused, Stage
-from gangproof.fixes.results import Fix
+from gangproof.fixes.results import Fix, PendingPods
 from gangproof.fixes.rollout import Rollout, Version
+from gangproof.remedies.node_pools import is_visible_to_autoscaler
 from gangproof.remedies.scope import Scope, is_small, size_of
 from gangproof.remedies.setting import Change
 from gangproof.systems import default_policy, scheduler_of
-from reference.cluster import Cluster, Reason, ReasonCode
+from reference.cluster import Cluster, Reason, ReasonCode, RunningPod
 from reference.cluster.progress import partly_placed
 from reference.dynamics import Model
 from reference.errors import InputError, sample
@@ -165,6 +167,8 @@ class Trials:
 
     def _run(self, changes: Sequence[Change]) -> Trial | str:
         before = self.before
+        if not self._autoscaler_sees_pods(changes):
+            return "the node autoscaler sees no pods that need nodes"
         plan = Plan(before.source, changes, self.remedies)
         try:
             _ = plan.patches
@@ -189,6 +193,19 @@ class Trials:
         if any(name in had and now not in has for name, now in names.items()):
             return "a queue would be lost"
         return Trial(changes, plan, after, names)
+
+    def _autoscaler_sees_pods(self, changes: Sequence[Change]) -> bool:
+        """Return False if the changes count on a launch, but no pod asks for one as long as the nodes are missing."""
+        if not (gangs := [name for each in changes if each.launch for name in each.launch.gangs]):
+            return True
+        forecast = self.before
+        if others := [each for each in changes if not each.launch]:
+            if isinstance(trial := self.run(others), str):
+                return False
+            forecast, gangs = trial.after, [trial.names.get(name, name) for name in gangs]
+        present = forecast.present
+        lacking = (name for name in gangs if name in present.gangs and present.gangs[name].lacks_pods)
+        return any(is_visible_to_autoscaler(forecast.cluster, name, cause_of(present, name)) for name in lacking)
 
     def _as_changed(self, cluster: Cluster, plan: Plan) -> Cluster:
         restarted = {work.gang for each in plan.changes for work in each.resubmits}
@@ -231,11 +248,20 @@ class Trials:
             unproved.append(each)
         return min(unproved, key=lambda each: each.orders, default=None)
 
+    def pods_left(self, goal: Goal, trial: Trial) -> tuple[int, Obstacle | None]:
+        """Return how many waiting pods of the goal's gangs do not start with the others, and what stops them."""
+        names = (trial.names[name] for name in (*goal.to_start, *goal.deadlocked) if name in trial.names)
+        if not (left := list(filter(None, map(trial.after.pods_left, names)))):
+            return 0, None
+        scope = Scope(trial.after.source, None, {pods.gang: cause for pods, cause in left})
+        return sum(pods.pending for pods, _ in left), Obstacle("some pods stay pending", scope)
+
     def _obstacles(self, goal: Goal, trial: Trial | None) -> Iterator[Obstacle]:
         after = trial.after if trial else self.before
         if goal.gang:
             if (name := trial.names.get(goal.gang) if trial else goal.gang) is None:
-                yield from [Obstacle(f"{goal.gang} would be deleted")] * (goal.gang not in self.before.leaks)
+                if goal.gang not in self.before.leaks:
+                    yield Obstacle(f"{goal.gang} would be deleted")
                 return
             yield from _not_starting(goal, after, name)
         if trial and goal.to_start and not self.is_small:  # this is much cheaper than a search for starving gangs
@@ -247,6 +273,9 @@ class Trials:
             elif result.verdict is not Verdict.HOLDS:
                 # Such as a Workload that Kueue does not retry. A further remedy may remove the doubt.
                 doubted = after.doubted() if question is Question.NEVER_STARTS else {}
+                if trial and after.cluster.node_pools:  # it may only lack the nodes of a pool
+                    found = (after.diagnosis(trial.names[name]) for name in goal.to_start if name in trial.names)
+                    doubted |= {each.gang: each.reason for each in found if each and each.outlook is Outlook.UNKNOWN}
                 scope = Scope(after.source, None, doubted) if doubted else None
                 text = f"'{question.title}' is then unknown: {result.summary}"
                 orders = result.orders_tried if result.likely is Verdict.HOLDS else 0
@@ -367,7 +396,28 @@ class Trials:
             likely_holds=tuple(q for q in violated if after.result(q).likely is Verdict.HOLDS),
             likely_starts=tuple(sorted(likely)),
             cautions=tuple(dict.fromkeys(each.caution for each in plan.changes if each.caution)),
+            still_pending=tuple(self._still_pending(trial, gains | unblocks | likely)),
+            deleted_pods=len(self._deleted_pods(trial)),
+            prices=tuple(dict.fromkeys(each.price for each in plan.changes if each.price)),
+            assumptions=tuple(c.launch.assumption for c in plan.changes if c.launch and c.launch.assumption),
         )
+
+    def _still_pending(self, trial: Trial, helped: set[str]) -> Iterator[PendingPods]:
+        """Yield the pods that stay pending in the gangs that are better off, and in those of the resolved checks."""
+        for question in (Question.DEADLOCK, Question.NEVER_STARTS):
+            if trial.after.result(question).verdict is Verdict.HOLDS:
+                helped = helped.union(self.before.result(question).gangs)
+        for name in sorted(helped):
+            if found := trial.after.pods_left(trial.names.get(name, name)):
+                yield replace(found[0], gang=name)
+
+    def _deleted_pods(self, trial: Trial) -> list[RunningPod]:
+        """Return the running pods that the steps end, whichever remedy they come from."""
+        before, after = self.before.cluster, trial.after.cluster
+        kept = {pod.name for pod in (*after.running, *after.foreign)}
+        evicted = {name for each in trial.plan.changes for name in each.evicts}
+        real = (pod for pod in (*before.running, *before.foreign) if not (pod.is_placeholder or pod.is_terminating))
+        return [pod for pod in real if pod.name not in kept or pod.application in evicted]
 
     def _agrees_with_files(self, texts: Mapping[Path, str], trial: Trial) -> bool:
         """Return False if the patched files can be read again, and do not give the cluster that was verified."""
@@ -410,6 +460,8 @@ class Trials:
                     unblocks.add(name)
                 elif rivals is None:
                     likely.add(name)
+            elif was_blocked and after.prospect(now) is Prospect.RUNS and name not in before.leaks:
+                gains.add(name)  # the pods that it has are enough now
             elif was_blocked and after.prospect(now) is Prospect.WAITS:
                 unblocks.add(name)
             elif old > Prospect.RUNS and after.likely_orders(now) and (was_blocked or after.starts_first(now)):
@@ -430,7 +482,7 @@ class Trials:
         unsure = {name for name in old if new[name] is old[name] is Prospect.UNSURE}
         loses = {name for name in old if new[name] > old[name]}
         loses |= renamed(victims) - (before.victims_in_any_order()[0] if victims else set())
-        loses |= self._stopped(trial, old)
+        loses |= self._stopped(trial)
         for name, is_sure in self._overtaken(trial):
             (loses if is_sure else unsure).add(name)
         blocked = {name for name, was in old.items() if was is Prospect.BLOCKED}
@@ -439,11 +491,10 @@ class Trials:
         at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
         return loses, at_risk, (unsure | renamed(possible)) - loses - at_risk
 
-    def _stopped(self, trial: Trial, old: Mapping[str, Prospect]) -> set[str]:
-        """Return the gangs whose work the steps themselves end. ``old`` has the prospects before."""
-        changes = trial.plan.changes
-        evicted = {name for each in changes for name in each.evicts if old.get(name) is Prospect.RUNS}
-        return evicted | {name for each in changes for name in each.deletes if name in self._with_pods}
+    def _stopped(self, trial: Trial) -> set[str]:
+        """Return the gangs and the single pods whose work the steps themselves end."""
+        deleted = {name for each in trial.plan.changes for name in each.deletes if name in self._with_pods}
+        return deleted | {pod.application or pod.name for pod in self._deleted_pods(trial)}
 
     def _overtaken(self, trial: Trial) -> Iterator[tuple[str, bool]]:
         """Yield the gangs that were sure to start at once and no longer are, each with whether a rival is known."""

@@ -1,6 +1,7 @@
 """Remedies that let a node autoscaler add the nodes that a gang lacks.
 
-A change is verified with the nodes that it asks the autoscaler for, and its text names them.
+A change is tried with the nodes that it asks the autoscaler for, and its text names them. Unless they are copies of a
+node of the pool, they are invented, and the fix is only a suggestion.
 """
 
 from __future__ import annotations
@@ -8,7 +9,6 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
-from functools import partial
 from typing import Any, Final, NamedTuple
 
 from gangproof.analysis.node_pools import is_for_nodes, requirement_text
@@ -18,10 +18,11 @@ from gangproof.editing.steps import Phase, Step
 from gangproof.remedies.nodes import HOSTNAME, fresh_node, new_names, node_object
 from gangproof.remedies.pods import intended, tolerating
 from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting, one_of
-from reference.cluster import Application, Operator, Reason, Requirement, Resources, TaskGroup, total
+from gangproof.remedies.setting import Change, Launch, Remedy, Risk, Setting, one_of
+from reference.cluster import Application, Cluster, Operator, Reason, Requirement, Resources, TaskGroup, total
 from reference.cluster.amounts import exact, resource_name, show
 from reference.cluster.node_pool import NODES, NodePool
+from reference.manifests.autoscalers import compute_classes
 from reference.manifests.autoscalers.karpenter import NODE_POOL, POOL_LABEL
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.objects import Object
@@ -37,13 +38,17 @@ class _NewNode(NamedTuple):
     group: TaskGroup
     allocatable: Resources
     charge: Resources
+    is_copy: bool
 
 
 def opened_pools(scope: Scope, as_placed: Callable[[Application], Sequence[TaskGroup]]) -> Iterator[Remedy]:
-    """Yield, for the pools that come closest, the label, toleration or limit that lets them add nodes."""
-    pools = [p for p in scope.cluster.node_pools if p.requirements is not None and not (p.is_launching or p.is_stopped)]
+    """Yield, for the pools that come closest, the label, toleration or limit that lets them add nodes.
+
+    A pool that is open already only needs time, once another change has let the autoscaler see the pods.
+    """
+    pools = [p for p in scope.cluster.node_pools if not (p.is_launching or p.is_stopped)]
     candidates = (gang.name for gang in scope.gangs if pools)
-    names = {name for name in candidates if _is_visible_to_autoscaler(scope, name, scope.causes[name])}
+    names = {name for name in candidates if is_visible_to_autoscaler(scope.cluster, name, scope.causes[name])}
     owners = scope.cluster.owners() if names else {}
     related = {owners[name] for name in names if name in owners}  # a driver's executors need nodes next
     gangs = [each.definition for name, each in scope.statuses.items() if name in names or owners.get(name) in related]
@@ -52,19 +57,20 @@ def opened_pools(scope: Scope, as_placed: Callable[[Application], Sequence[TaskG
     if groups:
         first = groups[0][1]
         missing = max(first.max_pods - room(scope.cluster.nodes, first), 1)
-        if sum(each.slots(first) for each in scope.cluster.node_pools) < missing:
-            yield from sorted(filter(None, (_remedy(scope, pool, groups) for pool in pools)), key=len)[:_MAX_POOLS]
+        if sum(each.slots(first) for each in scope.cluster.node_pools) >= missing:
+            pools = [each for each in pools if each.slots(first)]
+        yield from sorted(filter(None, (_remedy(scope, pool, groups) for pool in pools)), key=len)[:_MAX_POOLS]
 
 
-def _is_visible_to_autoscaler(scope: Scope, gang: str, cause: Reason) -> bool:
+def is_visible_to_autoscaler(cluster: Cluster, gang: str, cause: Reason) -> bool:
     """Return whether an autoscaler sees pods of the gang that lack nodes.
 
     A gang that Volcano has not enqueued, or Kueue has not admitted, has no pods yet.
     """
-    volcano = scope.cluster.settings.volcano
+    volcano = cluster.settings.volcano
     has_no_pods = volcano and any(each.name == gang and each.awaits_enqueue for each in volcano.pod_groups)
     is_hidden = "flavor" in cause.details or (has_no_pods and "refused_by" in cause.details)
-    return is_for_nodes(scope.cluster, cause) and not is_hidden
+    return is_for_nodes(cluster, cause) and not is_hidden
 
 
 def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
@@ -81,11 +87,18 @@ def _remedy(scope: Scope, pool: NodePool, groups: _Groups) -> Remedy:
     suited = [(g, own) for g, own in groups if not (pool.unmet(own.constraints) or pool.too_small(own.pod_resource))]
     taints = dict.fromkeys((g.name, taint) for g, own in suited for taint in pool.untolerated(own.constraints))
     tolerations = [tolerating(scope, name, taint) for name, taint in taints]
-    kinds = (_NewNode(own, *_size(scope, pool, own)) for _, own in suited)
+    kinds = (_new_node(scope, pool, own) for _, own in suited)
     nodes = list(itertools.islice((each for each in kinds for _ in range(each.group.max_pods)), _MAX_NODES))
-    if not (changes or tolerations or _over_limits(pool, nodes)) or not all(each.edits for each in tolerations):
+    if not all(each.edits for each in tolerations) or (tolerations and pool.kind == compute_classes.KIND):
         return []
-    launch = Setting(len(nodes), partial(_launched, scope, pool, obj, changes, nodes), len(nodes))
+    gangs = tuple(dict.fromkeys(gang.name for gang, _ in suited))
+
+    def launched(count: int) -> Change:
+        own = nodes[:count]
+        is_open = not (changes or tolerations or _over_limits(pool, own))
+        return replace(_launched(scope, pool, obj, changes, own), launch=Launch(gangs, _assumption(pool, own), is_open))
+
+    launch = Setting(len(nodes), launched, len(nodes))
     return [*map(one_of, tolerations), launch]
 
 
@@ -111,12 +124,22 @@ def _with_label(pool: NodePool, obj: Object, rule: Requirement) -> tuple[NodePoo
     return replace(pool, requirements=(*others, label)), Change(text, Risk.CAUSE, edits)
 
 
-def _size(scope: Scope, pool: NodePool, group: TaskGroup) -> tuple[Resources, Resources]:
-    """Return what a new node offers, and what it counts for. Limits count whole nodes, so copy one if there is any."""
-    own = (fresh_node(scope, each) for each in scope.cluster.nodes if each.name in pool.members)
+def _new_node(scope: Scope, pool: NodePool, group: TaskGroup) -> _NewNode:
+    """Limits count whole nodes, so copy a node of the pool if one suits the pods."""
+    members = (each for each in scope.cluster.nodes if each.name in pool.members)
+    own = (fresh_node(scope, each) for each in members if not each.why_not_selected(group.constraints))
     if model := next((each for each in own if slots(each, group)), None):
-        return model.available, largest(pool.members[model.name], _ONE_NODE)
-    return group.pod_resource.without_pods(), group.pod_resource + _ONE_NODE
+        return _NewNode(group, model.available, largest(pool.members[model.name], _ONE_NODE), is_copy=True)
+    return _NewNode(group, group.pod_resource.without_pods(), group.pod_resource + _ONE_NODE, is_copy=False)
+
+
+def _assumption(pool: NodePool, nodes: Sequence[_NewNode]) -> str:
+    if all(each.is_copy for each in nodes):
+        return ""
+    text = f"{pool.title if pool.kind else pool.autoscaler} has an instance type that fits the pods"
+    if pool.limits.keys() - {NODES}:
+        text += ", and its limits cover whole instances, which can be much larger than the pods"
+    return text
 
 
 def _over_limits(pool: NodePool, nodes: Sequence[_NewNode]) -> dict[str, int]:
@@ -125,9 +148,9 @@ def _over_limits(pool: NodePool, nodes: Sequence[_NewNode]) -> dict[str, int]:
 
 
 def _launched(
-    scope: Scope, pool: NodePool, obj: Object | None, changes: Sequence[Change], nodes: Sequence[_NewNode], count: int
+    scope: Scope, pool: NodePool, obj: Object | None, changes: Sequence[Change], nodes: Sequence[_NewNode]
 ) -> Change:
-    nodes, texts, edits = nodes[:count], [each.text for each in changes], [e for each in changes for e in each.edits]
+    count, texts, edits = len(nodes), [each.text for each in changes], [e for each in changes for e in each.edits]
     steps = []
     for name, amount in _over_limits(pool, nodes).items():
         limit = f"limits.{resource_name(name)}" if obj else "the maximum size"
@@ -137,9 +160,11 @@ def _launched(
         else:
             steps.append(Step(Phase.PATCH, by_hand=texts[-1]))
     size = ", ".join(f"{resource_name(n)} {show(n, amount)}" for n, amount in nodes[0].group.min_resource.items())
-    what = f"{count} node{'s' * (count > 1)} of {pool.title}"
+    what = f"{count} node{'s' * (count > 1)}"
+    if pool.kind:
+        what += f" of {pool.title}"
     launch = f"wait until {pool.autoscaler} has launched {what}" + f" with at least {size}" * bool(size)
-    names = new_names(scope, pool.name, count)
+    names = new_names(scope, pool.name or "node", count)
     additions = (scope.source.addition(_node(pool, name, each)) for name, each in zip(names, nodes, strict=True))
     steps.append(Step(Phase.GROW, by_hand=launch))
     return Change(", and ".join([*texts, launch]), Risk.CAUSE, tuple(edits), tuple(additions), tuple(steps))
@@ -151,6 +176,12 @@ def _node(pool: NodePool, name: str, new: _NewNode) -> dict[str, Any]:
     labels = {key: value for each in keys for key, value in (pool.labels(asked, each) or {}).items()}
     allocatable = {resource_name(n): exact(n, max(amount, 0)) for n, amount in new.allocatable.items()}
     return node_object(name, labels, pool.taints, {"pods": "110"} | allocatable)
+
+
+def only_waits_for_nodes(remedy: Remedy) -> bool:
+    """Return whether a remedy changes nothing, and expects nodes from a pool that is open already."""
+    launch = remedy[0].at(remedy[0].guess or 1).launch
+    return launch is not None and launch.is_pool_open
 
 
 def as_workload_change(setting: Setting) -> Setting:

@@ -124,7 +124,12 @@ def taints(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:
     def change(key: str, count: int) -> Change:
         names, fields = list(by_key[key])[:count], scope.source.collection.node_fields
         edits = (_without_taints(fields[name], key.__eq__) for name in names)
-        return Change(f"remove the taint {key} from {_nodes(names)}", Risk.SCHEDULER, tuple(edits))
+        return Change(
+            f"remove the taint {key} from {_nodes(names)}",
+            Risk.SCHEDULER,
+            tuple(edits),
+            price="other pods can use these nodes too",
+        )
 
     return (Setting(len(names), partial(change, key), len(names)) for key, names in by_key.items())
 

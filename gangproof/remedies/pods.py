@@ -93,7 +93,11 @@ def selectors(scope: Scope, groups: Groups) -> Iterator[Setting]:
             risk = Risk.WORKLOAD if (key, value) in of_flavors else Risk.CAUSE
             changes.append(scope.resubmit(work, text, risk, _reselected(work, key, value, new)))
         text = f"remove the selector {key}={value} from {work.title}"
-        changes.append(scope.resubmit(work, text, Risk.WORKLOAD, _reselected(work, key, value, None)))
+        changes.append(
+            scope.resubmit(
+                work, text, Risk.WORKLOAD, _reselected(work, key, value, None), "its pods can get any type of node"
+            )
+        )
         if changes[0].edits:
             yield one_of(*changes)
 
@@ -155,4 +159,8 @@ def smaller_pods(scope: Scope, groups: Groups) -> Iterator[Setting]:
         ]
         if edits:
             text = f"lower the request of {work.title} for {resource_name(name)} to {show(name, most)} per pod"
-            yield one_of(scope.resubmit(work, f"{text}, the most that a node offers", Risk.WORKLOAD, edits))
+            yield one_of(
+                scope.resubmit(
+                    work, f"{text}, the most that a node offers", Risk.WORKLOAD, edits, "its pods must work with less"
+                )
+            )

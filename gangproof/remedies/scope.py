@@ -11,7 +11,7 @@ from gangproof.analysis.verification.results import Question
 from gangproof.editing.edits import Edit
 from gangproof.editing.source import Source
 from gangproof.editing.work import Work, work_of
-from gangproof.remedies.setting import Change, Risk, Setting, number, quantity
+from gangproof.remedies.setting import Change, Risk, Setting, number, priced, quantity
 from reference.cluster import Application, Cluster, GangStatus, Queue, Reason, ReasonCode, Resources, total
 from reference.manifests import PlaceOf
 from reference.manifests.core.amounts import amount_of
@@ -123,17 +123,20 @@ class Scope:
             self._work[gang] = work_of(self.source, gang)
         return self._work[gang]
 
-    def resubmit(self, work: Work, text: str, risk: Risk, edits: Iterable[Edit] = ()) -> Change:
+    def resubmit(self, work: Work, text: str, risk: Risk, edits: Iterable[Edit] = (), price: str = "") -> Change:
         """Return a change of a workload. One that exists must be submitted again, which ends its running pods."""
         if text and work.is_live:
             text += ", and submit it again"
-        is_useful = work.running >= max(self.statuses[work.gang].minimum, 1)
+        # A minimum that exceeds the number of its pods may be out of date.
+        size = sum(pod.count for pod in work.pods if pod.is_active)
+        is_useful = work.running >= max(min(self.statuses[work.gang].minimum, size), 1)
         return Change(
             text or f"delete {work.title} and submit it again",
             Risk.EVICTION if is_useful else Risk.WORKLOAD if work.running else risk,
             tuple(edits),
             resubmits=(work,),
             evicts=(work.gang,) * bool(work.running),
+            price=price,
         )
 
     def raised(self, what: str, mapping: Field, key: str, resource: str, old: int) -> Iterator[Setting]:
@@ -153,7 +156,8 @@ class Scope:
             name = base_name(key)
             if not self.resources or name in map(base_name, self.resources):
                 write = quantity(mapping, key, name, Risk.GUARANTEE)
-                yield from number(f"{key} in {what}", amount_of(each, key), 0, 0, write, name)
+                for setting in number(f"{key} in {what}", amount_of(each, key), 0, 0, write, name):
+                    yield priced(setting, "a queue with a lower guarantee can count on less when the cluster is full")
 
 
 def _request(gang: Application) -> Resources:

@@ -14,6 +14,8 @@ from reference.cluster.amounts import exact, show
 from reference.manifests.quantity import is_gpu
 from reference.parsing.document import Field
 
+MORE_EVICTIONS = "later gangs can evict running work too"
+
 
 class Risk(enum.Enum):
     """What an operator risks with a change, least first. The values are part of the JSON output."""
@@ -35,6 +37,17 @@ class Risk(enum.Enum):
     def is_costly(self) -> bool:
         """Whether it costs someone work, a promise or money."""
         return self.level >= Risk.EVICTION.level
+
+
+@dataclass(frozen=True, slots=True)
+class Launch:
+    """The nodes that a change expects from an autoscaler, which must see the pods of one of the ``gangs``."""
+
+    gangs: tuple[str, ...]
+    assumption: str
+    """What must be true of the new nodes, unless they are copies of a node of the pool."""
+    is_pool_open: bool
+    """Whether the pool could add them already."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +79,9 @@ class Change:
     """Whether all that the scheduler may do before this change is still allowed after it."""
     caution: str = ""
     """What the operator must check first, because the input cannot show it."""
+    price: str = ""
+    """What it costs from then on, as a clause. The verdicts and outlooks of one snapshot do not show that."""
+    launch: Launch | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,9 +102,14 @@ def one_of(*changes: Change) -> Setting:
     return Setting(len(changes), lambda step: changes[step - 1])
 
 
-def switch(text: str, risk: Risk, *edits: Edit) -> Setting:
+def switch(text: str, risk: Risk, *edits: Edit, price: str = "") -> Setting:
     """Return a setting with a single other value."""
-    return one_of(Change(text, risk, edits))
+    return one_of(Change(text, risk, edits, price=price))
+
+
+def priced(setting: Setting, price: str) -> Setting:
+    """Return a setting with the same price at each of its sizes."""
+    return replace(setting, at=lambda step: replace(setting.at(step), price=price))
 
 
 def unit_of(resource: str) -> int:

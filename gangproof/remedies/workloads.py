@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from typing import Any, Final
 
@@ -13,13 +14,16 @@ from gangproof.editing.work import Work, mappings, outsiders
 from gangproof.remedies.pods import closest, intended
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Risk, Setting, number, one_of, switch
-from reference.cluster import GangState, GangStatus, ReasonCode
+from reference.cluster import GangState, GangStatus, ReasonCode, total
+from reference.cluster.amounts import exact
 from reference.errors import sample
-from reference.manifests.core.objects import CORE, Object
+from reference.manifests.core.amounts import amount_of
+from reference.manifests.core.objects import CORE, Object, whole_number
 from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES
-from reference.manifests.core.templates import text_at
+from reference.manifests.core.templates import at, section, text_at
 from reference.manifests.kueue import ABANDONED
 from reference.manifests.kueue.management import QUEUE_NAME
+from reference.manifests.quantity import base_name
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field
 
@@ -92,7 +96,12 @@ def minimum_fields(work: Work) -> tuple[Object | None, list[tuple[Field, str]]]:
         found = [(m, key) for o in objects for m in mappings(o.field) for key in _MINIMUM_KEYS if key in m.mapping()]
         return [each for each in found if str(each[0].mapping()[each[1]]).isdecimal()]
 
-    if (own := inside(work.owners)) or work.group is None or work.group in work.dependents:
+    # The minCount of a Job's gang defaults to its parallelism.
+    policies = (
+        at(each.spec, "scheduling", "schedulingPolicy", "gang") for each in work.owners if each.group == "batch"
+    )
+    own = inside(work.owners) or [(each, "minCount") for each in policies if each is not None]
+    if own or work.group is None or work.group in work.dependents:
         return None, own
     return work.group, inside([work.group])
 
@@ -102,7 +111,7 @@ def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) ->
     group, fields = minimum_fields(work)
     depth = min(len(mapping.path) for mapping, _ in fields) if len(work.owners) == 1 or group else None
     edits = [
-        assign(mapping, key, str(value) if isinstance(mapping.mapping()[key], str) else value)
+        assign(mapping, key, str(value) if isinstance(mapping.mapping().get(key), str) else value)
         for mapping, key in fields
         if depth in (None, len(mapping.path)) or int(str(mapping.mapping()[key])) > value
     ]
@@ -114,13 +123,14 @@ def with_minimum(scope: Scope, work: Work, risk: Risk, text: str, value: int) ->
     if group is None:
         return scope.resubmit(work, text, risk, edits)
     if group.group == "scheduling.k8s.io":  # its spec is immutable
-        return recreated(f"{text}, by creating it and its pods again", risk, edits)
+        return recreated(f"{text}, by creating it and its pods again", risk, edits, work)
     return Change(text, risk, tuple(edits))
 
 
-def recreated(text: str, risk: Risk, edits: Sequence[Edit]) -> Change:
-    """Return a change that no command of ours can make."""
-    return Change(text, risk, steps=(Step(Phase.START, by_hand=text),), effects=tuple(edits))
+def recreated(text: str, risk: Risk, edits: Sequence[Edit], work: Work | None = None) -> Change:
+    """Return a change that no command of ours can make. A finalizer keeps a PodGroup until its pods have ended."""
+    evicts = (work.gang,) if work and work.running else ()
+    return Change(text, risk, steps=(Step(Phase.START, by_hand=text),), effects=tuple(edits), evicts=evicts)
 
 
 def _minimum_name(work: Work) -> str:
@@ -129,24 +139,68 @@ def _minimum_name(work: Work) -> str:
 
 
 def lower_minimum(scope: Scope) -> Iterator[Setting]:
-    """Yield a minimum that the pods can reach, and parallel pod management for a StatefulSet."""
-    for gang, why in scope.with_cause(ReasonCode.SHORT_OF_PODS):
-        work, old = scope.work(gang.name), scope.statuses[gang.name].minimum
+    """Yield a minimum that the pods can reach, and parallel pod management for a StatefulSet.
+
+    Other gangs get these too if they hold resources, because the alternative is to delete them.
+    """
+    causes = {gang.name: why for gang, why in scope.with_cause(ReasonCode.SHORT_OF_PODS)}
+    for each in scope.holders:
+        if each.hold and each.hold.code is ReasonCode.SHORT_OF_PODS and len(causes) < _MAX_BLOCKERS:
+            causes.setdefault(each.name, each.hold)
+    for name, why in causes.items():
+        work, old = scope.work(name), scope.statuses[name].minimum
+        most = int(why.details.get("limit", why.details.get("available", 0)))
         sets = [each for each in work.owners if each.kind == "StatefulSet"]
-        if edits := [
+        edits = [
             assign(s.spec, "podManagementPolicy", "Parallel")
             for s in sets
-            if text_at(s.spec, "podManagementPolicy") != "Parallel"
-        ]:
+            if text_at(s.spec, "podManagementPolicy") != "Parallel" and whole_number(s.spec.get("replicas"), 1) >= old
+        ]
+        if edits:
             yield one_of(
                 scope.resubmit(work, f"set podManagementPolicy of {work.title} to Parallel", Risk.CAUSE, edits)
             )
-        elif (what := _minimum_name(work)) and (most := int(why.details.get("limit", why.details.get("available", 0)))):
-            # Pods that are merely missing may be needed, so a lower minimum is then only the owner's choice.
-            risk = Risk.CAUSE if "limit" in why.details else Risk.WORKLOAD
-            if most < old:
-                text = f"lower {what} from {old} to {most}"
-                yield one_of(with_minimum(scope, work, risk, text, most))
+        # Pods that are merely missing may be needed, so a lower minimum is then only the owner's choice.
+        elif 0 < most < old and (change := _lowered(scope, work, most, is_final="limit" in why.details)):
+            yield one_of(change)
+
+
+def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> Change | None:
+    """Return the change that lowers a minimum, if possible without ending a running pod."""
+    risk, group = Risk.CAUSE if is_final else Risk.WORKLOAD, work.group
+    amounts = f"from {scope.statuses[work.gang].minimum} to {value}"
+    price = "" if is_final else f"{work.title} runs without its missing pods"
+    holder, fields = minimum_fields(work)
+    if group and group.spec.get("minMember") and (holder or work.running or not fields):
+        text = f"lower minMember of {group.kind} {group.full_name} {amounts}"
+        edits = [assign(group.spec, "minMember", value)]
+        if smaller := list(_within_pods(scope, work, group)):
+            text += ", with its other minimums"
+        caution = ""
+        if group in work.dependents:
+            # A change of a pod template would replace the pods.
+            own = [(m, key) for m, key in fields if "template" not in m.path and int(str(m.mapping()[key])) > value]
+            edits += [assign(m, key, str(value) if isinstance(m.mapping()[key], str) else value) for m, key in own]
+            if own:
+                text += f", and {own[0][1]} of {work.title}"
+            else:
+                caution = f"{work.title} owns this PodGroup. Check that its controller does not restore the old value."
+        return Change(text, risk, (*edits, *smaller), caution=caution, price=price)
+    if what := _minimum_name(work):
+        return replace(with_minimum(scope, work, risk, f"lower {what} {amounts}", value), price=price)
+    return None
+
+
+def _within_pods(scope: Scope, work: Work, group: Object) -> Iterator[Edit]:
+    """Yield the edits after which a PodGroup reserves no more than its pods request, and needs no missing pod."""
+    groups = scope.statuses[work.gang].definition.task_groups
+    asked, stated = total(each.pod_resource * each.max_pods for each in groups), section(group.spec, "minResources")
+    for key, each in stated.members():
+        if 0 < (amount := asked.amount(name := base_name(key))) < amount_of(each, key):
+            yield assign(stated, key, exact(name, amount))
+    for role, each in section(group.spec, "minTaskMember").members():
+        if 0 < (count := sum(pod.count for pod in work.pods if pod.role == role)) < whole_number(each, 0):
+            yield assign(group.spec, ("minTaskMember", role), count)
 
 
 def rollouts(scope: Scope) -> Iterator[Setting]:

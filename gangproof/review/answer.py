@@ -40,6 +40,7 @@ class _NamedProblem:
     problem: Problem
     alternatives: tuple[_NamedFix, ...]
     likely: tuple[_NamedFix, ...]
+    suggestions: tuple[_NamedFix, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +59,8 @@ def _named(fixes: Fixes) -> list[_NamedProblem]:
     found = []
     for number, own in enumerate(fixes.problems, 1):
         every = tuple(_NamedFix(*pair) for pair in named(number, own))
-        found.append(_NamedProblem(own, every[: len(own.fixes)], every[len(own.fixes) :]))
+        verified, tried = len(own.fixes), len(own.fixes) + len(own.likely)
+        found.append(_NamedProblem(own, every[:verified], every[verified:tried], every[tried:]))
     return found
 
 
@@ -112,7 +114,7 @@ _FIX = View(
     "Fix",
     "A verified fix. name is the stem of its files, verdicts are those that it changes, and steps are its commands.",
     "name fix.changes fix.gains fix.unblocks fix.loses fix.at_risk fix.undecided fix.risk fix.lasts_for",
-    "fix.cautions",
+    "fix.cautions fix.still_pending fix.deleted_pods fix.prices",
     verdicts=_verdicts,
     steps=_steps,
     lasting=At("fix.lasting", _LASTING),
@@ -123,6 +125,12 @@ _LIKELY_FIX = View(
     At("", _FIX),
     "fix.likely_holds fix.likely_starts fix.orders_tried",
 )
+_SUGGESTION = View(
+    "Suggestion",
+    "A change that is not verified. It helps only if its assumptions about new nodes are true.",
+    "name fix.changes fix.assumptions fix.loses fix.risk fix.cautions fix.still_pending fix.deleted_pods fix.prices",
+    steps=_steps,
+)
 _PROBLEM = View(
     "Problem",
     "A violated check or a pending gang, with its fixes. complete is false if the search ran out of time.",
@@ -130,6 +138,7 @@ _PROBLEM = View(
     check="problem.question",
     alternatives=each("alternatives", _FIX),
     likely_alternatives=each("likely", _LIKELY_FIX),
+    suggestions=each("suggestions", _SUGGESTION),
     why_none=_why_none,
     rejected=_rejected,
 )

@@ -55,7 +55,10 @@ class Remedy:
     def label(self) -> str:
         """For example, ``Fix for problems 1 and 2``."""
         numbers = series((f"{each} (in part)" if each in self.partial else str(each) for each in self.numbers), 9)
-        return f"{'Fix' if self.fixes else 'No fix'} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
+        kind = "No fix"
+        if self.fixes:
+            kind = "Suggestion" if self.fixes[0].assumptions else "Fix"
+        return f"{kind} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
 
 
 def problems(review: Review) -> list[Problem]:
@@ -255,5 +258,6 @@ def _remedies_of(problem: Problem, fixes: Fixes) -> list[Remedy]:
     searched += [e for e in fixes.problems if not (e.question or e.only_waits) and e.name in problem.gangs]
     offered = (each.offered or fixes.also_resolving(each) for each in searched)
     if best := next(filter(None, offered), ()):
-        return [Remedy([], best)]
+        suggested, others = [each for each in best if each.assumptions], [each for each in best if not each.assumptions]
+        return [Remedy([], own) for own in (suggested, others) if own]
     return [Remedy([], (), without_fix(each)) for each in searched[:1]]

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
-from reference.manifests.autoscalers import karpenter
+from reference.manifests.autoscalers import compute_classes, karpenter
 from reference.manifests.contents import Contents
 from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
@@ -39,6 +39,7 @@ _COMMON_KINDS: Final = (
     ("policy", "PodDisruptionBudget"),
     karpenter.NODE_POOL,
     karpenter.NODE_CLAIM,
+    (compute_classes.GROUP, compute_classes.KIND),
 )
 _CLUSTER_INFO: Final = (
     "`kubectl cluster-info dump` omits queues, PodGroups, Jobs and ConfigMaps, and without --all-namespaces most pods; "
@@ -164,6 +165,7 @@ class Collection(Contents):
         """Report the skipped kinds, unwrap PodGroups, and use a lone queues.yaml fragment if there is no other."""
         self._skipped_kinds.report()
         rename_schedulers(self.index)
+        karpenter.note_pools(self.index)
         for group in wrapped_groups(self.index):
             self.index.add(group)
         if self._events is not None and not self.index.of(CORE, "Namespace"):  # support bundles have both
@@ -183,8 +185,9 @@ class Collection(Contents):
             names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
             are_pools = [resource.endswith(f".{karpenter.GROUP}") for resource in missing.mapping()]
             self.hides_node_pools |= any(are_pools)
+            classes = sum(resource.endswith(f".{compute_classes.GROUP}") for resource in missing.mapping())
             self.unlisted += (own := [each for each in missing.string_map() if each in _ONLY_FOR_CLAIMS])
-            effects = Effect.NONE if len(own) + sum(are_pools) == len(are_pools) else Effect.BLOCKS
+            effects = Effect.NONE if len(own) + classes + sum(are_pools) == len(are_pools) else Effect.BLOCKS
             self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"

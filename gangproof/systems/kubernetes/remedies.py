@@ -43,10 +43,10 @@ class KubernetesRemedies(Remedies):
 
     def _changed(self, owner: Object, what: str, risk: Risk, edit: Edit) -> Setting:
         """Only minCount can be patched, so a Job is submitted again and a group is created again."""
-        if owner.kind != "Job":
-            return one_of(recreated(f"recreate {owner.kind} {owner.full_name} {what}", risk, [edit]))
         works = (self.scope.work(gang.name) for gang in (*self.scope.gangs, *self.scope.with_rivals))
-        work = next(each for each in works if owner in each.owners)
+        work = next(each for each in works if owner in (*each.owners, each.group))
+        if owner.kind != "Job":
+            return one_of(recreated(f"recreate {owner.kind} {owner.full_name} {what}", risk, [edit], work))
         return one_of(self.scope.resubmit(work, f"run {work.title} {what}", risk, [edit]))
 
     def _disruption_modes(self) -> Iterator[Setting]:
@@ -91,7 +91,10 @@ class KubernetesRemedies(Remedies):
                 ]
                 yield one_of(
                     recreated(
-                        f"recreate {group.kind} {group.full_name} with the priority of its pods", Risk.CAUSE, edits
+                        f"recreate {group.kind} {group.full_name} with the priority of its pods",
+                        Risk.CAUSE,
+                        edits,
+                        work,
                     )
                 )
 

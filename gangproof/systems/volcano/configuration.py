@@ -12,7 +12,7 @@ from gangproof.editing.steps import Phase, Step, kubectl, restart
 from gangproof.editing.text import as_json, as_yaml
 from gangproof.remedies.pods import intended
 from gangproof.remedies.scope import Scope
-from gangproof.remedies.setting import Change, Risk, Setting, one_of
+from gangproof.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
 from reference.cluster.settings.volcano import VolcanoSettings
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
@@ -21,6 +21,11 @@ from reference.parsing.document import Field, value_field
 
 _NAME: Final = "volcano-scheduler-configmap"
 _NAMESPACE: Final = "volcano-system"
+_PRICE_WITHOUT: Final = {
+    "enqueue": "jobs create their pods even when there is no room for them",
+    "preempt": "a job of a high priority waits for the running jobs of its queue",
+    "reclaim": "a queue cannot take its share back from other queues",
+}
 
 
 class Configuration:
@@ -54,7 +59,9 @@ class Configuration:
             names = [*(a for a in added if a == "enqueue"), *names, *(a for a in added if a != "enqueue")]
             risk = Risk.EVICTION if {"preempt", "reclaim"} & set(added) else Risk.SCHEDULER
             if text := " and ".join(parts):
-                changes[text] = self.change(text, risk, assign(self._conf, "actions", ", ".join(names)))
+                change = self.change(text, risk, assign(self._conf, "actions", ", ".join(names)))
+                prices = filter(None, (change.price, *map(_PRICE_WITHOUT.get, removed)))
+                changes[text] = replace(change, price="; ".join(prices))
         if changes:
             yield one_of(*changes.values())
 
@@ -110,7 +117,8 @@ class Configuration:
     def without_enqueue_checks(self) -> Iterator[Setting]:
         """Yield the flags under which a plugin lets every job be enqueued."""
         for name in ("overcommit", "proportion", "capacity") if "enqueue" in self.actions else ():
-            yield from self._flag(name, "enableJobEnqueued", False, Risk.SCHEDULER)
+            for setting in self._flag(name, "enableJobEnqueued", False, Risk.SCHEDULER):
+                yield priced(setting, _PRICE_WITHOUT["enqueue"])
 
     def all_or_nothing(self) -> Iterator[Setting]:
         """Yield the gang plugin, or its flag, without which pods are bound one by one."""
@@ -121,7 +129,8 @@ class Configuration:
         """Yield the plugin under which a queue may use more than its share."""
         if "proportion" in self.plugins and "capacity" not in self.plugins:
             edit = assign(self.plugins["proportion"], "name", "capacity")
-            yield one_of(self.change("replace the proportion plugin with capacity", Risk.SCHEDULER, edit))
+            change = self.change("replace the proportion plugin with capacity", Risk.SCHEDULER, edit)
+            yield one_of(replace(change, price="the weights of the queues no longer divide the cluster"))
 
     def no_predicate_cache(self) -> Iterator[Setting]:
         """Yield the setting that makes allocate try each pod."""
@@ -133,9 +142,10 @@ class Configuration:
 
     def change(self, text: str, risk: Risk, *edits: Edit) -> Change:
         """Return edits of the configuration as a change."""
+        price = MORE_EVICTIONS if risk is Risk.EVICTION else ""
         if not self._is_stock:
-            return Change(f"{text} in volcano-scheduler.conf", risk, edits)
-        return Change(f"{text} in the stock volcano-scheduler.conf", risk, defaults=edits)
+            return Change(f"{text} in volcano-scheduler.conf", risk, edits, price=price)
+        return Change(f"{text} in the stock volcano-scheduler.conf", risk, defaults=edits, price=price)
 
 
 def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:

@@ -15,7 +15,19 @@ from gangproof.editing.steps import Phase, create, kubectl, target
 from gangproof.editing.work import Work, mappings, outsiders
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.pods import intended
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting, integer, number, one_of, quantity, switch
+from gangproof.remedies.setting import (
+    MORE_EVICTIONS,
+    Change,
+    Remedy,
+    Risk,
+    Setting,
+    integer,
+    number,
+    one_of,
+    priced,
+    quantity,
+    switch,
+)
 from gangproof.remedies.workloads import SPARK_FLAG, creation, minimum_fields, missing_names, renamed
 from gangproof.systems.volcano import admission
 from gangproof.systems.volcano.configuration import Configuration, completed, reload
@@ -117,7 +129,7 @@ class VolcanoRemedies(Remedies):
         for each in scope.index.of(GROUP, "Queue"):
             if each not in own and each.name != "root" and each.spec.mapping().get("reclaimable") is False:
                 text, edit = f"set reclaimable of queue {each.name} to true", assign(each.spec, "reclaimable", True)
-                yield switch(text, Risk.EVICTION, edit)
+                yield switch(text, Risk.EVICTION, edit, price=MORE_EVICTIONS)
         for each in own if "capacity" in conf.plugins else ():
             pods = (pod for pod in scope.cluster.running if each.name in pod.queue.split("."))
             wanted = total([scope.need, *(pod.resources for pod in pods)])
@@ -127,7 +139,12 @@ class VolcanoRemedies(Remedies):
                     edits.append(assign(each.spec, ("deserved", resource_name(name)), exact(name, amount)))
                     shown.append(f"{resource_name(name)} {exact(name, amount)}")
             if edits:
-                yield switch(f"set deserved of queue {each.name} to {', '.join(shown)}", Risk.EVICTION, *edits)
+                yield switch(
+                    f"set deserved of queue {each.name} to {', '.join(shown)}",
+                    Risk.EVICTION,
+                    *edits,
+                    price=MORE_EVICTIONS,
+                )
 
     def safeguards(self) -> Iterator[Setting]:
         """Shares shrink as other queues ask for more, and the capacity plugin has none."""
@@ -316,7 +333,8 @@ class VolcanoRemedies(Remedies):
         for rank, each in enumerate(q for q in self._queues() if q.name in leaves):
             old = int(str(each.spec.mapping().get("weight", 1))) or 1
             most = old * max(_MAX_WEIGHT // 10**rank, 1)
-            yield from number(f"the weight of queue {each.name}", old, most, most, integer(each.spec, "weight"))
+            for setting in number(f"the weight of queue {each.name}", old, most, most, integer(each.spec, "weight")):
+                yield priced(setting, "the other queues get smaller shares")
 
     def _guarantees(self, queues: Sequence[Object]) -> Iterator[Setting]:
         for each in queues:

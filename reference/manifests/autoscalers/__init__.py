@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import Caveat, Effect
 from reference.cluster.node_pool import NodePool
-from reference.manifests.autoscalers import cluster_autoscaler, karpenter
+from reference.manifests.autoscalers import cluster_autoscaler, compute_classes, karpenter
 
 if TYPE_CHECKING:
     from reference.manifests.assembly.builder import ClusterBuilder
@@ -14,7 +14,11 @@ if TYPE_CHECKING:
 
 def read_node_pools(builder: ClusterBuilder) -> tuple[NodePool, ...]:
     """Return the pools of both autoscalers, and note that placements leave them out."""
-    pools = (*karpenter.read_pools(builder), *cluster_autoscaler.read_pools(builder))
+    pools = (
+        *karpenter.read_pools(builder),
+        *cluster_autoscaler.read_pools(builder),
+        *compute_classes.read_pools(builder),
+    )
     if pools and builder.has_waiting_gangs():
         text = f"{pools[0].autoscaler} may add nodes, but only existing nodes count"
         builder.notices.caveats[Caveat("node autoscaler", text, effects=Effect.NONE)] = None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
@@ -10,8 +11,10 @@ from typing import TYPE_CHECKING, Final
 from reference.cluster import Operator, Requirement, Resources, total
 from reference.cluster.node_pool import NODES, NodePool
 from reference.cluster.status import Lifetime
+from reference.manifests.core.admission import note_taints
 from reference.manifests.core.amounts import kubernetes_resources, largest
 from reference.manifests.core.constraints import read_requirement
+from reference.manifests.core.index import Index
 from reference.manifests.core.nodes import read_taint
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import at, patched, section, text_at
@@ -55,6 +58,14 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
         )
     if is_missing or builder.collection.hides_node_pools:
         yield NodePool(KARPENTER, remark="the input lacks its NodePools (`kubectl get nodepools,nodeclaims -o yaml`)")
+
+
+def note_pools(index: Index) -> None:
+    """Record the taints of future nodes, because the API server adds tolerations for those too."""
+    for each in (*index.of(*NODE_POOL), *index.of(*NODE_CLAIM)):
+        with contextlib.suppress(ManifestError):  # read_pools reports it
+            spec = section(each.spec, "template", "spec") if each.kind == "NodePool" else each.spec
+            note_taints(map(read_taint, spec.list_of("taints")), index)
 
 
 def _pool(obj: Object, builder: ClusterBuilder) -> NodePool:

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Final
 
-from reference.cluster import Caveat, Effect, Node, Operator, Reason, ReasonCode, TaintEffect
+from reference.cluster import Caveat, Effect, Node, Operator, Reason, ReasonCode, Taint, TaintEffect
 from reference.manifests.core.amounts import amount_of, kubernetes_resources
 from reference.manifests.core.constraints import read_constraints, read_toleration
 from reference.manifests.core.index import Index
@@ -41,7 +41,12 @@ def note_node(node: Node, index: Index) -> None:
     """Record the cluster's provider, and the taints that ExtendedResourceToleration can tolerate."""
     if not index.provider and (label := next((key for key in node.labels if key.startswith(_PREFIXES)), None)):
         index.provider = next(name for prefix, name in _PROVIDERS.items() if label.startswith(prefix))
-    for taint in node.taints:
+    note_taints(node.taints, index)
+
+
+def note_taints(taints: Iterable[Taint], index: Index) -> None:
+    """Record those taints of present or future nodes whose key may be an extended resource."""
+    for taint in taints:
         if "/" in taint.key and "kubernetes.io/" not in taint.key and taint.effect is TaintEffect.NO_SCHEDULE:
             index.extended_taints.add(taint)
 

@@ -20,7 +20,7 @@ RUN_SUFFIX: Final = re.compile(r"-(\d+|(?=[a-z]*\d)[a-z0-9]{5,10})$")
 """What tells the names of the runs of one job apart: a number, a date or a hash."""
 _CLUSTER_SCOPED: Final = frozenset({
     "ClusterQueue", "ClusterTrainingRuntime", "Cohort", "DeviceClass", "HyperNode", "Namespace", "Node",
-    "DeviceTaintRule", "NodeClaim", "NodePool",
+    "DeviceTaintRule", "NodeClaim", "NodePool", "ComputeClass",
     "PersistentVolume", "PriorityClass", "Queue", "ResourceFlavor", "ResourceSlice", "RuntimeClass", "StorageClass",
     "Topology", "WorkloadPriorityClass", "CSIDriver", "CSINode", "VolumeAttachment",
 })  # fmt: skip

@@ -77,13 +77,29 @@ def with_gpu():
     return own
 
 
+def compute_class(name, creates_pools=True):
+    return obj("cloud.google.com/v1", "ComputeClass", name, spec={"nodePoolAutoCreation": {"enabled": creates_pools}})
+
+
 def diagnoses(tmp_path, objects):
     return gangproof.explain_pending(saved(tmp_path, objects)).pending
 
 
 GKE = node(4, "gke-c-core-1a2b-x7k2", {"pool": "core"})
 SERVICE = pod("web", "default-scheduler", {}, 3, nodeName="m1", restartPolicy="Always")
+ON_EKS, ON_GKE = (
+    node(1, "small", {key: "a"}) for key in ("eks.amazonaws.com/nodegroup", "cloud.google.com/gke-nodepool")
+)
+GPU_POOL = pool(taints=[{"key": "nvidia.com/gpu", "effect": "NoSchedule"}])
+OF_CLASS = single(nodeSelector={"cloud.google.com/compute-class": "fast"})
 CASES = {
+    "added toleration": ([ON_EKS, GPU_POOL, with_gpu()], "unknown", "NodePool train"),
+    "no added toleration": ([ON_EKS, GPU_POOL, single()], "never", "nvidia.com/gpu"),
+    "compute class": ([ON_GKE, compute_class("fast"), OF_CLASS], "unknown", "ComputeClass fast"),
+    "class of fixed pools": ([ON_GKE, compute_class("fast", False), OF_CLASS], "never", "compute-class=fast"),
+    "class not selected": ([ON_GKE, compute_class("fast"), single()], "never", "compute-class=fast"),
+    "default class": ([ON_GKE, compute_class("default"), single()], "unknown", "ComputeClass default"),
+    "class not given": ([ON_GKE, OF_CLASS], "unknown", "ComputeClass fast"),
     "label": ([pool(), single()], "unknown", "NodePool train"),
     "no label": ([pool({"team": "a"}), single()], "never", "pool=ml"),
     "label as a requirement": ([pool({}, requirements=[rule("pool", "Exists")]), single()], "unknown", "train"),
@@ -220,10 +236,33 @@ def test_new_nodes_may_end_a_deadlock_over_nodes_but_not_over_a_quota(queue, lim
     ],
 )
 def test_the_first_fix_opens_the_pool(objects, words, patched, tmp_path):
-    best = find_fixes(saved(tmp_path, [CORE, *objects])).problems[0].fixes[0]
+    problem = find_fixes(saved(tmp_path, [CORE, *objects])).problems[0]
+    has_a_node = any(each["kind"] == "Node" for each in objects)
+    best = (problem.fixes if has_a_node else problem.suggestions)[0]
+    assert has_a_node or not any("launched" in " ".join(each.changes) for each in problem.fixes)
     assert words in " ".join(best.changes)
     assert patched in json.dumps([each.operations for each in best.patches])
     assert best.gains
+
+
+@pytest.mark.parametrize("autoscaler", [pool(), status(("gpu", 0, 0, 4))], ids=["Karpenter", "cluster autoscaler"])
+@pytest.mark.parametrize(
+    ("objects", "words"),
+    [
+        ([volcano_queue("default"), volcano_job("x", 2, cpu=8, nodeSelector=ML)], "remove the enqueue action"),
+        ([*kueue_queues(4, {"nodeLabels": ML}), kueue_job("x", 2, cpu=8)], "nominalQuota"),
+    ],
+)
+def test_a_change_that_lets_the_autoscaler_see_the_pods_is_suggested(autoscaler, objects, words, tmp_path):
+    problem = find_fixes(saved(tmp_path, [CORE, autoscaler, *objects]), time_limit=600).problems[0]
+    change, launch = problem.suggestions[0].changes
+    assert words in change
+    assert "2 nodes" in launch
+    assert not any(launch in each.changes for each in (*problem.fixes, *problem.likely))
+
+
+def test_an_open_pool_needs_no_suggestion(tmp_path):
+    assert [each.suggestions for each in find_fixes(saved(tmp_path, [CORE, pool(), single()])).problems] == [()]
 
 
 def test_a_snapshot_that_cannot_list_pools_still_says_what_starts(tmp_path):

@@ -221,6 +221,11 @@ status:
   resources: {cpu: "0"}
   conditions: [{type: Ready, status: "True"}]
 ---
+apiVersion: cloud.google.com/v1
+kind: ComputeClass
+metadata: {name: spare}
+spec: {nodePoolAutoCreation: {enabled: false}, autopilot: {enabled: false}}
+---
 apiVersion: karpenter.sh/v1
 kind: NodeClaim
 metadata: {name: spare-1, labels: {tier: spare}}

@@ -110,6 +110,9 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
         spec=only("replicas", limits=AMOUNTS, template=only(metadata=only(labels=LABELS), spec=_NEW_NODE)),
         status=only(resources=AMOUNTS, conditions=conditions()),
     ),
+    ("cloud.google.com", "ComputeClass"): _HEADER.plus(
+        spec=only(nodePoolAutoCreation=only("enabled"), autopilot=only("enabled"))
+    ),
     ("karpenter.sh", "NodeClaim"): _LABELLED.plus(
         spec=_NEW_NODE, status=only(nodeName=NAME, allocatable=AMOUNTS, conditions=conditions())
     ),

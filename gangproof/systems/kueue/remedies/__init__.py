@@ -12,7 +12,7 @@ from gangproof.editing.steps import Phase, Step, kubectl, merge, target
 from gangproof.editing.work import mappings
 from gangproof.remedies.base import Remedies
 from gangproof.remedies.scope import is_small
-from gangproof.remedies.setting import Change, Remedy, Risk, Setting
+from gangproof.remedies.setting import Change, Remedy, Risk, Setting, priced
 from gangproof.systems.kueue import admission_rules
 from gangproof.systems.kueue.configuration import block_admission, integrations, managed_namespaces
 from gangproof.systems.kueue.remedies import holds, placement, quotas, references
@@ -58,9 +58,9 @@ class KueueRemedies(Remedies):
 
     @cached_property
     def _is_unplaced(self) -> bool:
-        """Whether a gang has quota, but no nodes."""
-        scope = self.scope
-        return any(scope.statuses[gang.name].holds_quota for gang, _ in scope.with_cause(ReasonCode.NO_NODE_FITS))
+        """Whether a gang has quota or gets it, and then finds no nodes."""
+        causes = self.scope.with_cause(ReasonCode.NO_NODE_FITS)
+        return any(self.scope.statuses[gang.name].holds_quota or "flavor" not in why.details for gang, why in causes)
 
     def _against_overfilling(self) -> Iterator[Remedy]:
         """Yield the ways to keep Kueue from admitting more than the nodes can run."""
@@ -150,7 +150,8 @@ class KueueRemedies(Remedies):
 
     def safeguards(self) -> Iterator[Setting]:
         """Yield the admission of one Workload at a time."""
-        return block_admission(self.scope)
+        price = "Kueue admits no Workload in any queue while the pods of another are not ready"
+        return (priced(each, price) for each in block_admission(self.scope))
 
     def restart(self, gang: str) -> Change | None:
         """Requeue a Workload. A lower quota or a changed flavor does not reach one that is admitted."""

@@ -95,7 +95,11 @@ def preferred_topologies(kueue: KueueObjects) -> Iterator[Setting]:
         if edits:
             yield one_of(
                 kueue.scope.resubmit(
-                    work, f"make the required topology of {work.title} a preferred one", Risk.WORKLOAD, edits
+                    work,
+                    f"make the required topology of {work.title} a preferred one",
+                    Risk.WORKLOAD,
+                    edits,
+                    "its pods can be spread over several domains",
                 )
             )
 

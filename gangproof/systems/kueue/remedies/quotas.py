@@ -9,7 +9,18 @@ from functools import partial
 from typing import NamedTuple
 
 from gangproof.editing.edits import END, assign
-from gangproof.remedies.setting import Change, Risk, Setting, number, one_of, quantity, switch, unit_of
+from gangproof.remedies.setting import (
+    MORE_EVICTIONS,
+    Change,
+    Risk,
+    Setting,
+    number,
+    one_of,
+    priced,
+    quantity,
+    switch,
+    unit_of,
+)
 from gangproof.systems.kueue.remedies.objects import KueueObjects, cohort_of, has_flavor, quotas_of, requested_resources
 from reference.cluster import MEMORY, VCORE, Cluster, Resources, total
 from reference.cluster.amounts import exact, resource_name
@@ -21,6 +32,8 @@ from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import GROUP
 from reference.manifests.quantity import base_name
 from reference.parsing.document import Field
+
+_LENDING = "a ClusterQueue may have to wait for quota that it has lent"
 
 
 class _Quota(NamedTuple):
@@ -58,7 +71,8 @@ def lending_limits(kueue: KueueObjects) -> Iterator[Setting]:
                     amount_of(nominal, key),
                     quantity(each, "lendingLimit", base_name(key), Risk.GUARANTEE),
                 )
-                yield from number(what, amount_of(lent, key), most, most, write, base_name(key))
+                for setting in number(what, amount_of(lent, key), most, most, write, base_name(key)):
+                    yield priced(setting, _LENDING)
 
 
 def quotas_within_nodes(kueue: KueueObjects) -> Iterator[Setting]:
@@ -136,7 +150,7 @@ def shared_cohort(kueue: KueueObjects, *, lends: bool) -> Iterator[Setting]:
         edits = [assign(each.spec, key, name) for each in alone]
         text = f"put ClusterQueue{'s' * (len(alone) > 1)} {sample([q.name for q in alone])} into cohort {name}"
         if lends:
-            yield switch(f"{text}, to share unused quota", Risk.GUARANTEE, *edits)
+            yield switch(f"{text}, to share unused quota", Risk.GUARANTEE, *edits, price=_LENDING)
             return
         limits = ("borrowingLimit", "lendingLimit")
         edits += [assign(each, limit, "0") for q in alone for _, each in quotas_of(q) for limit in limits]
@@ -160,10 +174,13 @@ def borrowed_flavors(kueue: KueueObjects) -> Iterator[Setting]:
 def queue_policy(kueue: KueueObjects, path: str, default: str, risk: Risk, values: Sequence[str]) -> list[Setting]:
     """Return, for each of the gangs' ClusterQueues, those ``values`` that come after its own."""
     keys, found = path.split("."), []
+    price = MORE_EVICTIONS if risk is Risk.EVICTION else "small Workloads can keep overtaking a large one"
     for queue in kueue.cluster_queues:
         old = text_at(queue.spec, *keys) or default
         changes = [
-            Change(f"set {path} of ClusterQueue {queue.name} to {new}", risk, (assign(queue.spec, keys, new),))
+            Change(
+                f"set {path} of ClusterQueue {queue.name} to {new}", risk, (assign(queue.spec, keys, new),), price=price
+            )
             for new in (values[values.index(old) + 1 :] if old in values else values)
         ]
         found += [one_of(*changes)] if changes else []

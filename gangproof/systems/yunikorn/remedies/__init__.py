@@ -112,7 +112,13 @@ class YuniKornRemedies(Remedies):
         fields = [self.scope.field(each) for each in top.walk() if (each.max_applications or most) > limit]
         edits = (assign(field, _count_key(field), limit) for field in fields if field is not None)
         below = " and of the queues below it" if top.children else ""
-        change = Change(f"set maxapplications of queue {top.name}{below} to {limit}", Risk.SCHEDULER, tuple(edits))
+        count = "one application" if limit == 1 else f"at most {limit} applications"
+        price = f"queue {top.name} runs {count} at a time, even if there is room for more"
+        if services := self._running_in(top)[1]:
+            price += f", and {services} of those may never end"
+        change = Change(
+            f"set maxapplications of queue {top.name}{below} to {limit}", Risk.SCHEDULER, tuple(edits), price=price
+        )
         if "." not in top.name:
             return self._with_restart(change)
         holder = self.scope.source.object_of(change.edits[0]) if change.edits else None
@@ -208,7 +214,8 @@ class YuniKornRemedies(Remedies):
                     text = f"set {keys[1]} of all queues to disabled"  # a reload does not pass properties down
                     below = list(filter(None, map(scope.field, queue.walk())))
                 edits = (assign(each, keys, "disabled") for each in below)
-                yield self._for_dynamic_leaves(queue, switch(text, Risk.SCHEDULER, *edits))
+                price = f"no queue can take its guarantee back from the pods in queue {queue.name}"
+                yield self._for_dynamic_leaves(queue, switch(text, Risk.SCHEDULER, *edits, price=price))
 
     def _guarantees(self) -> Iterator[Setting]:
         """Parents come first, so that the search takes them back first and their children may follow."""

@@ -85,7 +85,11 @@ def hard_styles(scope: Scope) -> Iterator[Setting]:
                     assign(each.metadata, ("annotations", POLICY), " ".join([*others, "gangSchedulingStyle=Hard"]))
                 )
         if edits:
-            yield one_of(scope.resubmit(work, f"set gangSchedulingStyle=Hard in {work.title}", Risk.WORKLOAD, edits))
+            text, price = (
+                f"set gangSchedulingStyle=Hard in {work.title}",
+                "a Hard gang fails at its placeholder timeout",
+            )
+            yield one_of(scope.resubmit(work, text, Risk.WORKLOAD, edits, price))
 
 
 def _quantities(request: Resources) -> dict[str, str]:
