@@ -113,7 +113,7 @@ class YuniKornRemedies(Remedies):
         edits = (assign(field, _count_key(field), limit) for field in fields if field is not None)
         below = " and of the queues below it" if top.children else ""
         count = "one application" if limit == 1 else f"at most {limit} applications"
-        price = f"queue {top.name} runs {count} at a time, even if there is room for more"
+        price = f"queue {top.name} runs {count} at a time"
         if services := self._running_in(top)[1]:
             price += f", and {services} of those may never end"
         change = Change(
