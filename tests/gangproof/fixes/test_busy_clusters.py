@@ -25,7 +25,6 @@ from fix_objects import (
 )
 from test_steps import more_nodes, trials_of
 
-from gangproof.analysis.verification import Question
 from gangproof.analysis.verification.budget import Budget, Exhausted, OutOfTime, interrupted_at
 from gangproof.systems.yunikorn.dynamics import YuniKornScheduler
 from reference.dynamics import Action, Event
@@ -79,10 +78,10 @@ def test_the_orders_between_two_steps_are_listed_only_as_far_as_the_budget_goes(
 
 
 def test_a_shared_deadline_interrupts_a_search_and_leaves_no_answer_behind(tmp_path):
-    interrupted, fresh = (trials_of(tmp_path, busy("kueue", 2))[0].before for _ in range(2))
+    interrupted, fresh = (trials_of(tmp_path, busy("yunikorn", 2))[0].before for _ in range(2))
     with pytest.raises(OutOfTime), interrupted_at(time.monotonic()):
-        interrupted.result(Question.NEVER_STARTS)
-    assert interrupted.result(Question.NEVER_STARTS) == fresh.result(Question.NEVER_STARTS)
+        interrupted.diagnosis("default/g1")
+    assert interrupted.diagnosis("default/g1") == fresh.diagnosis("default/g1")
 
 
 CAPPED = """
