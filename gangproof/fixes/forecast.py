@@ -56,7 +56,7 @@ def prospect_of(diagnosis: Diagnosis | None) -> Prospect:
     """Return the prospect of a gang with this diagnosis, or with none."""
     if diagnosis is None:
         return Prospect.RUNS
-    if diagnosis.outlook is Outlook.WAIT and not diagnosis.after_timeouts:
+    if diagnosis.outlook is Outlook.WAIT and not (diagnosis.after_timeouts or diagnosis.risk):
         return Prospect.WAITS
     return Prospect.UNSURE if diagnosis.outlook is Outlook.UNKNOWN else Prospect.BLOCKED
 
@@ -111,9 +111,11 @@ class Forecast:
         known: Iterable[Result] = (),
         pending: Iterable[Diagnosis] | None = None,
         rollout: Callable[[Model], Rollout] | None = None,
+        *,
+        is_trial: bool = False,
     ) -> None:
         self.source, self.cluster, self._seconds = source, source.cluster, seconds
-        self._rollout = rollout
+        self._rollout, self._is_trial = rollout, is_trial
         self._results = {each.question: each for each in known}
         self._pending = None if pending is None else tuple(pending)
         self._single: dict[str, Diagnosis | None] = {}
@@ -124,6 +126,8 @@ class Forecast:
     def analysis(self) -> Analysis:
         """What the answers share."""
         analysis = Analysis(self.cluster, default_policy(self.cluster))
+        if self._is_trial:
+            analysis.sample_runs = 1  # there are many trials, and more samples would verify none
         if self._rollout:
             _after_rollout(analysis, self._rollout(analysis.model), self._seconds)
         return analysis
@@ -292,7 +296,9 @@ class Forecast:
     def likely_orders(self, gang: str) -> int:
         """Return how many orders were tried for a gang that has started in them all, but is not proved to start."""
         found = self.diagnosis(gang)
-        return found.orders_tried if found and found.likely is Outlook.WAIT and not found.after_timeouts else 0
+        if found is None or found.after_timeouts or found.risk:
+            return 0
+        return found.orders_tried if found.likely is Outlook.WAIT else 0
 
     def may_starve(self, gangs: Collection[str]) -> bool:
         """Return whether a run is known in which one of the gangs never starts. A verdict names only some of those."""

@@ -68,6 +68,8 @@ def _effects(fix: Fix) -> Iterator[str]:
         yield f"{series(fix.gains)} can start"
     if fix.unblocks:
         yield f"{series(fix.unblocks)} can start after other work ends"
+    if fix.may_time_out:
+        yield f"{series(fix.may_time_out)} may still time out before other work ends"
     if fix.orders_tried:
         yield from (f"'{question.title}' holds" for question in fix.likely_holds)
         yield from [f"{series(fix.likely_starts)} can start"] if fix.likely_starts else []

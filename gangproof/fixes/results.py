@@ -59,6 +59,8 @@ class Fix:
     """What to check before applying it, because the input cannot show it."""
     still_pending: tuple[PendingPods, ...] = ()
     """The gangs that it starts with only some of their waiting pods."""
+    may_time_out: tuple[str, ...] = ()
+    """The gangs of the resolved checks that start only if other work ends before their own timeout."""
     deleted_pods: int = 0
     """How many running pods its steps end. Their gangs are in ``loses``."""
     prices: tuple[str, ...] = ()

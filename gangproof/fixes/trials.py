@@ -150,7 +150,7 @@ class Trials:
 
     def on(self, source: Source) -> Trials:
         """Return the trials on a part of the input, with the same limit for each."""
-        return Trials(Forecast(source, self._seconds), self._seconds, has_files=False)
+        return Trials(Forecast(source, self._seconds, is_trial=True), self._seconds, has_files=False)
 
     def run(self, changes: Sequence[Change]) -> Trial | str:
         """Return the cluster after the changes, or why they cannot be made. Raises OutOfTime."""
@@ -178,7 +178,7 @@ class Trials:
         except NotEditable:
             return "the input cannot be changed in this way"
         source = replace(source, cluster=self._as_changed(source.cluster, plan))
-        after = Forecast(before.with_doubts(source), self._seconds, rollout=partial(self._rollout, plan))
+        after = Forecast(before.with_doubts(source), self._seconds, rollout=partial(self._rollout, plan), is_trial=True)
         if harm := self.remedies.side_effect(before.cluster, after.cluster, plan.changes):
             return harm
         # A gang that is rejected or missing cannot violate anything, but that is no fix. Nor is a lost queue.
@@ -380,6 +380,7 @@ class Trials:
         gains, unblocks, likely = self._better_off(trial, doubtful | {trial.names[name] for name in not_retried})
         loses, at_risk, undecided = self._worse_off(trial, [q for q, _, now in verdicts if now is Verdict.VIOLATED])
         violated = (q for q in Question if before.result(q).verdict is Verdict.VIOLATED)
+        helped = sorted(gains | unblocks | likely | self._in_resolved_checks(trial))
         return Fix(
             tuple(each.text for each in plan.changes),
             tuple(sorted(gains)),
@@ -396,18 +397,21 @@ class Trials:
             likely_holds=tuple(q for q in violated if after.result(q).likely is Verdict.HOLDS),
             likely_starts=tuple(sorted(likely)),
             cautions=tuple(dict.fromkeys(each.caution for each in plan.changes if each.caution)),
-            still_pending=tuple(self._still_pending(trial, gains | unblocks | likely)),
+            still_pending=tuple(self._still_pending(trial, helped)),
+            may_time_out=tuple(n for n in helped if (own := after.diagnosis(trial.names.get(n, n))) and own.risk),
             deleted_pods=len(self._deleted_pods(trial)),
             prices=tuple(dict.fromkeys(each.price for each in plan.changes if each.price)),
             assumptions=tuple(c.launch.assumption for c in plan.changes if c.launch and c.launch.assumption),
         )
 
-    def _still_pending(self, trial: Trial, helped: set[str]) -> Iterator[PendingPods]:
-        """Yield the pods that stay pending in the gangs that are better off, and in those of the resolved checks."""
-        for question in (Question.DEADLOCK, Question.NEVER_STARTS):
-            if trial.after.result(question).verdict is Verdict.HOLDS:
-                helped = helped.union(self.before.result(question).gangs)
-        for name in sorted(helped):
+    def _in_resolved_checks(self, trial: Trial) -> set[str]:
+        """Return the gangs that could deadlock or starve, in the checks that hold after the trial."""
+        questions = (Question.DEADLOCK, Question.NEVER_STARTS)
+        resolved = (each for each in questions if trial.after.result(each).verdict is Verdict.HOLDS)
+        return {name for each in resolved for name in self.before.result(each).gangs}
+
+    def _still_pending(self, trial: Trial, gangs: Sequence[str]) -> Iterator[PendingPods]:
+        for name in gangs:
             if found := trial.after.pods_left(trial.names.get(name, name)):
                 yield replace(found[0], gang=name)
 

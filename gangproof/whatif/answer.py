@@ -43,7 +43,7 @@ def _changes(result: WhatIf) -> Sequence[Change]:
 _PENDING = View(
     "Pending",
     "Why a gang does not start now.",
-    "outlook advice depends_on_order after_timeouts likely orders_tried",
+    "outlook advice depends_on_order after_timeouts likely orders_tried provided",
     reason=_reason,
 )
 _START = View(

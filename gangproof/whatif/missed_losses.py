@@ -55,6 +55,7 @@ def with_missed_losses(found: Changed, seconds: float) -> Changed:
 def outcomes(cluster: Cluster, gangs: Collection[str], seconds: float) -> tuple[dict[str, str], set[str]]:
     """Return each gang's outlook, or whether it evicts if it starts now, and the work that evictions end."""
     analysis = Analysis(cluster, default_policy(cluster))
+    analysis.sample_runs = 0  # only the decided answers are compared
     now = prospects(cluster, analysis.policy, gangs=gangs, time_limit=seconds, analysis=analysis)
     evictions = [each for each in now.placement.evictions if each.preemptor]
     preemptors = {each.preemptor for each in evictions}

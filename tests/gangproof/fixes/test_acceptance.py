@@ -17,6 +17,7 @@ from fix_objects import (
     yunikorn_conf,
     yunikorn_job,
 )
+from test_fixes import EXAMPLES
 from test_rollout import PLAIN
 from test_steps import trials_of
 
@@ -95,6 +96,11 @@ def test_a_limit_on_applications_states_its_price(tmp_path):
     (fix,) = find_fixes(saved(tmp_path, objects), quick=True, time_limit=600).problems[0].fixes
     assert "maxapplications" in fix.changes[0]
     assert fix.prices[0] in describe(fix, verbose=False)
+
+
+def test_a_gang_that_waits_with_a_running_timeout_is_not_promised_to_start():
+    (fix,) = find_fixes(EXAMPLES / "stuck-gangs", quick=True).problems[0].fixes
+    assert (fix.gains, fix.unblocks, fix.may_time_out) == (("speech",), (), ("vision",))
 
 
 def test_the_default_minimum_of_a_job_is_lowered_to_its_completions(tmp_path):
