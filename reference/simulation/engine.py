@@ -23,7 +23,13 @@ from reference.simulation.gangs import Gangs, OfAttempt
 from reference.simulation.jobs import JobState, TrackedJob
 from reference.simulation.log import Entry
 from reference.simulation.metrics import Metrics
-from reference.simulation.scheduler import FollowsControllers, KnowsFeatures, OnlineScheduler, SchedulerError
+from reference.simulation.scheduler import (
+    FollowsControllers,
+    KnowsFeatures,
+    OnlineScheduler,
+    SchedulerError,
+    SeesEstimates,
+)
 from reference.simulation.settings import Settings
 from reference.simulation.summary import summarise
 from reference.simulation.workload import NodeChange, Workload
@@ -110,6 +116,10 @@ class _Simulation(Gangs):
         autoscaler: Autoscaler | None,
     ) -> None:
         super().__init__(cluster, workload, scheduler, settings, autoscaler)
+        self._reserves_by_estimates = (
+            isinstance(scheduler, SeesEstimates) and scheduler.sees_estimates and scheduler.reserves
+        )
+        self._last_early_end = -1
         free = cluster.free_by_node()
         self.own = {node.name: (node, free[node.name]) for node in cluster.nodes}
         for node in cluster.nodes:
@@ -159,6 +169,7 @@ class _Simulation(Gangs):
             case Rank.GROUP_ENDS:
                 job = self.jobs[str(subject)]
                 if isinstance(detail, OfAttempt) and job.state is JobState.RUNNING and job.epoch == detail.attempt:
+                    self._before_end(job)
                     self._end_group(job, detail.group)
             case Rank.POD_FAILS:
                 self._fail_pod(self.jobs[str(subject)], detail)
@@ -172,6 +183,13 @@ class _Simulation(Gangs):
                 self._break_node(str(subject), detail)
             case Rank.AUTOSCALE:
                 self._autoscale()
+
+    def _before_end(self, job: TrackedJob) -> None:
+        """Each end before its estimate moves a reservation, so such ends get a cycle each, as in pyss."""
+        if self._reserves_by_estimates and job.rest.estimates != job.rest.durations:
+            if self._last_early_end == self.now:
+                self._cycle()
+            self._last_early_end = self.now
 
     def _cycle(self) -> None:
         """Run the scheduler until it changes nothing."""

@@ -38,6 +38,8 @@ class SeesEstimates(Protocol):
     """Implemented by a scheduler that ``UsesDurations``, and can be told the users' estimates instead."""
 
     sees_estimates: bool
+    reserves: bool
+    """Whether it keeps a start time for the first waiting gang."""
 
 
 if not TYPE_CHECKING:

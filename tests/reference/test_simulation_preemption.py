@@ -124,6 +124,12 @@ def test_easy_backfills_by_estimates_only_if_asked():
     assert [each.subject for each in result.caveats] == ["durations"]
 
 
+def test_easy_backfills_between_two_early_ends():
+    running = job("a", 0, 10, 2, requested=100), job("b", 0, 10, 2, requested=100)
+    result = run("easy", (*running, job("wide", 1, 5, 4), job("short", 2, 20, 2)), durations="requested")
+    assert [each.started for each in result.jobs[2:]] == [30_000, 10_000]
+
+
 @pytest.mark.parametrize("durations", ["exact", "requested"])
 def test_easy_is_the_same_on_one_node_and_on_several(durations):
     pool = replace(CLUSTER, nodes=(Node("pool", Resources(gpu=4000)),))

@@ -97,7 +97,7 @@ class BaselineScheduler(HeuristicScheduler):
         self._name, (self._priority, default) = name, BASELINES[name]
         chosen = replace(default, **parse_fields(Options, options))
         super().__init__(cluster, chosen.rule, strict=strict or chosen.backfill is Backfill.NONE)
-        self._reserves = chosen.backfill is Backfill.EASY and not strict
+        self.reserves = chosen.backfill is Backfill.EASY and not strict
         self.sees_estimates = chosen.durations is Durations.REQUESTED
         self._resource = gpu_resource(cluster.nodes) or VCORE
         self._durations: dict[str, tuple[int, ...]] = {}
@@ -147,7 +147,7 @@ class BaselineScheduler(HeuristicScheduler):
         super()._end(gang)
 
     def _start_gangs(self, now: int) -> None:
-        if not self._reserves:
+        if not self.reserves:
             return super()._start_gangs(now)
         may_fit = self._room.may_fit
         if not (able := [line for line in self._lines.values() if may_fit(line.gangs[0].shape)]):
@@ -170,7 +170,7 @@ class BaselineScheduler(HeuristicScheduler):
 
     def _reserve(self, gang: Gang, now: int) -> _Reservation | None:
         """Let the running pods end in order until ``gang`` fits. Single nodes matter only once their sum has room."""
-        ends = sorted([end for each in self._running.values() for end in each if end[0] > now])
+        ends = sorted([end for each in self._running.values() for end in each if end[0] >= now])
         spare, finished = self._room.pooled(), 0
         for row, amount in gang.shape.pooled:
             spare[row] -= amount
