@@ -31,7 +31,8 @@ CRASH: Final = "crash or bad output"
 TIMEOUT: Final = "timeout"
 _REGISTERED_SECONDS: Final = 60
 _COPY_SECONDS: Final = 0.05
-"""If a fresh copy of a file needs longer on average until its first answer, histories share one too."""
+"""If a fresh copy of a file needs longer on average until its first answer, it only confirms failures."""
+_HISTORIES_PER_COPY: Final = 5
 _SPOT_CHECKS: Final = 16
 
 
@@ -79,10 +80,10 @@ class Subject:
         self.clusters_per_history = 50 if restarts else 20 if is_bundled else 5
         self._copy = (lambda: policy.schedule) if is_bundled else fresh_targets(guard)
         self.shares_target = not is_bundled
-        """Whether clusters use one copy: the given object, whose owner sees the calls, or the process of a file."""
+        """Whether trials use one copy: the given object, whose owner sees the calls, or the process of a file."""
         self._hosted = guard.target if isinstance(guard.target, Hosted) else None
         self._probe = self._hosted and self._hosted.fresh(is_disposable=False)
-        self._shared_runs = 0
+        self._shared_runs = self._histories = 0
 
     def _forks_quickly(self) -> bool:
         file = self._hosted and self._hosted.file
@@ -117,10 +118,11 @@ class Subject:
 
     def replay(self, cluster: Cluster, trace: Workload, *, is_fresh: bool = False) -> Trial:
         """Simulate a history, as ``simulate`` does."""
-        session = None
+        session, self._histories = None, self._histories + 1
+        is_fresh |= self._histories % _HISTORIES_PER_COPY == 1 and self._forks_quickly()
         try:
             with quietly():
-                target = self._target(is_fresh or self._forks_quickly())
+                target = self._target(is_fresh)
                 probe = self._probe if target is self._guard.target else None
                 adapter = make(self._strict, cluster, options=self._options)
                 with monitored(
@@ -139,7 +141,7 @@ class Subject:
         if trial.kind in ("", TIMEOUT) or not self.shares_target:
             return trial
         again = self.repeat(trial)
-        self.shares_target = bool(self._hosted) and again.kind == trial.kind
+        self.shares_target = bool(self._hosted) and not self._forks_quickly() and again.kind == trial.kind
         return again
 
     def repeat(self, trial: Trial) -> Trial:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 import time
@@ -90,6 +91,18 @@ def f(cluster):
     loaded = get_policy(mine).name
     for _ in range(2):
         assert gangproof.simulate_cluster(IDLE, loaded, trace=TRACE).run.jobs[0].started == 0
+
+
+def test_fuzz_finds_a_bug_in_the_global_state_of_a_file():
+    shutil.copy(Path(__file__).parents[2] / "examples/own-scheduler/scheduler.py", ".")
+    mine = policy("""
+from scheduler import smallest_first
+TIMES = []
+def f(cluster, context):
+    TIMES.append(context.now_ms)
+    return smallest_first(cluster) if len(set(TIMES)) < 3 else {}
+""")
+    assert gangproof.fuzz(mine, clusters=100).failure.kind == "never retried"
 
 
 def test_a_slow_first_call_is_not_repeated_for_each_trial():
