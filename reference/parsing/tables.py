@@ -88,7 +88,8 @@ def _lines(text: str) -> list[str]:
 
 
 def _records(file: str, text: str, head: Header) -> Iterator[tuple[int, list[str]]]:
-    reader = csv.reader(_lines(text)[head.line :], strict=True, delimiter=head.delimiter, skipinitialspace=True)
+    lines = (f"{line}\n" for line in _lines(text)[head.line :])  # a quoted cell keeps its line breaks
+    reader = csv.reader(lines, strict=True, delimiter=head.delimiter, skipinitialspace=True)
     try:
         for record in reader:
             cells = [cell.strip() for cell in record]
