@@ -73,6 +73,8 @@ def test_no_scheduler_beats_the_optimum():
         for policy in POLICIES:
             placement = get_policy(policy).run(cluster).placement
             assert validate(cluster, placement) == [], policy
+            # Kueue admits a gang by its quota alone, and kube-scheduler then binds the pods that fit.
+            assert not placement.partial or policy == "kueue", policy
             weights[policy] = weight_of(cluster, placement)
             assert weights[policy] <= optimum, policy
             seen[policy, "loses" if weights[policy] < optimum else "is optimal"] += 1

@@ -15,6 +15,7 @@ from reference.cluster import (
     Application,
     Cluster,
     Constraints,
+    GangStyle,
     Node,
     Queue,
     QueueTree,
@@ -38,7 +39,8 @@ _REQUESTS: Final = st.fixed_dictionaries(
 def contended_clusters(draw: st.DrawFn) -> Cluster:
     """Draw a cluster in which each gang fits alone, but not all gangs fit together.
 
-    It has four resources, two zones, running pods, weights, and maxima on two levels of queues.
+    It has four resources, two zones, running pods, weights, and maxima on two levels of queues. The gangs are Hard,
+    because YuniKorn starts a part of a Soft gang after its timeout.
     """
     sizes = st.sampled_from(draw(st.lists(_CAPACITIES, min_size=2, max_size=3)))  # so that some nodes are equal
     nodes = tuple(
@@ -55,8 +57,8 @@ def contended_clusters(draw: st.DrawFn) -> Cluster:
     excess = draw(st.integers(0, cpus // 2))
     gangs: list[Application] = []
     while sum(gang.placeholder_ask.amount(VCORE) for gang in gangs) <= cpus + excess:
-        weight = draw(st.integers(1, 5))
-        gangs.append(Application(f"a{len(gangs)}", draw(_LEAVES), _task_groups(draw, cluster), len(gangs), weight))
+        queue, groups, weight = draw(_LEAVES), _task_groups(draw, cluster), draw(st.integers(1, 5))
+        gangs.append(Application(f"a{len(gangs)}", queue, groups, len(gangs), weight, GangStyle.HARD))
     least = len(running) + max(gang.placeholder_ask.amount(VCORE) for gang in gangs)
     limited = st.sampled_from(("root.a", "root.team", "root.team.b"))
     maxima = draw(st.dictionaries(limited, st.integers(least, least + cpus // 2), max_size=2))
