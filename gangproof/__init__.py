@@ -69,7 +69,7 @@ if TYPE_CHECKING:
     from reference.framework import Policy
     from reference.framework.context import Context, History
 
-__version__ = "0.1.0"
+__version__ = "0.2.0"
 
 _aliases.install()
 

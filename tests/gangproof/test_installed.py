@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -57,14 +58,19 @@ def test_a_users_model_py_is_named_and_does_not_stop_the_command(tmp_path: Path)
     assert python(tmp_path, "-m", "gangproof", "check", "gang").returncode == 0
 
 
-@pytest.mark.slow
-def test_a_wheel_reviews_its_own_example(tmp_path: Path) -> None:
+def test_the_commands_of_the_readme_run_from_a_wheel(tmp_path: Path) -> None:
     source, site = tmp_path / "source", tmp_path / "site"
     shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".*", "build", "__pycache__", "*.egg-info"))
     python(source, "-c", "from setuptools.build_meta import build_wheel; build_wheel('..')").check_returncode()
     with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
         wheel.extractall(site)
-    for command in ("example spark-gangs", "review spark-gangs -o report.html"):
-        done = python(tmp_path, "-m", "gangproof", *command.split(), packages=site)
-        assert done.returncode == 0, done.stderr
-    assert "spark" in (tmp_path / "report.html").read_text(encoding="utf-8")
+    (empty := tmp_path / "empty").mkdir()
+    assert str(site) in python(empty, "-c", "import gangproof; print(gangproof.__file__)", packages=site).stdout
+    commands = re.findall(r"^\$ gangproof ([^|>\n]+)", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE)
+    assert {"check", "compare", "review"} <= {each.split()[0] for each in commands}
+    for command in (*commands, "example spark-gangs", "review spark-gangs -o report.html"):
+        done = python(empty, "-m", "gangproof", *command.split(), packages=site)
+        assert done.returncode == (1 if command.startswith("check") else 0), done.stderr
+        assert done.stdout
+    assert "spark" in (empty / "report.html").read_text(encoding="utf-8")
+    assert list(empty.glob("*/review_a_proposal.ipynb"))
