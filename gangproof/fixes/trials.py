@@ -484,7 +484,7 @@ class Trials:
 
         victims, possible = after.victims_in_any_order()
         unsure = {name for name in old if new[name] is old[name] is Prospect.UNSURE}
-        loses = {name for name in old if new[name] > old[name]}
+        loses = {name for name in old if new[name] > old[name] and not self._keeps_risk(trial, name)}
         loses |= renamed(victims) - (before.victims_in_any_order()[0] if victims else set())
         loses |= self._stopped(trial)
         for name, is_sure in self._overtaken(trial):
@@ -494,6 +494,11 @@ class Trials:
         at_risk = renamed(after.result(Question.NEVER_STARTS).doubtful) - loses
         at_risk.difference_update(before.result(Question.NEVER_STARTS).doubtful)
         return loses, at_risk, (unsure | renamed(possible)) - loses - at_risk
+
+    def _keeps_risk(self, trial: Trial, name: str) -> bool:
+        """A gang that may time out both before and after is no worse off, whichever of the two has a proof."""
+        found = (self.before.diagnosis(name), trial.after.diagnosis(trial.names[name]))
+        return all(each and each.risk for each in found)
 
     def _stopped(self, trial: Trial) -> set[str]:
         """Return the gangs and the single pods whose work the steps themselves end."""
