@@ -44,7 +44,7 @@ def probably_holds(orders: int, gap: str, limit: str) -> str:
 def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:
     """Return the advice for an outlook that rests on some runs. Runs that end many jobs at once say little."""
     if not is_probable:
-        return f"Unknown. {sentence} That is so in {tried(orders)}, but many jobs end at once there, and {limit}."
+        return f"Unknown. {sentence} That is so in {tried(orders)}, but too few end one job at a time, and {limit}."
     return f"Probably{'' if starts else ' not'}. {sentence} That is so in {tried(orders)}, but {limit}."
 
 

@@ -65,7 +65,7 @@ class Diagnosis:
     risk: str = ""
     """If it needs a condition that is usually false, what happens then. This completes a sentence about the gang."""
     is_probable: bool = False
-    """Whether ``likely`` also rests on runs in which one job ends at a time."""
+    """Whether ``likely`` also rests on several runs in which one job ends at a time."""
 
 
 @dataclass(frozen=True, slots=True)
