@@ -41,7 +41,7 @@ class Audit:
     """The lines of bodies and helpers that have used the language."""
     failed: dict[str, tuple[Location, str]] = field(default_factory=dict)
     """The declarations that ended with an error, by name."""
-    aliases: dict[str, list[tuple[Location, str]]] = field(default_factory=dict)
+    aliases: dict[str, list[tuple[Location, str]]] = field(default_factory=dict, kw_only=True)
     """The findings of `aliases`, by the name of their action."""
     _found: tuple[str, ...] | None = None
     _defined: set[FunctionType] = field(default_factory=set)
@@ -49,7 +49,9 @@ class Audit:
     def copy(self) -> Audit:
         """Return an audit that later declarations extend separately."""
         scopes, functions = dict(self.scopes), dict(self.functions)
-        return Audit(scopes, functions, list(self.lost), set(self.reached), dict(self.failed), dict(self.aliases))
+        return Audit(
+            scopes, functions, list(self.lost), set(self.reached), dict(self.failed), aliases=dict(self.aliases)
+        )
 
     def note_scope(self, frame: FrameType) -> None:
         """Record that ``frame`` declares a part of the machine."""
