@@ -74,8 +74,8 @@ class Subject:
 
     def __post_init__(self) -> None:
         p = self.parameters
-        if p["late"] or Cycle(p["cycle"]) is not Cycle.POD_GROUP:
-            raise ValueError("the binding requires late=false and cycle=pod_group")
+        if p["late"] or p["requests"] or Cycle(p["cycle"]) is not Cycle.POD_GROUP:
+            raise ValueError("the binding requires requests=0, late=false and cycle=pod_group")
         self.groups = self.machine.sorts[SpecGroup].names
         self.nodes = self.machine.sorts[SpecNode].names
         self.edition = Edition(p["edition"])

@@ -2,6 +2,7 @@
 
 reference.md lists the rules K1 to K22. ``edition`` selects between the documentation and the current code. A group's
 pods are identical: each takes one unit of a node, and its group's share of the second resource, if there is one.
+`specs.kubernetes.unequal_pods` has the cycle for pods that differ.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ from collections.abc import Callable
 from model.language import Expr, Machine, all_, any_, choose, ite, require, when
 from specs._support.legacy import is_legacy, pruned_if_legacy
 from specs._support.reachability import reachable_if
-from specs.kubernetes.parameters import Cycle, Edition, Scope, scope
+from specs.kubernetes.parameters import Cycle, Edition, Scope, Scoring, requests_of, scope
 from specs.kubernetes.properties import (
     declare_conditions,
     declare_cycle,
@@ -20,6 +21,7 @@ from specs.kubernetes.properties import (
     declare_progress,
 )
 from specs.kubernetes.state import Condition, Misfit, Node, PodGroup, Queue, State
+from specs.kubernetes.unequal_pods import Pods, declare_unequal_pods
 
 
 def kubernetes(
@@ -36,6 +38,8 @@ def kubernetes(
     edition: Edition = Edition.CURRENT,
     memory: int = 0,
     needs: int | tuple[int, ...] = 1,
+    requests: int | tuple[int, ...] = 0,
+    scoring: Scoring = Scoring.LEAST_ALLOCATED,
     legacy: bool = False,
 ) -> Machine:
     """Kubernetes' PodGroup scheduling cycle: queueing, gang placement, binding, preemption and status.
@@ -44,14 +48,21 @@ def kubernetes(
     ``capacity`` pods each. ``failures``: bindings that may fail. ``misfits``: pods whose schedulerName or priority
     differs from their group's. ``ranked``: each group has a higher priority than the earlier ones and may preempt them.
     ``late``: a group may lose pods during its own cycle, by a failed binding or an eviction. ``memory``: each node's
-    units of a second resource, or 0 for none; a pod takes its group's ``needs`` (one number, or one per group). Raises
-    ValueError for invalid sizes.
+    units of a second resource, or 0 for none; a pod takes its group's ``needs`` (one number, or one per group).
+    ``requests``: the units that each pod of a group takes, on the node that ``scoring`` prefers, or 0 for identical
+    pods on any node. Raises ValueError for invalid sizes.
     """
     legacy = is_legacy(legacy)
     checked = scope(
         groups, pods, min_count, nodes, capacity, failures, misfits, ranked, late, cycle, edition, memory, needs, legacy
     )
     m = Machine("kubernetes", doc="Kubernetes PodGroup scheduling, mid 2026")
+    if requests:
+        m.attach(unequal := Pods(m, checked, requests_of(checked, requests), scoring))
+        declare_unequal_pods(m, unequal)
+        return m
+    if scoring is not Scoring.LEAST_ALLOCATED:
+        raise ValueError("scoring requires requests: identical pods may take any node")
     s = State(m, checked)
     m.attach(s)
     _create(m, s, checked)

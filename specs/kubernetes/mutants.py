@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from model.language import Machine, all_, ite, require
+from model.language import Machine, all_, first, ite, require
 from model.language.mutation import (
     Body,
     disabled,
@@ -17,6 +17,7 @@ from model.language.mutation import (
 from specs.kubernetes.machine import kubernetes
 from specs.kubernetes.parameters import Cycle
 from specs.kubernetes.state import Condition, Node, PodGroup, Queue, State
+from specs.kubernetes.unequal_pods import Pods
 from specs.mutant import Faults, Mutant
 
 SMALL: Final = {"pods": 2, "nodes": 2, "misfits": 0}
@@ -379,4 +380,34 @@ _PREEMPTION = (
     ),
 )
 
-MUTANTS: Final = (*_REPORTS, *_RESOURCES, *_CYCLE, *_BINDING, *_CONDITIONS, *_PREEMPTION)
+
+def _filters_one_node(m: Machine) -> Body:
+    s = m.attached(Pods)
+
+    def schedule_group(g: PodGroup) -> None:
+        require(s.is_active(g))
+        s.decide(g, s.place_greedily(g, lambda n: first(n, lambda k: s.free(k) > 0)))
+
+    return schedule_group
+
+
+_UNEQUAL: Final = {"groups": 1, "requests": (1, 1, 2), "nodes": 2, "capacity": 2, "misfits": 0}
+
+_UNEQUAL_PODS: Final = (
+    _mutant(
+        "one_node_for_all_pods",
+        "K12: a pod that does not fit the first free node is tried on no other",
+        "no_pod_that_fits_is_left_out",
+        rewritten("schedule_group", _filters_one_node, "schedule_group filters only the first free node"),
+        parameters=_UNEQUAL,
+    ),
+    _mutant(
+        "one_larger_pod",
+        "K12: two small pods spread over both nodes, and leave no room for a larger one",
+        "a_group_is_placed_if_it_can_be",
+        parameters={**_UNEQUAL, "requests": 1, "min_count": 3},
+        changed={"requests": (1, 1, 2)},
+    ),
+)
+
+MUTANTS: Final = (*_REPORTS, *_RESOURCES, *_CYCLE, *_BINDING, *_CONDITIONS, *_PREEMPTION, *_UNEQUAL_PODS)

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 from specs._support.parameters import check_each, check_size
 
 MOST = 8
+MAX_UNEQUAL = 4
+"""The most pods and nodes with ``requests``, where a property tries every placement."""
 
 
 class Cycle(enum.Enum):
@@ -27,6 +29,13 @@ class Edition(enum.Enum):
     DESIGN = SEED
     CURRENT = "current"
     """The scheduler's code of mid 2026."""
+
+
+class Scoring(enum.Enum):
+    """The scoring strategy of NodeResourcesFit."""
+
+    LEAST_ALLOCATED = "least_allocated"
+    MOST_ALLOCATED = "most_allocated"
 
 
 @dataclass(frozen=True)
@@ -125,3 +134,21 @@ def scope(
         what = "nodes x capacity" if found.room == nodes * capacity else "the pods that nodes have memory for"
         raise ValueError(f"min_count must be at most {what}, which is {found.room}; found {min_count}")
     return found
+
+
+def requests_of(scope: Scope, requests: int | tuple[int, ...]) -> tuple[int, ...]:
+    """Return the request of each pod. Raise ValueError for a parameter that unequal pods do not support."""
+    each = (requests,) * scope.pods if isinstance(requests, int) else tuple(requests)
+    check_each("requests", each, scope.pods, "pod", most=scope.capacity)
+    check_size("with requests, pods", scope.pods, most=MAX_UNEQUAL)
+    check_size("with requests, nodes", scope.nodes, most=MAX_UNEQUAL)
+    needed = {
+        "misfits=0": not scope.misfits,
+        "ranked=false": not scope.preempts,
+        "late=false": not scope.late,
+        "memory=0": not scope.memory,
+        "cycle=pod_group": scope.cycle is Cycle.POD_GROUP,
+    }
+    if missing := [setting for setting, is_met in needed.items() if not is_met]:
+        raise ValueError(f"requests requires {' '.join(missing)}: with unequal pods, only placement is modelled")
+    return each

@@ -111,7 +111,9 @@ class State:
         self.done = m.variable("done", PodGroup, bool, init=False)
         self.scheduled = m.variable("scheduled", PodGroup, count, init=0)
         self.assumed = m.variable("assumed", (PodGroup, Node), count, init=0)
-        self.waiting = m.variable("waiting", (PodGroup, Node), count, init=0) if scope.has_permit else None
+        # Without ``late``, released variations are free to use the name "waiting" themselves.
+        waiting = "waiting" if scope.late else "waiting_at_permit"
+        self.waiting = m.variable(waiting, (PodGroup, Node), count, init=0) if scope.has_permit else None
         self.bound = m.variable("bound", (PodGroup, Node), count, init=0)
         self.proposed = m.variable("proposed", (PodGroup, Node), count, init=0)
         self.nominated = m.variable("nominated", (PodGroup, Node), count, init=0)

@@ -84,7 +84,7 @@ def job_name(place: Place) -> str:
 def subject_for(machine: Machine) -> Subject:
     """Build the subject for a machine. Raise ValueError for parameters that are not bound."""
     p: Mapping[str, Any] = machine.parameters
-    for name, unbound in (("memory_capacity", 0), ("slow_ends", 0), ("repaired", False)):
+    for name, unbound in (("memory_capacity", 0), ("slow_ends", 0), ("repaired", False), ("preempt", False)):
         if p[name] != unbound:
             raise ValueError(f"the binding requires {name}={unbound}, not {p[name]}")
     checked = _scope(p)

@@ -15,6 +15,7 @@ from specs._support.legacy import pruned_if_legacy
 from specs._support.parameters import check_size
 from specs.volcano.events import declare_events
 from specs.volcano.parameters import Edition, Events, Layout, Sizes, scope
+from specs.volcano.preemption import Preemption, declare_preemption, declare_preemption_properties
 from specs.volcano.properties import Life, declare
 from specs.volcano.state import Job, Namespace, Phase, Queue, Session, State
 
@@ -38,14 +39,15 @@ def volcano(
     scale_ups: int = 0,
     bind_failures: int = 0,
     slow_ends: int = 0,
+    preempt: bool = False,
     legacy: bool = False,
 ) -> Machine:
     """Volcano's allocate action with the proportion, namespace fair share, DRF and gang plugins.
 
     ``jobs``: jobs per namespace and queue, each with ``size`` tasks and a minAvailable of ``minimum``. Size, weights
-    and memory take one number, or one for each. ``repaired`` applies the fixes that the findings suggest. The last five
-    parameters limit how often each event happens. Layouts other than grid set their own numbers. Raises ValueError for
-    invalid sizes.
+    and memory take one number, or one for each. ``repaired`` applies the fixes that the findings suggest. Those
+    from ``quota_changes`` to ``slow_ends`` limit how often each event happens. ``preempt``: jobs preempt within their
+    queue, by namespace share. Layouts other than grid set their own numbers. Raises ValueError for invalid sizes.
     """
     sizes = Sizes(
         queues,
@@ -77,21 +79,31 @@ def volcano(
         raise ValueError(
             f"slow_ends requires memory_capacity=0: releasing tasks have only units; found {memory_capacity}"
         )
+    if preempt and edition is Edition.CURRENT:
+        raise ValueError("preempt requires edition=design or shipped; volcano_reclaim models today's preempt action")
+    if preempt and slow_ends:
+        raise ValueError(f"preempt requires slow_ends=0, because victims leave at once; found {slow_ends}")
     events = Events(**counts)
     m = Machine("volcano", doc="Volcano's allocate action with namespace fair share")
     s = State(m, checked, edition, repaired, events)
     m.attach(s)
-    _session(m, s, events)
+    preemption = Preemption(m, s) if preempt else None
+    _session(m, s, events, preemption)
     _statement(m, s)
+    if preemption:
+        m.attach(preemption)
+        declare_preemption(m, s, preemption)
     life = None
     if not checked.static:
         finish = _life(m, s)
         life = Life(finish, declare_events(m, s, events))
     declare(m, s, events, life)
+    if preemption:
+        declare_preemption_properties(m, s, preemption)
     return pruned_if_legacy(m, legacy)
 
 
-def _session(m: Machine, s: State, events: Events) -> None:
+def _session(m: Machine, s: State, events: Events, preemption: Preemption | None) -> None:
     @m.action
     def open_session() -> None:
         """A session opens with a snapshot of the bound tasks and namespace weights. A namespace's weight is the highest
@@ -123,6 +135,9 @@ def _session(m: Machine, s: State, events: Events) -> None:
         """
         require(s.session == Session.OPEN, ~s.someone_has_the_turn())
         require(all_(~s.is_candidate(q, n, j) for q in Queue for n in Namespace for j in Job))
+        if preemption:
+            require(preemption.is_over())
+            preemption.let_all_try()
         s.session.next = Session.OVER if s.scope.static else Session.CLOSED
         if s.loses:
             for q in Queue:

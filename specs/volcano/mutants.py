@@ -6,10 +6,11 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Expr, Ite, Machine, Quantified, all_, any_, implies, ite, require
-from model.language.mutation import disabled, drop_guard, rewritten, with_update, without_update
-from specs.mutant import Mutant
+from model.language.mutation import Body, disabled, drop_guard, rewritten, with_update, without_update
+from specs.mutant import Faults, Mutant
 from specs.volcano.machine import volcano
 from specs.volcano.parameters import Edition, Layout
+from specs.volcano.preemption import Preemption
 from specs.volcano.state import Job, Namespace, Queue, Quota, Session, State
 
 _ENDS: Final = ("all_jobs_can_end", "every_submitted_job_ends")
@@ -252,4 +253,49 @@ _SEEDED = (
     ),
 )
 
-MUTANTS = (*_REPORTS, *_SEEDED)
+
+def _by_present_shares(m: Machine) -> Body:
+    s, p = m.attached(State), m.attached(Preemption)
+
+    def choose_victim(q: Queue, n: Namespace, j: Job, k: Namespace, i: Job) -> None:
+        require(p.preemptor[q, n, j], p.needs_more(q, n, j), ~p.has_place(q, n), k != n)
+        require(
+            s.bound[q, k, i] - p.evicted[k, i] > s.least(q, k, i), p.weighted_share(q, n, 0) < p.weighted_share(q, k, 0)
+        )
+        p.evicted[k, i] += 1
+
+    return choose_victim
+
+
+_PREEMPTS: Final = {"preempt": True, "queues": 1, "minimum": 1, "capacity": 3}
+_preemption: Final = Faults(volcano, _PREEMPTS)
+
+_PREEMPTION: Final = (
+    _preemption(
+        "any_namespace_preempts",
+        "V8: shares are ignored when a victim is chosen",
+        "preemption_follows_shares",
+        drop_guard("choose_victim", "drf_allows"),
+    ),
+    _preemption(
+        "shares_before_the_eviction",
+        "V8: shares are compared before the eviction, so two namespaces take one unit from each other forever",
+        "preemption_ends",
+        rewritten("choose_victim", _by_present_shares, "choose_victim compares the present shares"),
+    ),
+    _preemption(
+        "nobody_preempts",
+        "V8: a namespace with the lower share finds no victim",
+        "sessions_even_out_shares",
+        disabled("choose_victim"),
+    ),
+    _preemption(
+        "drf_overrules_gang",
+        "V9: a victim of DRF is evicted although the gang plugin protects it",
+        "victims_keep_their_gang",
+        drop_guard("choose_victim", "gang_allows"),
+        parameters={**_PREEMPTS, "namespaces": 3, "size": (1, 1, 4), "minimum": 3, "capacity": 4},
+    ),
+)
+
+MUTANTS = (*_REPORTS, *_SEEDED, *_PREEMPTION)

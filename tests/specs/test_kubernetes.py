@@ -71,6 +71,7 @@ RULES = Rules(
         kubernetes(),
         kubernetes(cycle=Cycle.POD_BY_POD, misfits=0),
         kubernetes(misfits=0, late=True),
+        kubernetes(misfits=0, groups=1, requests=1),
         composite(),
         composite(children=4, middles=(2, 4), middle_min=(2, 1), min_groups=1, pods=1, min_count=1),
     ),

@@ -228,6 +228,7 @@ def test_a_finding_of_current_code_is_no_step_of_the_slice() -> None:
     assert re.fullmatch(r"discard\((\S+, \S+)\) makes bound\[\1\] = 0, in_queue\[.+\] = 0, used = 0", bad.why)
     slice_, late = slice_of("kubernetes"), {"pods": 2, "nodes": 2, "misfits": 0, "failures": 2}
     full, (_, small) = kubernetes(**late, late=True), slice_.machines(late)
+    slice_ = replace(slice_, removed={**slice_.removed, "waiting": slice_.removed["waiting_at_permit"]})
     bad = compare(slice_, full, small).first_bad
     assert bad is not None
     assert (bad.call[:15], bad.distance) == ("decide_success(", 13)

@@ -21,7 +21,7 @@ RULES = Rules(
     "V",
     REFERENCE,
     lambda: (
-        volcano(),
+        volcano(preempt=True),
         volcano(edition=Edition.CURRENT),
         volcano(quota_changes=1, drains=1, scale_ups=1, bind_failures=1, slow_ends=1),
         volcano(layout=Layout.EXAMPLE),

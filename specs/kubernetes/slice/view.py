@@ -21,6 +21,8 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
         raise ValueError("the slice of kubernetes requires late=false, found true")
     if full["memory"]:
         raise ValueError(f"the slice of kubernetes requires nodes with one resource, memory=0, found {full['memory']}")
+    if full["requests"]:
+        raise ValueError("the slice of kubernetes requires identical pods, requests=0")
     return {name: full[name] for name in ("groups", "pods", "min_count", "nodes", "capacity", "failures")}
 
 
@@ -72,7 +74,7 @@ SLICE: Final = Slice(
         "done": "a finished group may be submitted again",
         "nominated": "no node is reserved for a preemptor",
         "disrupted": "any group may leave",
-        "waiting": "assumed pods that Permit holds back are like others",
+        "waiting_at_permit": "assumed pods that Permit holds back are like others",
         "snapshot": "it never shows less than the current usage",
         "counted": "the current count is used instead",
         "queued": "all pods exist from the start",

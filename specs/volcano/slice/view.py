@@ -19,6 +19,8 @@ def _scale(full: Mapping[str, Any]) -> dict[str, Any]:
     for name in ("scale_ups", "slow_ends", "memory_capacity"):
         if full[name]:
             raise ValueError(f"the slice of volcano requires {name}=0, found {full[name]}")
+    if full["preempt"]:
+        raise ValueError("the slice of volcano requires preempt=false, found true")
     names = ("queues", "size", "minimum", "capacity", "drains")
     return {**{name: full[name] for name in names}, "jobs": full["namespaces"] * full["jobs"]}
 
