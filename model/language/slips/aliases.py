@@ -7,9 +7,10 @@ A name through which the variable is written clearly means the variable. This re
 from __future__ import annotations
 
 import functools
+import gc
 from collections import deque
-from collections.abc import Iterable, Iterator
-from types import CodeType, FrameType, FunctionType, MethodType, ModuleType
+from collections.abc import Iterable, Iterator, MappingView
+from types import CodeType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
 
 from model.language import bytecode
 from model.language.blocks import is_read
@@ -36,10 +37,12 @@ def note_aliases(recording: Recording, frame: FrameType) -> None:
         for name, value in each.f_locals.items():
             if name in code.co_freevars or finder.is_declared_as(name, value):
                 continue
-            found = list(finder.variables(value))
+            if not list(finder.variables(value)):
+                continue
+            found = finder.variables(_only_read(code, name, value))
             # A helper may take a variable under the variable's own name, unless it also reads it as an attribute.
             others = [variable for variable in found if variable.name != name or name in code.co_names]
-            if others and is_read(code, each.f_lasti, name) and not _is_written_through(code, name, value):
+            if others and is_read(code, each.f_lasti, name):
                 _note(recording, name, others, _assignment(each, name))
         for value in _waiting_operands(each):
             if isinstance(value, Expr | Handle):
@@ -76,7 +79,8 @@ class _Finder:
         outside = [*(each for scope in self._scopes for each in scope.values()), *recording.machine._attached.values()]
         outside += [each.f_locals.get(name) for each in frames[-1:] for name in each.f_code.co_freevars]
         outside += [each.__self__ for each in outside if isinstance(each, MethodType)]
-        parts = [part for each in outside if not isinstance(each, type | ModuleType) for part in _attributes(each)]
+        owners = (each for each in outside if not isinstance(each, type | ModuleType))
+        parts = [part for each in owners for part in _attributes(each).values()]
         self._older = set(map(id, (*outside, *parts)))
         """The objects in which the spec keeps its variables."""
 
@@ -112,7 +116,9 @@ class _Finder:
             return (*value.args, *value.keywords.values())
         if isinstance(value, FunctionType):
             return (*(value.__defaults__ or ()), *(value.__kwdefaults__ or {}).values(), *self._captured(value))
-        return _attributes(value)
+        if isinstance(value, Iterator | MappingView) and not isinstance(value, GeneratorType):
+            return gc.get_referents(value)  # to iterate would use up a zip()
+        return _attributes(value).values()
 
     def _captured(self, function: FunctionType) -> Iterator[object]:
         """Yield what a function keeps from a helper that has returned."""
@@ -125,11 +131,11 @@ class _Finder:
                 yield value
 
 
-def _attributes(value: object) -> list[object]:
+def _attributes(value: object) -> dict[str, object]:
     if type(value).__module__.startswith("model."):
-        return []
-    slots = (getattr(value, name, None) for name in getattr(type(value), "__slots__", ()))
-    return [*getattr(value, "__dict__", {}).values(), *slots]
+        return {}
+    slots = {name: getattr(value, name, None) for name in getattr(type(value), "__slots__", ())}
+    return {**getattr(value, "__dict__", {}), **slots}
 
 
 def _parts_of_handle(handle: Handle) -> list[object]:
@@ -147,21 +153,37 @@ def _running(frame: FrameType | None) -> Iterator[FrameType]:
         frame = frame.f_back
 
 
-def _is_written_through(code: CodeType, name: str, value: object) -> bool:
-    """Return whether ``name`` starts the target of a write, as in ``pool.next = 1`` and ``pools[0].add(a)``."""
+def _only_read(code: CodeType, name: str, value: object) -> list[object]:
+    """Return the parts of ``value`` that are not written through ``name``, such as ``self.before``."""
+    targets = list(_targets(code, name, _depth(value)))
+    if not targets:
+        return [value]
+    written = {each.argval for target in targets for each in target if each.opname == "LOAD_ATTR"}
+    others = ((key, each) for key, each in _attributes(value).items() if key not in written)
+    return [each for key, each in others if not (isinstance(each, VariableBase) and each.name == key)]
+
+
+def _targets(code: CodeType, name: str, depth: int) -> Iterator[list[bytecode.Instruction]]:
+    """Yield the target of each write that ``name`` starts, as in ``pool.next = 1`` and ``pools[0].add(a)``."""
     found = bytecode.instructions(code)
-    starts = {each.positions[::2] for each in found if each.opname == "LOAD_LOCAL" and each.argval == name}
-    targets = [each for each in found if each.positions[::2] in starts]
-    # saved[0] = free and saved.append(free) change a Python container, so a write needs one more step after it.
-    steps = {each.positions[::2] for each in targets if each.opname == "BINARY_SUBSCR"}
-    for each in targets:
-        if each.opname == "STORE_ATTR" and each.argval == "next":
-            return True
-        if each.opname == "STORE_SUBSCR" or (each.opname == "LOAD_ATTR" and each.argval in _WRITING):
-            if not isinstance(value, list | dict | deque) or each.positions[::2] in steps:
-                return True
-    nested = (each for each in code.co_consts if isinstance(each, CodeType) and name in each.co_freevars)
-    return any(_is_written_through(each, name, value) for each in nested)
+    for start in {each.positions[::2] for each in found if each.opname == "LOAD_LOCAL" and each.argval == name}:
+        target = [each for each in found if each.positions[::2] == start]
+        # saved[0] = free and saved.append(free) change a Python container, so a write needs more steps.
+        is_inside = sum(each.opname == "BINARY_SUBSCR" for each in target) >= depth
+        changes = any(e.opname == "STORE_SUBSCR" or (e.opname == "LOAD_ATTR" and e.argval in _WRITING) for e in target)
+        if (changes and is_inside) or any(each.opname == "STORE_ATTR" and each.argval == "next" for each in target):
+            yield target
+    for each in code.co_consts:
+        if isinstance(each, CodeType) and name in each.co_freevars:
+            yield from _targets(each, name, depth)
+
+
+def _depth(value: object, limit: int = 4) -> int:
+    """Return how many subscripts it takes at least to leave the Python containers."""
+    if not limit or not isinstance(value, list | dict | deque):
+        return 0
+    inside = value.values() if isinstance(value, dict) else value
+    return 1 + min((_depth(each, limit - 1) for each in inside), default=0)
 
 
 def _assignment(frame: FrameType, name: str) -> Location:

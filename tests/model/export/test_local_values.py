@@ -131,6 +131,9 @@ def after_submitting(machine, *jobs):
         "def charge(old):\n  _place()\n  charged.next = old - free\ncharge(free)",
         "def since(old):\n  return lambda: old - free\ntaken = since(free)\n_place()\ncharged.next = taken()",
         "charged.next = free - _place()",
+        "c = types.SimpleNamespace(old=free, total=charged)\n_place()\nc.total.next = c.old - free",
+        "old = {'gpu': {}}\nold['gpu']['free'] = free\n_place()\ncharged.next = old['gpu']['free'] - free",
+        "pairs = zip([free], [1])\n_place()\nfor old, price in pairs:\n  charged.next = (old - free) * price",
         "for old in [free]:\n  _place()\n  charged.next = old - free",
         "for _ in in_order(range(1)):\n  old = free\n  free.next = 0\ncharged.next = old",
     ],
@@ -154,6 +157,8 @@ def test_a_second_name_for_a_changing_variable_is_a_slip(spec, body):
         "def charge(state):\n  _place(state.pool)\n  charged.next = 2 - state.pool\ncharge(s)",
         "with when(free > 0):\n  j = line.head()\n  charged.next = 1 + line.position(argmin(Job, lambda i: j == i))",
         "charged.next += 2 - _place()",
+        "c = types.SimpleNamespace(free=free, total=charged)\n_place()\nc.total.next = 2 - c.free",
+        "c = types.SimpleNamespace(pool=free)\nc.pool.next = 0\nthen()\ncharged.next = 2 - c.pool",
         "pool = free  # intended\n_place()\ncharged.next = 2 - pool",
     ],
 )
