@@ -27,6 +27,7 @@ from reference.manifests.quantity import base_name
 from reference.manifests.workloads import ADAPTERS
 from reference.parsing.document import Field
 
+_KUBEFLOW_POLICY: Final = ("runPolicy", "schedulingPolicy")
 _MINIMUM_KEYS: Final = (
     "minMember", "minAvailable", "minCount", "scheduling.volcano.sh/group-min-member",
     "kueue.x-k8s.io/pod-group-total-count",
@@ -174,14 +175,21 @@ def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> Change 
     if group and group.spec.get("minMember") and (holder or work.running or not fields):
         text = f"lower minMember of {group.kind} {group.full_name} {amounts}"
         edits = [assign(group.spec, "minMember", value)]
-        if smaller := list(_within_pods(scope, work, group)):
+        if smaller := list(_within_pods(scope, work, group.spec)):
             text += ", with its other minimums"
         caution = ""
         if group in work.dependents:
             # A change of a pod template would replace the pods.
             own = [(m, key) for m, key in fields if "template" not in m.path and int(str(m.mapping()[key])) > value]
             edits += [assign(m, key, str(value) if isinstance(m.mapping()[key], str) else value) for m, key in own]
-            if own:
+            # Kubeflow's operators and KubeRay rewrite their PodGroups from the workload.
+            if job := next((each for each in work.owners if each.group == "kubeflow.org"), None):
+                edits += [] if own else [assign(job.spec, (*_KUBEFLOW_POLICY, "minAvailable"), value)]
+                smaller += _within_pods(scope, work, section(job.spec, *_KUBEFLOW_POLICY))
+                text += f", and minAvailable of {work.title}"
+            elif any(each.group == "ray.io" for each in work.owners):
+                return None
+            elif own:
                 text += f", and {own[0][1]} of {work.title}"
             else:
                 caution = f"{work.title} owns this PodGroup. Check that its controller does not restore the old value."
@@ -191,16 +199,16 @@ def _lowered(scope: Scope, work: Work, value: int, *, is_final: bool) -> Change 
     return None
 
 
-def _within_pods(scope: Scope, work: Work, group: Object) -> Iterator[Edit]:
+def _within_pods(scope: Scope, work: Work, spec: Field) -> Iterator[Edit]:
     """Yield the edits after which a PodGroup reserves no more than its pods request, and needs no missing pod."""
     groups = scope.statuses[work.gang].definition.task_groups
-    asked, stated = total(each.pod_resource * each.max_pods for each in groups), section(group.spec, "minResources")
+    asked, stated = total(each.pod_resource * each.max_pods for each in groups), section(spec, "minResources")
     for key, each in stated.members():
         if 0 < (amount := asked.amount(name := base_name(key))) < amount_of(each, key):
             yield assign(stated, key, exact(name, amount))
-    for role, each in section(group.spec, "minTaskMember").members():
+    for role, each in section(spec, "minTaskMember").members():
         if 0 < (count := sum(pod.count for pod in work.pods if pod.role == role)) < whole_number(each, 0):
-            yield assign(group.spec, ("minTaskMember", role), count)
+            yield assign(spec, ("minTaskMember", role), count)
 
 
 def rollouts(scope: Scope) -> Iterator[Setting]:

@@ -9,6 +9,7 @@ from fix_objects import (
     kueue_queues,
     node,
     obj,
+    pod_spec,
     pods_of,
     saved,
     stored,
@@ -83,6 +84,35 @@ def test_a_stale_minimum_is_lowered_before_work_is_deleted(tmp_path, bound, gang
     changed = {each["path"]: each["value"] for patch in best.patches for each in patch.operations}
     assert changed["/spec/minMember"] == 2
     assert (best.loses, best.deleted_pods, bool(best.cautions)) == ((), 0, is_owned)
+
+
+def under_operator(api, kind, spec):
+    """The objects of `scaled_down`, with another owner."""
+    *others, owner, group, first, second = scaled_down("n1", is_owned=True)
+    group["metadata"]["ownerReferences"][0] |= {"apiVersion": api, "kind": kind}  # the pods share this list
+    return [*others, owner | {"apiVersion": api, "kind": kind, "spec": spec}, group, first, second]
+
+
+TEMPLATE = {"template": {"spec": pod_spec(schedulerName="volcano")}}
+
+
+@pytest.mark.parametrize("policy", [None, {"minAvailable": 4, "minResources": {"cpu": "4"}}])
+def test_a_minimum_is_lowered_in_the_job_from_which_kubeflow_restores_it(tmp_path, policy):
+    spec = {"pytorchReplicaSpecs": {"Worker": {"replicas": 4, **TEMPLATE}}}
+    spec |= {"runPolicy": {"schedulingPolicy": policy}} if policy else {}
+    best = fixes_for(tmp_path, under_operator("kubeflow.org/v1", "PyTorchJob", spec), "old")[0]
+    changed = {each["path"]: each["value"] for patch in best.patches for each in patch.operations}
+    if policy:
+        assert changed["/spec/runPolicy/schedulingPolicy/minAvailable"] == 2
+        assert changed["/spec/runPolicy/schedulingPolicy/minResources/cpu"] == "2"
+    else:
+        assert changed["/spec/runPolicy"] == {"schedulingPolicy": {"minAvailable": 2}}
+
+
+def test_a_minimum_that_kuberay_restores_is_not_lowered(tmp_path):
+    spec = {"headGroupSpec": TEMPLATE, "workerGroupSpecs": [{"groupName": "w", "replicas": 3, **TEMPLATE}]}
+    fixes = fixes_for(tmp_path, under_operator("ray.io/v1", "RayCluster", spec), "old")
+    assert "/spec/minMember" not in {each["path"] for fix in fixes for one in fix.patches for each in one.operations}
 
 
 def test_running_pods_of_a_blocked_gang_are_a_loss(tmp_path):
