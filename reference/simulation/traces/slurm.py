@@ -13,7 +13,7 @@ from reference.simulation.traces.columns import Column, Layout, find_header, rea
 from reference.simulation.traces.rows import Converted, Row
 from reference.simulation.traces.values import NoJob, amount, count
 
-_COMMAND: Final = "sacct -a -X --parsable2 -o JobID,Partition,Submit,Start,End,Elapsed,Timelimit,AllocTRES"
+_COMMAND: Final = "sacct -a -X -S DATE --parsable2 -o JobID,Partition,Submit,Start,End,Elapsed,Timelimit,AllocTRES"
 _CHOICES: Final = {
     "name": (Column("JobID"), Column("JobIDRaw")),
     "arrival": (Column("Submit"),),
