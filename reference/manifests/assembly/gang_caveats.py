@@ -34,7 +34,7 @@ def note_last_pods(notices: Notices, field: Field, gang: str, pods: Sequence[Pod
     is_last_wave = all(job.succeeded and not job.later for job in jobs)
     is_partly_bound = any(pod.is_bound for pod in pods) and any(pod.is_waiting for pod in pods)
     if minimum > 1 and jobs and (is_partly_bound or not is_last_wave):
-        text = f"the last of its completions can be fewer than minCount {minimum} and may never start"
+        text = f"the last of its completions can be fewer than its minimum of {minimum} and may never start"
         notices.caveat(field, Caveat("spec.completions", text, gang, effects=Effect.BLOCKS | Effect.ADDS_PODS))
 
 

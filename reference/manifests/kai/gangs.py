@@ -96,7 +96,7 @@ class KaiGangs:
         )
         self._note_preemptibility(header, group.field, spec.get("preemptibility"))
         parts = self._in_pool(header, gang.parts, group.field, group.labels().first(NODE_POOL))
-        self.builder.add(group, header, parts, pods, minimum=minimum, hold=hold)
+        self.builder.add(group, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
 
     def implied(self, name: str, pods: list[Pod], hold: Reason | None = None) -> None:
         """Add the PodGroup that KAI's pod grouper will create."""
@@ -128,7 +128,8 @@ class KaiGangs:
         if not first.scheduler and not first.requested_system and not is_set_by_operator:
             text = f"{name} does not set schedulerName kai-scheduler, so KAI ignores it: assuming that it is set"
             builder.notices.caveat(first.source, Caveat("spec.schedulerName", text, name))
-        builder.add(workload.source if workload else first, header, parts, pods, minimum=minimum, hold=hold)
+        source = workload.source if workload else first
+        builder.add(source, header, parts, pods, minimum=minimum, hold=hold, counts_succeeded=False)
 
     def _in_pool(self, gang: Application, parts: list[Part], source: Field, pool: Field | None) -> list[Part]:
         """Keep a gang in its node pool. Each scheduler shard sees one pool, and the default one has no label."""
