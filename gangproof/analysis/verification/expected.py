@@ -60,7 +60,10 @@ def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     staying = [app for app in expected if _kind(app) != FOREIGN_PREEMPTOR]
     if staying:
         yield from _lost_room(analysis, staying)
-    if analysis.rules and any(app.can_preempt for app in expected):
+    if analysis.rules is None:
+        for app in (app for app in expected if _kind(app) == FOREIGN_PREEMPTOR):
+            yield Caveat(EXPECTED_PREEMPTOR, f"{app.name} may evict a gang's pods", effects=Effect.EVICTS)
+    elif any(app.can_preempt for app in expected):
         expected = list({app.name: app for app in expected}.values())  # a service can be a preemptor too
         if threat := next(_threats(_with_services(analysis, expected)[1], expected), None):
             preemptor, victim = threat
@@ -149,12 +152,20 @@ class _Rivals:
             for quota in quotas.intersection(room.quotas.of(other.queue, other.user)):
                 if quota.applications is not None or not shared.isdisjoint(quota.maximum):
                     return other
-            if both := nodes & room.eligible(pods.constraints):
-                if any(_may_conflict(pods, group) for group in app.task_groups):
+            theirs = room.eligible(pods.constraints)
+            keys = {key for group in app.task_groups for key in _keys_of_conflicts(pods, group)}
+            if any(self._domains(key, nodes) & self._domains(key, theirs) for key in keys):
+                return other
+            if both := nodes & theirs:
+                if keys or (pods.neighbours.host_ports and any(g.neighbours.host_ports for g in app.task_groups)):
                     return other
                 if any(not shared.isdisjoint(self._scarce(node, requests)) for node in both):
                     return other
         return None
+
+    def _domains(self, key: str, names: frozenset[str]) -> set[str]:
+        nodes = self.room.inventory.cluster.nodes
+        return {node.labels[key] for node in nodes if node.name in names and key in node.labels}
 
     def _scarce_on(self, node: str, requests: frozenset[Resources]) -> set[str]:
         """Return the resources that may limit such pods on a node once the waiting services are there."""
@@ -171,12 +182,11 @@ class _Rivals:
         return {name for name in names if not any(is_ample(name, limit) for limit in limits)}
 
 
-def _may_conflict(one: TaskGroup, other: TaskGroup) -> bool:
-    """Return whether host ports or rules between pods can keep these pods apart."""
+def _keys_of_conflicts(one: TaskGroup, other: TaskGroup) -> set[str]:
+    """Return the topology keys of the rules that can keep these pods apart, which reach beyond one node."""
     a, b = one.neighbours, other.neighbours
-    pairs = [(term.selector, pod) for own, pod in ((a, b), (b, a)) for term in own.anti_affinity]
-    pairs += [(rule.selector, a) for rule in b.spread]
-    return bool(a.host_ports and b.host_ports) or any(selects(selector, pod) for selector, pod in pairs)
+    terms = (term for own, pod in ((a, b), (b, a)) for term in own.anti_affinity if selects(term.selector, pod))
+    return {term.topology_key for term in terms} | {rule.topology_key for rule in b.spread if selects(rule.selector, a)}
 
 
 def _threats(rules: Rules, expected: Sequence[Application]) -> Iterator[tuple[str, str]]:

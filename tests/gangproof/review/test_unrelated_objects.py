@@ -11,7 +11,10 @@ from test_returning_pods import ELSEWHERE, GANGS, host
 from gangproof.analysis.diagnosis import BLOCKED, Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.expected import expected_caveats
 from gangproof.systems import default_policy
+from reference.cluster import Effect
+from reference.framework import get_policy
 from reference.manifests import System, load
 
 
@@ -98,6 +101,23 @@ def test_a_waiting_service_of_another_scheduler_is_charged_at_its_worst(jobs, mo
 def test_under_kueue_an_urgent_pod_stops_the_proofs_only_if_it_can_meet_a_service(noise, is_harmless, tmp_path):
     cluster = read(tmp_path, "kueue", *busy("kueue", 2, 3, 2), stray("web", nodeName="n1"), *noise)
     assert (Analysis(cluster, default_policy(cluster)).rules.gap() is None) == is_harmless
+
+
+@pytest.mark.parametrize(("zone", "expected"), [("a", Outlook.UNKNOWN), ("b", Outlook.WAIT)])
+def test_the_anti_affinity_of_a_waiting_service_reaches_other_pools_in_its_zone(zone, expected, tmp_path):
+    term = {"topologyKey": "zone", "namespaceSelector": {}, "labelSelector": {}}
+    far, web = other_pool(
+        "web", affinity={"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [term]}}
+    )
+    near, *others = busy("volcano", 1, 1, 2)
+    near["metadata"]["labels"], far["metadata"]["labels"]["zone"] = {"zone": "a"}, zone
+    assert outlook(read(tmp_path, "volcano", near, far, web, *others)) is expected
+
+
+def test_a_preemptor_of_another_scheduler_keeps_its_doubt_under_a_policy_without_proofs(tmp_path):
+    running, urgent = volcano_group("g", 2, 2, nodeName="n0"), stray("urgent", "Job", priority=9)
+    cluster = read(tmp_path, "volcano", host("n0", 2), queue("a"), running, urgent)
+    assert [each.effects for each in expected_caveats(Analysis(cluster, get_policy("first-fit")))] == [Effect.EVICTS]
 
 
 def test_a_stored_cluster_without_the_pod_keeps_its_doubt(tmp_path):
