@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 from collections.abc import Iterator
 
 from gangproof.api.drivers.failures import Failure
@@ -9,8 +10,10 @@ from gangproof.api.drivers.vocabulary import call_text
 from gangproof.api.fuzz_driver import FuzzedDriver
 from gangproof.render.explain import explanation_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
+from model.trace import NamedState, show
 
 _MAX_ROWS = 40
+_FEW = 10
 
 
 def headline(result: FuzzedDriver) -> str:
@@ -29,7 +32,8 @@ def headline(result: FuzzedDriver) -> str:
         return f"VACUOUS: no input of {result.driver} is possible at the start of {result.spec}."
     if not result:
         return f"VACUOUS: {result.driver} reported no step and no state after any of {inputs}, so nothing was compared."
-    compared = f"{counted(result.steps, 'step')} of the scheduler and {counted(result.observations, 'observed state')}"
+    counts = {"reported step": result.steps, "observed state": result.observations}
+    compared = " and ".join(counted(number, noun) for noun, number in counts.items() if number)
     return f"PASSED: {result.driver} follows {result.spec} for {scope}. The spec allows {compared}."
 
 
@@ -41,13 +45,23 @@ def main_table(result: FuzzedDriver) -> tuple[tuple[str, ...], list[tuple[str, .
         (str(number), call_text(each.input), ", ".join(map(call_text, each.steps)))
         for number, each in enumerate(result.failure.exchanges, 1)
     ]
+    last, trace = "steps of the scheduler", result.failure.trace
+    if trace and not any(row[2] for row in rows) and [step.call for step in trace.steps] == [row[1] for row in rows]:
+        changes = itertools.starmap(_changes, itertools.pairwise([trace.initial, *(s.state for s in trace.steps)]))
+        last, rows = "changes in the spec", [(*row[:2], text) for row, text in zip(rows, changes, strict=True)]
     if len(rows) > _MAX_ROWS:
         rows[10 : 10 - _MAX_ROWS] = [("...", "", "")]
-    return ("#", "input", "steps of the scheduler"), rows
+    return ("#", "input", last), rows
+
+
+def _changes(before: NamedState, after: NamedState) -> str:
+    return "; ".join(f"{cell}={show(value)}" for cell, value in after.items() if value != before[cell])
 
 
 def cause(failure: Failure) -> str:
-    """Return the guard or the property with its values, or ""."""
+    """Return the cells that differ, the guard or the property with its values, or ""."""
+    if failure.differences[1:]:
+        return table(("cell", "scheduler", "spec"), failure.differences)
     if failure.guard:
         return explanation_text(None, None, failure.guard, "there")
     return failure.trace.evidence.text(WIDTH) if failure.trace and failure.trace.evidence else ""
@@ -65,9 +79,12 @@ def notes(result: FuzzedDriver) -> Iterator[str]:
         return
     if never := [name for name, count in result.covered.items() if not count]:
         yield f"Never taken: {', '.join(never)}."
+    if rare := [name for name, count in result.covered.items() if 0 < count < _FEW]:
+        yield f"Hardly tested: {', '.join(rare)}. Try other parameters, or more inputs."
+    has_own_actions = result.steps or result.unobserved or never
     if result.unobserved:
         yield f"Unobserved: {', '.join(result.unobserved)}."
-    if result and not result.has_urgent:
+    if result and has_own_actions and not result.has_urgent:
         yield "The driver names no urgent actions, so a scheduler that stops too early passes too."
 
 

@@ -6,7 +6,7 @@ Many short runs visit the same states, so every result is cached. Only `conform`
 from __future__ import annotations
 
 import functools
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
@@ -21,7 +21,7 @@ from model.explore.search.initial import initial_batches
 from model.explore.walks.stepper import Packed, Stepper
 from model.language import Machine, Property, PropertyKind
 from model.lowering.lower import EventKind
-from model.semantics import Semantics, State
+from model.semantics import Fault, Semantics, State
 
 _MAX_CANDIDATES: Final = 20_000
 _CACHED: Final = 20_000
@@ -36,6 +36,8 @@ class _Expanded(NamedTuple):
     violated: frozenset[str]
     suspects: tuple[Property, ...]
     """The properties of steps that some step from here violates."""
+    faulty: frozenset[int]
+    """The enabled instances without a target, because their step is an error in the spec."""
 
 
 class Tracker:
@@ -52,6 +54,7 @@ class Tracker:
         self._steps: Final = Steps(self.semantics, self._naming)
         self._states: Final = States(self._program, self._naming)
         self._properties: Final = {each.name: each for each in machine.properties if each.name not in ignored}
+        self._ignored: Final = ignored
         self._silent: Final = self.instances(self.header.unobserved)
         self._expanded: Final = functools.lru_cache(_CACHED)(self._expand)
         self._shows: Final[dict[tuple[str, str, int], bool]] = {}
@@ -78,7 +81,7 @@ class Tracker:
         """Return the candidates after one of ``instances``."""
         found = []
         for state, violated in candidates:
-            targets, _, suspects = self._expanded(state)
+            targets, _, suspects, _ = self._expanded(state)
             for instance in targets.keys() & instances:
                 target = targets[instance]
                 failed = [each.name for each in suspects if not self._holds(each, state, target)]
@@ -96,7 +99,8 @@ class Tracker:
 
     def enabled(self, candidates: Candidates, instances: frozenset[int]) -> frozenset[int]:
         """Return those of ``instances`` that are enabled in every candidate."""
-        return instances.intersection(*(self._expanded(state).targets for state, _ in candidates))
+        expanded = (self._expanded(state) for state, _ in candidates)
+        return instances.intersection(*(each.faulty.union(each.targets) for each in expanded))
 
     def unpacked(self, state: int) -> State:
         """Return the raw value of each cell."""
@@ -113,14 +117,22 @@ class Tracker:
         self._stepper.forget()
         found = self._stepper.successors(self._row(state))
         instances, targets = found.pick(np.arange(found.counts[0]))
-        events = (self._program.events[each.event] for each in self._stepper.noted())
+        events = [self._program.events[each.event] for each in self._stepper.noted()]
+        has_fault = any(each.kind in (EventKind.RANGE, EventKind.WRITE) for each in events)
         names = {each.name for each in events if each.kind in (EventKind.ALWAYS, EventKind.STEP)}
         failed = [self._properties[name] for name in names if name in self._properties]
         return _Expanded(
             dict(zip(instances.tolist(), _numbers(targets), strict=True)),
             frozenset(each.name for each in failed if each.kind is PropertyKind.ALWAYS),
             tuple(each for each in failed if each.kind is PropertyKind.STEP),
+            frozenset(self._faulty(self.unpacked(state)) if has_fault else ()),
         )
+
+    def _faulty(self, state: State) -> Iterator[int]:
+        for number, instance in enumerate(self.semantics.instances):
+            result = self.semantics.is_enabled(instance, state) and self.semantics.fire(instance, state)
+            if isinstance(result, Fault) and result.kind.value not in self._ignored:
+                yield number
 
     def _holds(self, claim: Property, state: int, target: int) -> bool:
         return bool(self.semantics.evaluate(claim.condition, self.unpacked(state), {}, self.unpacked(target)))

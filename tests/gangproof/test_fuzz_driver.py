@@ -216,6 +216,22 @@ def test_a_set_and_an_integer_are_python_values(forgets):
     assert (failure and (failure.kind, len(failure.exchanges))) == ((Kind.STATE, 2) if forgets else None)
 
 
+def test_an_input_that_leaves_a_range_is_a_violation():
+    def unguarded() -> Machine:
+        m = Machine("unguarded")
+        count = m.scalar("count", range(3), init=0)
+
+        @m.action
+        def start():
+            count.next += 1
+
+        return m
+
+    driver = changed(Pool, inputs=("start",))
+    assert "count becomes 3" in gangproof.fuzz_driver(unguarded, driver, inputs=50).failure.message
+    assert_conforms(unguarded, driver, inputs=50, ignore="values_in_range")
+
+
 def test_a_failure_that_does_not_repeat_is_still_one():
     calls = iter(range(10**6))
     failure = gangproof.fuzz_driver(pool, Pool, options={"fails": lambda _: next(calls) == 30}).failure

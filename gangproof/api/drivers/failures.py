@@ -18,7 +18,6 @@ from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
 from model.trace import Trace
 from model.verdict import Outcome, PropertyVerdict
-from reference.errors import sample
 from reference.external.drivers import Call
 
 
@@ -35,6 +34,8 @@ class Failure:
     """False if the same inputs do not always fail."""
     trace: Trace | None = None
     guard: Enabling | None = None
+    differences: tuple[tuple[str, str, str], ...] = ()
+    """Each cell that differs, with its value in the scheduler and in the spec."""
 
 
 def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> Failure:
@@ -55,22 +56,22 @@ def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> F
             (verdict,) = with_evidence(machine, [verdict])
         return replace(failure, message=f"the run violates the property {run.detail}", trace=verdict.trace)
     assert found.divergence, "conform accepts the run"
+    if run.kind is Kind.STATE:
+        observed, seen = run.records[-1].state, found.divergence.seen
+        cells = tuple((cell, _shown(observed[cell]), " or ".join(values)) for cell, values in seen.items())
+        message = "{} is {} in the scheduler but {} in the spec".format(*cells[0])
+        return replace(failure, message=message, trace=found.divergence.run, differences=cells)
     nearest = found.divergence.nearest
     guard = explain_call(machine, *nearest) if nearest else None
     return replace(failure, message=_message(run, found.divergence), trace=found.divergence.run, guard=guard)
 
 
 def _message(run: Run, divergence: Divergence) -> str:
-    if run.kind is Kind.STATE:
-        observed = run.records[-1].state
-        cells = [
-            f"{cell} is {_shown(observed[cell])} in the scheduler but {' or '.join(values)} in the spec"
-            for cell, values in divergence.seen.items()
-        ]
-        return sample(cells, 4)
     assert divergence.nearest
     if run.kind is Kind.URGENT:
         return f"the scheduler stopped, although {divergence.nearest[0]} is enabled"
+    if divergence.fault:
+        return f"in {divergence.nearest[0]}, {divergence.fault}"
     step = call_text(run.exchanges[-1].steps[-1]) if run.exchanges else divergence.nearest[0]
     return f"the scheduler took {step}, which the spec does not allow"
 

@@ -1,8 +1,9 @@
 """Chooses the inputs of runs.
 
 Uniform choices stay near the initial state, because an input that fills the cluster is as likely as one that empties
-it. So Hypothesis draws a `Mix`, under which some actions and elements are far likelier than others (swarm testing), and
-the favourites change during a run. Many runs also resume an earlier run at a point that few runs have reached.
+it. So there are two styles of runs. A steady run is close to uniform, but a few of its inputs are rare, such as the end
+of one job (swarm testing). In a mixed run, Hypothesis draws one `Mix` after another, with bursts and strong favourites.
+Many runs also resume an earlier run at a point that few runs have reached.
 """
 
 from __future__ import annotations
@@ -15,20 +16,36 @@ from collections.abc import Hashable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from random import Random
-from typing import Final
+from typing import Final, NamedTuple
 
 import hypothesis
 from hypothesis import strategies as st
 
 from gangproof.api.drivers.runs import Run
 from model.conform.tracking import Candidates, Tracker
+from model.language.types import INT, domain_type
+from model.semantics import State
 from reference.external.drivers import Call
 
 _BATCH: Final = 40
-_MAX_IDLE: Final = 15
-"""Only the longest runs go on after this many inputs in a row that lead to no new state."""
 _MAX_PREFIX: Final = 150
 _MAX_FEATURES: Final = 200_000
+
+
+class _Style(NamedTuple):
+    is_steady: bool
+    length: int
+    patience: int
+    """A run leaves a loop after this many inputs that lead to no new state, and ends if it cannot."""
+
+
+_STYLES: Final = (
+    *(_Style(True, length, 2) for length in (15, 60, 200, 1500)),
+    _Style(True, 2000, 30),
+    *(_Style(False, length, 2) for length in (12, 50)),
+    _Style(False, 100, 15),
+    _Style(False, 1000, 100),
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,15 +146,22 @@ class Generator:
     """The inputs of all runs. The same seed and the same replies give the same inputs."""
 
     def __init__(self, tracker: Tracker, seed: int) -> None:
-        self._tracker, self._random = tracker, Random(seed)
+        self._values, self._random = functools.lru_cache(1000)(tracker.unpacked), Random(seed)
         self._mixes = _mixes(self._random)
         self._mix, self._left = next(self._mixes), 0
+        self._weights = _Weights(self._mix, self._random)
         self._tried: Counter[tuple[int, Call]] = Counter()
         self._chosen: Counter[object] = Counter()
-        self._corpora = [_Corpus(self._random) for _ in range(6)]
-        self._spent = dict.fromkeys((8, 20, 50, 150, 2000), 0)
-        """The inputs by the length limit of their run."""
+        self._corpora = [_Corpus(self._random) for _ in range(8)]
+        self._spent = dict.fromkeys(_STYLES, 0)
+        """The inputs so far."""
         self._shape = functools.lru_cache(20_000)(self._shape_of)
+        self._status_cells: defaultdict[Call, list[int]] = defaultdict(list)
+        """The enums and Booleans of each element."""
+        for number, cell in enumerate(tracker.semantics.cells):
+            if len(cell.indices) == 1 and domain_type(cell.variable.domain) != INT:
+                name = tracker.semantics.machine.sorts[cell.variable.sorts[0]].names[cell.indices[0]]
+                self._status_cells[name,].append(number)
         sizes = Counter(cell.variable.name for cell in tracker.semantics.cells).values()
         self._variables = list(itertools.pairwise(itertools.accumulate(sizes, initial=0)))
 
@@ -155,41 +179,54 @@ class Generator:
     def inputs(self, run: Run, prefix: list[Call]) -> Iterator[Call]:
         """Yield the inputs of a run. The caller sends each before it asks for the next."""
         yield from itertools.takewhile(lambda call: call in run.offers, prefix)
-        sent, weights = run.inputs, _Weights(self._mix, self._random)
+        # Each style gets the same share of the inputs. Long runs come later, so that a small budget has many runs.
+        style, random = min(_STYLES, key=lambda each: self._spent[each] + each.length // 4), self._random
+        steady, self._weights = _SteadyWeights(random), _Weights(self._mix, random)
+        sent, idle, seen = run.inputs, 0, set[Candidates]()
         taken = Counter(call[0] for each in run.exchanges for call in (each.input, *each.steps))
-        # Each length gets the same share of the inputs. Long runs come later, so that a small budget has many runs.
-        length = min(self._spent, key=lambda each: self._spent[each] + each)
         # In some runs an element is left alone from some input on, as a gang that outlives the others is.
-        pause = len(sent) + int(self._random.expovariate(0.3)) if self._random.random() < 0.3 else None
-        is_uniform = self._random.random() < 0.2  # these runs have the most interleavings
-        idle, seen = 0, set[Candidates]()
-        for _ in range(length):
-            idle = idle + 1 if run.candidates in seen else 0
-            seen.add(run.candidates)
-            if not run.offers or (idle > _MAX_IDLE and length < max(self._spent)):
+        pause = len(sent) + int(random.expovariate(0.3)) if random.random() < 0.25 else None
+        for _ in range(style.length):
+            idle = idle + 1 if (before := run.candidates) in seen else 0
+            seen.add(before)
+            if not run.offers or idle > style.patience * min(len(run.offers) + 1, 10):
                 break
-            if self._left == 0:
-                self._mix = next(self._mixes)
-                self._left = self._mix.inputs
-            if self._left == self._mix.inputs or self._random.random() < self._mix.change:
-                weights = _Weights(self._mix, self._random)
-            self._left -= 1
-            self._spent[length] += 1
-            paused = sent[pause][1:2] if pause is not None and pause < len(sent) else None
-            offers = [each for each in run.offers if each[1:2] != paused] if paused else run.offers
-            offers = offers or run.offers
-            yield (call := self._random.choice(offers) if is_uniform else self._choose(run, offers, weights))
+            paused = sent[pause][1:2] if pause is not None and pause < len(sent) else ()
+            offers = [each for each in run.offers if not paused or each[1:2] != paused] or run.offers
+            if idle > style.patience:
+                recent = {each.input for each in run.exchanges[-idle:]}
+                offers = [each for each in offers if each not in recent] or run.offers
+            values = self._values(min(state for state, _ in before))
+            offers = self._seldom_possible(offers, values) or offers
+            call = steady.choose(offers) if style.is_steady else self._choose_mixed(run, offers)
+            self._spent[style] += 1
+            self._chosen[self._situation(call, values)] += 1
+            yield call
             if len(sent) < len(run.exchanges) <= _MAX_PREFIX:
                 sent.append(call)
-                self._note(run, sent, taken)
+                self._note(run, before, sent, taken)
 
-    def _choose(self, run: Run, offers: list[Call], weights: _Weights) -> Call:
-        state = min(state for state, _ in run.candidates)
+    def _situation(self, call: Call, values: State) -> Hashable:
+        """Return the action with the status of its first argument, such as the deletion of a job that is on hold."""
+        return call[0], *(values[cell] for cell in self._status_cells.get(call[1:2], ()))
+
+    def _seldom_possible(self, offers: list[Call], values: State) -> list[Call]:
+        """At times, return the offers whose situation is far behind the others."""
+        if self._random.random() > 0.25:
+            return []
+        few = sum(self._spent.values()) / (8 * len(self._chosen) + 1)
+        return [each for each in offers if self._chosen[self._situation(each, values)] < few]
+
+    def _choose_mixed(self, run: Run, offers: list[Call]) -> Call:
+        if self._left == 0:
+            self._mix = next(self._mixes)
+            self._left = self._mix.inputs
+        if self._left == self._mix.inputs or self._random.random() < self._mix.change:
+            self._weights = _Weights(self._mix, self._random)
+        self._left -= 1
+        state, weights = min(state for state, _ in run.candidates), self._weights
         last = run.exchanges[-1].input if run.exchanges else ()
-        rarest = min((each[0] for each in offers), key=self._chosen.__getitem__)
-        if self._chosen[rarest] * 4 * len(self._chosen) < self._chosen.total() and self._random.random() < 0.4:
-            offers = [each for each in offers if each[0] == rarest]  # it is seldom possible, so take the chance
-        elif self._random.random() < self._mix.burst:
+        if self._random.random() < self._mix.burst:
             offers = [each for each in offers if each[:1] == last[:1]] or offers
         if self._random.random() < self._mix.novelty:
             tries = [self._tried[state, each] for each in offers]
@@ -202,19 +239,21 @@ class Generator:
         if len(self._tried) > _MAX_FEATURES:
             self._tried.clear()
         self._tried[state, call] += 1
-        self._chosen[call[0]] += 1
         return call
 
-    def _note(self, run: Run, sent: list[Call], taken: Counter[object]) -> None:
-        states, variables, sequences, counts, actions, choices = self._corpora
+    def _note(self, run: Run, before: Candidates, sent: list[Call], taken: Counter[object]) -> None:
+        states, variables, sequences, counts, actions, choices, extremes, effects = self._corpora
         names = [tuple(call[0] for call in (each.input, *each.steps)) for each in run.exchanges[-3:]]
         taken.update(names[-1])
         if not run.offers:
             return
-        shape = self._shape(min(state for state, _ in run.candidates))
+        old, shape = (self._shape(min(state for state, _ in each)) for each in (before, run.candidates))
+        changed = tuple(number for number, values in enumerate(shape) if values != old[number])
         states.add(hash(shape), run.seed, sent)
-        for each in enumerate(shape):
-            variables.add(each, run.seed, sent)
+        effects.add((names[-1][0], changed), run.seed, sent)
+        for number in changed:
+            variables.add(hash((number, shape[number])), run.seed, sent)
+            extremes.add((number, shape[number][-1]), run.seed, sent)
         sequences.add(tuple(names), run.seed, sent)
         for name in dict.fromkeys(names[-1]):
             counts.add((name, taken[name]), run.seed, sent)
@@ -222,10 +261,34 @@ class Generator:
         for name in dict.fromkeys(each[0] for each in run.offers):
             choices.add(name, run.seed, sent)
 
-    def _shape_of(self, state: int) -> tuple[int, ...]:
-        """Return a hash of the sorted values of each variable, so that a renaming of elements is no new feature."""
-        values = self._tracker.unpacked(state)
-        return tuple(hash(tuple(sorted(values[first:last]))) for first, last in self._variables)
+    def _shape_of(self, state: int) -> tuple[tuple[int, ...], ...]:
+        """Return the sorted values of each variable, so that a renaming of elements is no new feature."""
+        values = self._values(state)
+        return tuple(tuple(sorted(values[first:last])) for first, last in self._variables)
+
+
+class _SteadyWeights:
+    """Similar weights for all inputs, except that some actions are rare for all or for half of their elements."""
+
+    def __init__(self, random: Random) -> None:
+        self._random = random
+        self._actions: defaultdict[Hashable, tuple[float, float]] = defaultdict(self._draw_action)
+        self._pairs: defaultdict[Hashable, float] = defaultdict(random.random)
+
+    def _draw_action(self) -> tuple[float, float]:
+        """Return its weight, and the share of the elements for which it is rare."""
+        return self._random.choice((1, 1, 1, 1, 3, 3, 0.2)), self._random.choice((0, 0, 0, 0.5, 0.5))
+
+    def choose(self, offers: list[Call]) -> Call:
+        """Return one. An input without arguments, such as a cycle, concerns all elements and counts for several."""
+        weights = []
+        for call in offers:
+            weight, share = self._actions[call[0]]
+            if len(call) == 1:
+                weights.append(weight * max(len(offers) / 3, 1))
+            else:
+                weights.append(weight / 30 if self._pairs[call[:2]] < share else weight)
+        return self._random.choices(offers, weights)[0]
 
 
 class _Weights(dict[Call, float]):

@@ -110,4 +110,6 @@ def test_unbound_parameters_are_rejected() -> None:
 @pytest.mark.parametrize(("fault", "message"), FAULTS, ids=fault_name)
 def test_a_fault_is_found(fault: Fault, message: str, monkeypatch: pytest.MonkeyPatch) -> None:
     fault(monkeypatch)
-    assert message in fuzz(machine_for(given(misfits=0)), KubernetesDriver, 30_000).failure.message
+    failure = fuzz(machine_for(given(misfits=0)), KubernetesDriver, 30_000).failure
+    cells = (f"{ours} in the scheduler but {specs}" for _, ours, specs in failure.differences)
+    assert message in failure.message or message in cells
