@@ -120,3 +120,9 @@ def test_a_variation_violates_a_property_that_has_no_case_in_its_base():
 def test_a_variation_that_outgrows_a_range_does_not_hold():
     new = gangproof.vary("volcano_reclaim", queues=1, nodes=1).drop_guard("allocate", "fits_now")
     assert "values_in_range" in violated(explore(new))
+
+
+def test_a_released_variation_may_still_name_a_variable_waiting():
+    new = gangproof.vary("kubernetes", pods=2, nodes=2, misfits=0)
+    new.scalar("waiting", bool, init=False)
+    assert explore(new).coverage.distinct_states == 1394
