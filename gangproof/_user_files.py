@@ -6,6 +6,7 @@ name. Either could give a verdict on stale code.
 
 from __future__ import annotations
 
+import os
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
@@ -20,6 +21,27 @@ ROOT: Final = Path(__file__).resolve().parents[1]
 
 _imported: Final[dict[Path, tuple[Path, bytes]]] = {}
 """The folder and source of each imported sibling, by its relative path."""
+
+
+_ISOLATE: Final = "GANGPROOF_ISOLATE_FILES"
+"""An environment variable, so that it reaches threads and the workers of a sweep."""
+
+
+def is_isolating() -> bool:
+    """Return whether the file of a policy or a property gets a process of its own."""
+    return os.environ.get(_ISOLATE) == "1"
+
+
+@contextmanager
+def isolating() -> Iterator[None]:
+    """Isolate the files that are loaded within the context, unless the user has set the variable."""
+    is_ours = _ISOLATE not in os.environ
+    os.environ.setdefault(_ISOLATE, "1")
+    try:
+        yield
+    finally:
+        if is_ours:
+            os.environ.pop(_ISOLATE, None)
 
 
 class SourceOnly(SourceFileLoader):

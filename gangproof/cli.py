@@ -22,6 +22,7 @@ from typing import Any, NamedTuple
 import click
 
 from gangproof import __version__
+from gangproof._user_files import isolating
 from gangproof.commands.messages import print_message
 from gangproof.errors import UsageError, UserError, explain_platform
 from reference.parsing.pipes import pipes_read_once
@@ -195,7 +196,7 @@ def main(arguments: list[str] | None = None) -> None:
 def run(arguments: list[str] | None = None) -> int:
     """Run the command line and return the exit status. Bad input is reported in one line, without a traceback."""
     try:
-        with explain_platform("this command"), pipes_read_once():
+        with explain_platform("this command"), isolating(), pipes_read_once():
             status = cli.main(args=arguments, prog_name="gangproof", standalone_mode=False)
         sys.stdout.flush()
         return status if isinstance(status, int) else 0

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from gangproof._notebook import Viewed
+from gangproof._user_files import isolating
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import RAY
 from gangproof.errors import UsageError
@@ -122,7 +123,8 @@ def fuzz(
         raise UsageError("`policy` ray launches nodes and places no pods, so it cannot be fuzzed")
     if output is not None:
         check_file(Path(output), [Path(policy.rpartition(":")[0] or policy)] if isinstance(policy, str) else [])
-    subject, started = Subject(get_policy(policy), options, parse_properties(properties)), time.monotonic()
+    with isolating():
+        subject, started = Subject(get_policy(policy), options, parse_properties(properties)), time.monotonic()
     deadline = started + (math.inf if time_limit is None else time_limit)
 
     def is_late() -> bool:

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import copy
 import itertools
-import os
 import sys
 import time
 import weakref
 from collections.abc import Callable
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -19,12 +17,12 @@ from typing import Any, Final, Generic, TypeVar
 from gangproof.errors import require_posix
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout
+from reference.external.imports import LOAD_HINT, load_seconds
 from reference.external.processes import Ended, MainWorker, Worker
 
 T = TypeVar("T")
 R = TypeVar("R")
 
-_TIMEOUT_VARIABLE: Final = "GANGPROOF_LOAD_TIMEOUT"
 _DEFAULT_SECONDS: Final = 60
 _START_SECONDS: Final = 30
 """The time for Python to start and to import gangproof, on a busy machine."""
@@ -71,16 +69,13 @@ class UserFile:
         return self._worker
 
     def _load(self, preload: object) -> MainWorker:
-        seconds, hint = _load_seconds(), f"; {_TIMEOUT_VARIABLE}=SECONDS allows more"
-        main = MainWorker()
+        seconds, main = load_seconds(), MainWorker()
         try:
-            main.can_fork = main.ask(
-                (self.name, self._path, seconds, hint, sys.argv, preload), seconds + _START_SECONDS
-            )
+            main.can_fork = main.ask((self.name, self._path, sys.argv, preload), seconds + _START_SECONDS)
         except Ended as error:
             raise InputError(f"the {self.kind} {self.name} {error}", "") from None
         except TimeoutError:
-            raise InputError(f"did not load in {seconds:g} s, and was killed{hint}", "", self.name) from None
+            raise InputError(f"did not load in {seconds:g} s, and was killed{LOAD_HINT}", "", self.name) from None
         except InputError:
             main.close(0)
             raise
@@ -91,15 +86,6 @@ class UserFile:
         if self._worker:
             self._worker.close()
             self._worker = None
-
-
-def _load_seconds() -> float:
-    """A file is loaded before its options are read, and its imports may take much longer than a call."""
-    stated = os.environ.get(_TIMEOUT_VARIABLE) or _DEFAULT_SECONDS
-    with suppress(ValueError):
-        if (seconds := float(stated)) > 0:
-            return seconds
-    raise InputError(repr(stated), "a positive number of seconds", where=_TIMEOUT_VARIABLE)
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,7 +10,6 @@ It starts a session of its own, with these processes:
 from __future__ import annotations
 
 import gc
-import importlib.util
 import os
 import random
 import signal
@@ -27,10 +26,10 @@ from typing import Any, Final
 
 import psutil
 
-from gangproof._user_files import SourceOnly, neighbours_in, with_our_submodules
+from gangproof._user_files import neighbours_in
 from reference.errors import InputError
-from reference.external.calls import load_user_code
 from reference.external.errors import PolicyError, describe, user_line
+from reference.external.imports import import_file
 from reference.external.messages import Portable, receive, send
 from reference.external.results import BadOutput
 
@@ -47,13 +46,13 @@ def main(calls_fd: int, forks_fd: int, lifeline: int) -> None:
     os.close(lifeline)
     Portable.may_import = True
     # The last value is unpickled only to import our modules, before a neighbour such as queue.py can hide theirs.
-    file, path, seconds, hint, sys.argv, _ = receive(calls)
+    file, path, sys.argv, _ = receive(calls)
     sys.path[:0] = filter(None, os.environ.get("PYTHONPATH", "").split(os.pathsep))
     with neighbours_in(path.resolve().parent):
         random.seed(0)  # so that a saved failure of code that uses ``random`` repeats
         open_files = psutil.Process().num_fds()
         try:
-            module = _import(file, path, seconds, hint)
+            module = _import(file, path)
         except InputError as error:
             send(calls, (None, error))
             return
@@ -62,23 +61,12 @@ def main(calls_fd: int, forks_fd: int, lifeline: int) -> None:
         _serve(module, calls)
 
 
-def _import(file: str, path: Path, seconds: float, hint: str) -> ModuleType:
+def _import(file: str, path: Path) -> ModuleType:
     """Import the file under its own name if that is free, so that pickle and process pools find its functions."""
     name = path.stem
     if name in sys.modules or "." in name:
         name = f"gangproof_user_{name.replace('.', '_')}"
-    loader = SourceOnly(name, str(path))
-    try:
-        code = loader.get_code(name)
-    except OSError as error:
-        raise InputError(f"cannot be read: {error.strerror}", "", file) from None
-    except (SyntaxError, ValueError) as error:
-        raise InputError(f"SyntaxError: {error.args[0]}", "", file, getattr(error, "lineno", None)) from None
-    spec = importlib.util.spec_from_file_location(name, path, loader=loader)
-    assert spec
-    module = sys.modules[name] = importlib.util.module_from_spec(with_our_submodules(spec))
-    load_user_code(file, partial(exec, code, vars(module)), seconds, hint)
-    return module
+    return import_file(file, path, name)
 
 
 def _serve(module: ModuleType, calls: socket.socket) -> None:

@@ -13,6 +13,7 @@ from reference.errors import InputError
 from reference.external.calls import call_user_code
 from reference.external.deltas import Delta, difference, patched
 from reference.external.files import Hosted, Remote
+from reference.external.imports import Local
 from reference.external.messages import Portable
 from reference.external.program import Process, Program
 from reference.external.results import to_result
@@ -20,7 +21,7 @@ from reference.framework.context import Context
 from reference.framework.options import check_names
 from reference.framework.result import ScheduleResult
 
-Target: TypeAlias = Callable[..., object] | Program | Hosted
+Target: TypeAlias = Callable[..., object] | Program | Hosted | Local
 _METHODS: Final = ("__call__", "schedule")
 
 
@@ -40,7 +41,7 @@ def parameters_of(target: Callable[..., object] | Program) -> Mapping[str, inspe
 
 def parameter_names(target: Target) -> tuple[str, ...]:
     """Return the names of `parameters_of`."""
-    return target.apply(parameter_names) if isinstance(target, Hosted) else tuple(parameters_of(target))
+    return target.apply(parameter_names) if isinstance(target, Hosted | Local) else tuple(parameters_of(target))
 
 
 def portable(options: Mapping[str, object]) -> dict[str, object]:
@@ -54,7 +55,7 @@ def portable(options: Mapping[str, object]) -> dict[str, object]:
 
 def check_options(name: str, target: Target, options: Mapping[str, object], reserved: tuple[str, ...]) -> None:
     """Raise InputError unless ``target`` can be called with these options."""
-    if isinstance(target, Hosted):
+    if isinstance(target, Hosted | Local):
         target.apply(partial(check_options, name, options=dict.fromkeys(options), reserved=reserved))
         return
     if isinstance(target, Program):
@@ -123,12 +124,13 @@ class Instance:
             result, times.wake_ms[:] = self._remote.call(cycle, seconds, hint)
             return result
 
-        def call() -> object:
-            self._decide = self._decide or _bound(target, options)
+        def call(function: Callable[..., object]) -> object:
+            self._decide = self._decide or _bound(function, options)
             returned = self._decide(_with_own_labels(cluster), context)
             return dict(returned.items()) if isinstance(returned, Mapping) else returned  # its methods may be lazy
 
-        return to_result(self._name, cluster, call_user_code(self._name, call, seconds, hint))
+        run = partial(target.apply, call) if isinstance(target, Local) else partial(call, target)
+        return to_result(self._name, cluster, call_user_code(self._name, run, seconds, hint))
 
     def fetch_state(self, seconds: float) -> None:
         """Bring ``state`` up to date if the policy runs in another process."""

@@ -13,10 +13,12 @@ from operator import attrgetter
 from types import ModuleType
 from typing import Any
 
+from gangproof._user_files import is_isolating
 from reference.errors import InputError, one_line
 from reference.external.calls import call_user_code
 from reference.external.errors import PolicyError, user_line
 from reference.external.files import Hosted, UserFile
+from reference.external.imports import Local, LocalFile
 from reference.external.messages import Portable
 from reference.framework.context import Decision, History
 from reference.framework.findings import Check, Finding
@@ -29,12 +31,15 @@ class Property:
     """``function`` takes a history, or a cluster and a placement, or those and a context."""
 
     name: str
-    function: Callable[..., object] | Hosted
+    function: Callable[..., object] | Hosted | Local
     arity: int
 
     def check(self, *arguments: object) -> Iterator[Finding]:
         """Yield a finding if it returns False or a message, or an assertion fails. Raises InputError if it crashes."""
         function, arguments = self.function, arguments[: self.arity]
+        if isinstance(function, Local):
+            yield from function.apply(partial(_findings, arguments))
+            return
         if isinstance(function, Hosted):
             try:
                 yield from function.apply(partial(_findings, Portable.of(arguments)))
@@ -75,8 +80,9 @@ def _findings(arguments: Any, hosted: Property) -> list[Finding]:
 def _property(given: object) -> Property:
     if isinstance(given, str) and ".py:" in given:
         file, _, name = given.strip().rpartition(":")
-        hosted = Hosted(UserFile(file, "property"), partial(_find, file, name))
-        return Property(name, hosted, hosted.apply(attrgetter("arity")))
+        find = partial(_find, file, name)
+        found = Hosted(UserFile(file, "property"), find) if is_isolating() else Local(LocalFile(file, "property"), find)
+        return Property(name, found, found.apply(attrgetter("arity")))
     if not callable(given):
         raise InputError(repr(given), "a function, or FILE.py:NAME", where="property")
     return _of_function(getattr(given, "__name__", type(given).__name__), given)

@@ -11,6 +11,7 @@ from reference.cluster import Cluster
 from reference.external.copies import copy_with_state
 from reference.external.files import Hosted
 from reference.external.guard import Guard
+from reference.external.imports import Local
 from reference.external.instance import Instance, Target
 from reference.external.monitor import Monitor
 from reference.external.properties import check_history
@@ -23,7 +24,7 @@ from reference.framework.policy import PolicyName
 
 def fresh_targets(guard: Guard) -> Callable[[], Target]:
     """Return a function that makes independent copies: of a file just after its import, or of an object as it is."""
-    if isinstance(guard.target, Hosted):
+    if isinstance(guard.target, Hosted | Local):
         return guard.target.fresh
     return functools.partial(copy_with_state, copy_with_state(guard.target))
 
@@ -56,7 +57,7 @@ def monitored(
         return
     settings, new = guard.settings(options or {}), fresh or fresh_targets(guard)
     timeline = Timeline()
-    is_used = isinstance(guard.target, Hosted) and guard.target.file.is_used
+    is_used = guard.target.file.is_used if isinstance(guard.target, Hosted) else isinstance(guard.target, Local)
     instance = Instance(guard.name, target or (new() if is_used else guard.target))
     keeps_decisions = any(each.arity == 1 for each in settings.properties)
     session = Session(guard.target, instance, timeline, [] if keeps_decisions else None)

@@ -28,6 +28,7 @@ PLACED = "{('a', 'w', 'n1'): 1}"
 @pytest.fixture(autouse=True)
 def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("GANGPROOF_ISOLATE_FILES", "1")
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     Path("cluster.json").write_text(json.dumps(to_native(CLUSTER)))
 
@@ -52,7 +53,8 @@ def has_ended(file):
         return True
 
 
-def test_fuzz_imports_once_and_gives_each_trial_its_own_state():
+def test_fuzz_imports_once_and_gives_each_trial_its_own_state(monkeypatch):
+    monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
     Path("memory.py").write_text("QUEUES = []")
     mine = policy("""
 import pathlib, pickle
@@ -103,6 +105,27 @@ def f(cluster, context):
     return smallest_first(cluster) if len(set(TIMES)) < 3 else {}
 """)
     assert gangproof.fuzz(mine, clusters=100).failure.kind == "never retried"
+
+
+def test_a_python_program_shares_its_objects_with_a_file(monkeypatch):
+    monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
+    Path("answers.py").write_text(f"PLACED = {PLACED}")
+    mine = policy("""
+import os, pickle
+class Plan(dict): pass
+CALLS = []
+def f(cluster, out):
+    from answers import PLACED
+    CALLS.append(os.environ["KNOB"])
+    out.append(len(CALLS))
+    return pickle.loads(pickle.dumps(Plan(PLACED)))
+""")
+    loaded, out = get_policy(mine).name, []
+    monkeypatch.setenv("KNOB", "1")
+    for _ in range(2):
+        gangproof.simulate_cluster(IDLE, loaded, trace=TRACE, options={"out": out})
+    assert gangproof.schedule(CLUSTER, loaded, options={"out": out}).placement.admitted == ("a",)
+    assert out == [1, 1, 1]
 
 
 def test_a_slow_first_call_is_not_repeated_for_each_trial():
