@@ -20,6 +20,7 @@ from kueue_runs import World
 from placeholder_runs import Placeholders
 from session_runs import Kubernetes, Volcano
 from small_clusters import FAMILIES
+from step_clock import step_clock
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.verification import Question, Result, Verdict, verify
@@ -33,7 +34,7 @@ MIXES["volcano"] = MIXES["kubernetes"] = (*MIXES["yunikorn"], "priorities", "wid
 MIXES["kueue"] = ("plain", "controllers", "plain", "plain", "controllers", "plain", "oversold", "cohort", "cohort")
 """The family of each seed, in turn."""
 TIME_LIMIT = 30
-"""Seconds for each question, as `verify` has by default."""
+"""Seconds of the step clock for each question, as `verify` has by default."""
 
 
 class Search(Protocol):
@@ -125,8 +126,9 @@ def compare(search: Search, time_limit: float = TIME_LIMIT) -> Comparison:
         oracle = Oracle(search)
     except TooLargeError:
         return Comparison(unchecked=["all answers"])
-    verified = verify(search.cluster, time_limit=time_limit)
-    expected = prospects(search.cluster, verified.policy, time_limit=time_limit)
+    with step_clock():
+        verified = verify(search.cluster, time_limit=time_limit)
+        expected = prospects(search.cluster, verified.policy, time_limit=time_limit)
     outlooks = ["depends on order" if each.depends_on_order else each.outlook.value for each in expected.pending]
     answers: list[tuple[str, Callable[[], str]]] = [
         *((f"{each.question.value} {each.verdict.name}", partial(oracle.verdict, each)) for each in verified.results),
@@ -179,7 +181,7 @@ def checked(
 @click.option("--count", default=1000, help="The number of clusters.")
 @click.option("--first", default=0, help="The first seed.")
 @click.option("--family", help="Draw only this kind of cluster.")
-@click.option("--time-limit", default=float(TIME_LIMIT), help="Seconds for each question.")
+@click.option("--time-limit", default=float(TIME_LIMIT), help="Seconds of the step clock for each question.")
 def main(system: str, count: int, first: int, family: str | None, time_limit: float) -> None:
     """Print the false answers about COUNT clusters. Exit with 1 if there are any, or if one raises an error."""
     if family and family not in MIXES[system]:
