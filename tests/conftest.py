@@ -15,6 +15,7 @@ from typing import Any
 import coverage
 import pytest
 from hypothesis import HealthCheck, settings
+from profiles import PROFILE
 
 pytest_plugins = ["tiers"]
 
@@ -26,7 +27,7 @@ settings.register_profile(
     "default", deadline=None, derandomize=True, print_blob=True, suppress_health_check=[HealthCheck.too_slow]
 )
 settings.register_profile("thorough", settings.get_profile("default"), derandomize=False, max_examples=1000)
-settings.load_profile(os.environ.get("HYPOTHESIS_PROFILE", "default"))
+settings.load_profile(PROFILE)
 # Idle BLAS threads would spin in every process that imports numpy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 # A shell ignores Ctrl-C for what it runs in the background, and the processes that tests interrupt would inherit that.
@@ -61,7 +62,7 @@ def pytest_collection_finish() -> None:
 
 def pytest_report_header() -> str:
     """Name the profile: it decides how much a green run says."""
-    return f"hypothesis profile: {os.environ.get('HYPOTHESIS_PROFILE', 'default')}"
+    return f"hypothesis profile: {PROFILE}"
 
 
 @pytest.fixture(scope="session")

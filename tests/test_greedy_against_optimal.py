@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from hypothesis import given, settings
 from ortools.sat.python import cp_model
+from profiles import example_count
 
 from reference.framework import get_policy, policy_names
 from reference.strategies.contended import contended_clusters
@@ -92,7 +93,7 @@ def test_no_scheduler_beats_the_optimum():
         assert seen[policy, "is optimal"] > 0
 
 
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(contended_clusters())
 def test_each_gang_fits_alone_but_not_all_fit_together(cluster):
     for gang in cluster.applications:

@@ -8,6 +8,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from junitparser import JUnitXml
+from profiles import example_count
 
 import gangproof
 from gangproof import Outcome, cli
@@ -218,7 +219,7 @@ def shortest_difference(leader, follower):
     return None
 
 
-@settings(max_examples=25, derandomize=True, deadline=None)
+@settings(max_examples=example_count(25), derandomize=True, deadline=None)
 @given(Edges, Edges, Edges)
 def test_the_run_is_a_shortest_one_that_only_one_side_allows(common, a, b):
     before, after = sorted(common | a), sorted(common | b)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 import gangproof
 from gangproof import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup
@@ -49,7 +50,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(boundary_clusters(GENERATED_FEATURES))
 def test_generated_clusters_are_valid_and_can_be_saved(tmp_path_factory, cluster):
     assert cluster.problems() == []
@@ -58,7 +59,7 @@ def test_generated_clusters_are_valid_and_can_be_saved(tmp_path_factory, cluster
     assert to_native(gangproof.load(file).cluster) == to_native(cluster)
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(boundary_clusters())
 def test_a_policy_gets_no_rule_that_it_does_not_declare(cluster):
     assert not features(cluster) & RULES

@@ -14,6 +14,7 @@ import jsonschema
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 import gangproof
 from gangproof._user_files import neighbours_in
@@ -49,7 +50,7 @@ def fuzz(driver, inputs=300, **keywords):
     return gangproof.fuzz_driver("gang", driver, apps=3, inputs=inputs, **keywords)
 
 
-@settings(max_examples=4)
+@settings(max_examples=example_count(4))
 @given(size=st.integers(1, 4), quota=st.integers(1, 8))
 def test_a_correct_scheduler_passes(size, quota):
     result = assert_conforms("gang", Driver, apps=4, size=size, quota=quota, inputs=200)
@@ -91,7 +92,7 @@ def test_a_run_that_compares_nothing_is_vacuous(members):
 
 def test_the_state_machine_warns_if_it_compares_nothing():
     case = state_machine("gang", type("Idle", (), {"perform": lambda *_: None, "observed": dict})).TestCase
-    case.settings = settings(max_examples=2)
+    case.settings = settings(max_examples=example_count(2))
     with pytest.warns(UserWarning, match="nothing was compared"):
         case().runTest()
 
@@ -238,7 +239,7 @@ def test_a_failure_that_does_not_repeat_is_still_one():
     assert not failure.repeats
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(machines(), st.integers(0, 999))
 def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
     semantics, draw = Semantics(machine), random.Random(seed)

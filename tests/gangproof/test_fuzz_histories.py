@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 import gangproof
 from gangproof.cli import run
@@ -31,7 +32,7 @@ def folder(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(histories(GENERATED_FEATURES))
 def test_generated_histories_are_valid_and_can_be_saved(tmp_path_factory, history):
     cluster, trace = history
@@ -42,7 +43,7 @@ def test_generated_histories_are_valid_and_can_be_saved(tmp_path_factory, histor
     assert read_trace(str(file), cluster, 10).workload == trace
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(histories())
 def test_a_history_has_no_rule_that_the_policy_does_not_declare(history):
     assert not {feature for job in history[1].jobs for feature in gang_features(job.application)} & RULES

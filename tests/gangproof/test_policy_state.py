@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 import gangproof
 from gangproof import (
@@ -157,7 +158,7 @@ def test_a_gang_is_never_retried_only_if_a_backoff_does_not_explain_it(skipped, 
     assert [(each.rule, each.where) for each in findings] == [(Check.NEVER_RETRIED, "b")] * (start is None)
 
 
-@settings(max_examples=15)
+@settings(max_examples=example_count(15))
 @given(histories())
 def test_the_adapter_starts_gangs_when_the_cluster_model_does(history):
     cluster, trace = history

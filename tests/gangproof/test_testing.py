@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from command_line import TOY
 from hypothesis import settings
+from profiles import example_count
 
 from gangproof.testing import CaughtBy, assert_caught, assert_holds, mutants_of, state_machine
 from model.trace import Value
@@ -85,7 +86,7 @@ def test_a_mutant_that_survives_is_reported() -> None:
 
 def run_beside(toy: str, system: Callable[[], Slots]) -> None:
     case = state_machine(toy, system).TestCase
-    case.settings = settings(max_examples=20, stateful_step_count=10)
+    case.settings = settings(max_examples=example_count(20), stateful_step_count=10)
     case().runTest()
 
 

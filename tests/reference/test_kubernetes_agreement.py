@@ -12,6 +12,7 @@ from random import Random
 import pytest
 from hypothesis import HealthCheck, given, note, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from bench.peers.kubernetes.agreement import predicted_outcome, real_outcomes, recordings
 from bench.peers.kubernetes.clusters import Case, random_case
@@ -68,7 +69,7 @@ def scheduler() -> Iterator[Driver]:
 
 
 @pytest.mark.slow
-@settings(max_examples=150, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@settings(max_examples=example_count(150), deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 @given(random=st.randoms(use_true_random=False))
 def test_random_clusters_admit_what_the_real_scheduler_admits(scheduler: Driver, random: Random) -> None:
     case = random_case(random)

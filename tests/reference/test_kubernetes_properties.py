@@ -10,6 +10,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from kubernetes_worlds import World, node, spec, violations_of
+from profiles import example_count
 
 from reference.cluster import Cluster, Node, Resources
 from reference.schedulers import schedule
@@ -42,7 +43,7 @@ OPTIONS = st.builds(
 SEEDS = st.integers(0, 2**32)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=example_count(60), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_every_decision_is_valid(seed: int, options: Options) -> None:
     world = World(Random(seed), options)
@@ -60,7 +61,7 @@ def test_every_decision_is_valid(seed: int, options: Options) -> None:
         latched |= {group for group, condition in world.scheduler.conditions.items() if condition.status}
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=example_count(40), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_no_node_is_overfull_or_wrong(seed: int, options: Options) -> None:
     """The nodes of this test stay as they are, for a node that comes back smaller keeps its pods."""
@@ -73,7 +74,7 @@ def test_no_node_is_overfull_or_wrong(seed: int, options: Options) -> None:
         assert violations_of(world.scheduler) == []
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=example_count(60), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_a_rollback_restores_the_snapshot(seed: int, options: Options) -> None:
     world = World(Random(seed), options)
@@ -95,7 +96,7 @@ def test_a_rollback_restores_the_snapshot(seed: int, options: Options) -> None:
         world.step()
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=example_count(60), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_the_index_answers_as_the_plain_rule(seed: int, options: Options) -> None:
     draw = Random(seed)
@@ -123,7 +124,7 @@ def test_the_index_answers_as_the_plain_rule(seed: int, options: Options) -> Non
             snapshot.assume(pod, found.node.name)
 
 
-@settings(max_examples=25, deadline=None)
+@settings(max_examples=example_count(25), deadline=None)
 @given(SEEDS, OPTIONS)
 def test_the_index_changes_nothing(seed: int, options: Options) -> None:
     with_index, without = World(Random(seed), options), World(Random(seed), replace(options, indexed=False))
@@ -131,7 +132,7 @@ def test_the_index_changes_nothing(seed: int, options: Options) -> None:
         assert with_index.step() == without.step()
 
 
-@settings(max_examples=30, deadline=None)
+@settings(max_examples=example_count(30), deadline=None)
 @given(clusters(max_nodes=4, max_apps=4), OPTIONS, SEEDS)
 def test_the_placement_is_valid_and_independent_of_input_order(cluster: Cluster, options: Options, seed: int) -> None:
     given_ = {"edition": options.edition, "scoring_strategy": options.scoring_strategy, "seed": options.seed}

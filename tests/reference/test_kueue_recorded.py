@@ -10,6 +10,7 @@ from random import Random
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from bench.peers.kubernetes.control_plane import ControlPlane, find_program
 from bench.peers.kueue.agreement import predict, predicted_outcome, real_outcome, recordings
@@ -51,7 +52,7 @@ def plane() -> Iterator[ControlPlane]:
 
 @pytest.mark.slow
 @pytest.mark.timeout(900)
-@settings(max_examples=15, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@settings(max_examples=example_count(15), deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
 @given(random=st.randoms(use_true_random=False))
 def test_random_clusters_admit_what_the_real_kueue_admits(plane: ControlPlane, random: Random) -> None:
     objects = random_cluster(random)

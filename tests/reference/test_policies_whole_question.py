@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 from tiny_clusters import cluster, gang, leaf, tree, units
 
 from reference.cluster import (
@@ -194,7 +195,7 @@ def test_unsupported_rules_are_refused_and_supported_ones_are_tested(policy: str
 
 
 @pytest.mark.parametrize("policy", POLICIES)
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
 def test_random_placements_are_valid(policy: str, question: Cluster) -> None:
     reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)
@@ -203,7 +204,7 @@ def test_random_placements_are_valid(policy: str, question: Cluster) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("policy", POLICIES)
-@settings(max_examples=1500)
+@settings(max_examples=example_count(1500))
 @given(rich_clusters(SUPPORTED_FEATURES["volcano"] | SUPPORTED_FEATURES["kubernetes"]))
 def test_many_random_placements_are_valid(policy: str, question: Cluster) -> None:
     reduced, _ = reduce_to(question, SUPPORTED_FEATURES[policy], policy)

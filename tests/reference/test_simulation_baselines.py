@@ -5,6 +5,7 @@ import random
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
 from reference.schedulers.packing.room import NodeRule, Room
@@ -54,7 +55,7 @@ def on_one_pool(rows, size, most, key, backfill):
     return [found[job] for job in range(len(rows))]
 
 
-@settings(max_examples=150, deadline=None)
+@settings(max_examples=example_count(150), deadline=None)
 @given(
     st.integers(0, 2**32),
     st.sampled_from(("easy", "shortest-first", "smallest-gpu-time-first")),

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 from simulation_log import instants, parse
 from simulation_runs import Case, cases, crowded
 from test_simulation_runs import compare, placed
@@ -37,7 +38,7 @@ def started(found: Run) -> dict[str, int | None]:
 
 
 @pytest.mark.parametrize("policy", BOTH)
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(clusters(max_nodes=3, max_apps=4))
 def test_at_one_instant_the_answer_is_that_of_a_snapshot(policy: str, question: Cluster) -> None:
     question = replace(question, running=())
@@ -52,7 +53,7 @@ def test_at_one_instant_the_answer_is_that_of_a_snapshot(policy: str, question: 
 
 
 @pytest.mark.slow
-@settings(max_examples=400)
+@settings(max_examples=example_count(400))
 @given(cases(BOTH) | crowded(BOTH))
 def test_every_instant_of_either_is_valid_and_every_metric_is_that_of_the_log(case: Case) -> None:
     found = case.run()

@@ -6,6 +6,7 @@ from fractions import Fraction
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 from simulation_log import World, parse
 from simulation_runs import Case, cases, crowded
 from tiny_clusters import cluster as tiny
@@ -116,7 +117,7 @@ def add(sums: dict[str, int], amounts: object, sign: int = 1) -> None:
 HEURISTICS = ("first-fit", "best-fit", "dot-product")
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(crowded(HEURISTICS) | cases(HEURISTICS, quiet=True))
 def test_every_cycle_binds_what_the_plain_loop_binds(case: Case) -> None:
     run = case.run()

@@ -8,6 +8,7 @@ from fractions import Fraction as F
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from tiny_clusters import cluster, gang, leaf, tree
 
 from reference.cluster import Application, Cluster, Constraints, Node, Resources, TaskGroup
@@ -44,7 +45,7 @@ def test_jain_of_the_textbook() -> None:
     assert jain([]) is jain([F(0)]) is None
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(st.lists(st.integers(0, 50), min_size=1, max_size=6), st.integers(1, 9))
 def test_jain_is_a_share_and_has_no_unit(amounts: list[int], unit: int) -> None:
     shares = [F(amount, 7) for amount in amounts]
@@ -191,7 +192,7 @@ GROUPS = st.lists(
 )  # fmt: skip
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(NODES, GROUPS, st.lists(st.sampled_from((100, 250, 700, 1000, 1500, 2000)), max_size=5), st.integers(0, 4))
 def test_cached_fragmentation_equals_the_definition(
     node: Node, groups: list[TaskGroup], asked: list[int], cpu: int

@@ -8,6 +8,7 @@ from fractions import Fraction
 
 from hypothesis import event as note
 from hypothesis import given, settings
+from profiles import example_count
 from simulation_log import Line, World, instants, integrate, parse
 from simulation_runs import Case, cases, crowded
 
@@ -41,7 +42,7 @@ def placed(case: Case, world: World) -> tuple[Cluster, Placement]:
     return cluster, Placement(assignments, tuple(sorted(app.name for app in apps)))
 
 
-@settings(max_examples=50)
+@settings(max_examples=example_count(50))
 @given(cases() | crowded())
 def test_every_instant_is_valid_and_every_metric_is_that_of_the_log(case: Case) -> None:
     run = case.run()
@@ -116,13 +117,13 @@ def compare(metrics: Metrics, entries: list[Line], world: World) -> None:
         assert sums.running["pods"] == world.worked + still
 
 
-@settings(max_examples=12)
+@settings(max_examples=example_count(12))
 @given(cases())
 def test_the_same_input_gives_the_same_run(case: Case) -> None:
     assert case.text(case.run()) == case.text(case.run())
 
 
-@settings(max_examples=12)
+@settings(max_examples=example_count(12))
 @given(cases(quiet=True))
 def test_a_quiet_run_ends_or_waits_for_room(case: Case) -> None:
     """Nothing fails where nothing breaks, and a gang is over or still waits."""

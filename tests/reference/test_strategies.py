@@ -6,6 +6,7 @@ from collections import Counter
 
 import pytest
 from hypothesis import HealthCheck, Phase, event, find, given, settings
+from profiles import example_count
 
 from reference.cluster import ANYWHERE, PODS, Application, Cluster, Node, QueueTree, SortPolicy, TaskGroup
 from reference.schedulers import schedule
@@ -13,7 +14,7 @@ from reference.strategies import applications, clusters, nodes, queue_trees, tas
 
 SAMPLES = 200
 SHRINK = settings(
-    derandomize=True, database=None, max_examples=1000, phases=[Phase.generate, Phase.shrink],
+    derandomize=True, database=None, max_examples=example_count(1000), phases=[Phase.generate, Phase.shrink],
     suppress_health_check=list(HealthCheck),
 )  # fmt: skip
 

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 from tiny_clusters import cluster, gang, units
 
 from reference.cluster import Assignment, Cluster, Limit, Placement, Queue, QueueTree, RunningPod, User
@@ -77,7 +78,7 @@ def test_scheduler_and_validator_agree_beside_running_pods() -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=1000)
+@settings(max_examples=example_count(1000))
 @given(rich_clusters(SUPPORTED_FEATURES[POLICY], max_apps=5))
 def test_many_random_placements_are_valid(asked: Cluster) -> None:
     assert validate(asked, schedule(asked, POLICY).placement) == []

@@ -9,6 +9,7 @@ import pytest
 from full_cluster import GOOD, POD, TAINT, example
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import (
     PODS,
@@ -280,7 +281,7 @@ def rules_by_the_types_own_helpers(cluster: Cluster, placement: Placement) -> se
     return found
 
 
-@settings(max_examples=150)
+@settings(max_examples=example_count(150))
 @given(whole_gangs_anywhere())
 def test_rules_agree_with_the_cluster_types_own_helpers(drawn: tuple[Cluster, Placement]) -> None:
     cluster, placement = drawn
@@ -296,7 +297,7 @@ EDITS: dict[str, Callable[[Assignment], list[Assignment]]] = {
 }
 
 
-@settings(max_examples=100)
+@settings(max_examples=example_count(100))
 @given(whole_gangs_anywhere(), st.sampled_from(sorted(EDITS)), st.data())
 def test_every_change_of_a_count_breaks_a_gang(
     drawn: tuple[Cluster, Placement], edit: str, data: st.DataObject

@@ -7,6 +7,7 @@ from dataclasses import replace
 
 import pytest
 from hypothesis import event, given, settings
+from profiles import example_count
 
 from reference.cluster import (
     Application,
@@ -96,7 +97,7 @@ def test_a_composite_keeps_its_groups_in_one_domain() -> None:
 PLACED_STRICTER = frozenset({Feature.ELASTIC, Feature.MIN_MEMBERS, Feature.COMPOSITE})
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(rich_clusters(PLACED_STRICTER))
 def test_a_placement_of_the_reduced_cluster_is_valid_for_the_original(cluster: Cluster) -> None:
     """Fixed groups are stricter, so a placement of the reduced cluster is valid for the original."""
@@ -113,7 +114,7 @@ def test_a_placement_of_the_reduced_cluster_is_valid_for_the_original(cluster: C
     event(f"admitted: {bool(placement.admitted)}")
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(rich_clusters(RULES))
 def test_a_reduced_cluster_has_only_supported_features(cluster: Cluster) -> None:
     assert cluster.problems() == []

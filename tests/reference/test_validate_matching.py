@@ -7,6 +7,7 @@ from dataclasses import replace
 import pytest
 from full_cluster import GOOD, TAINT, example
 from hypothesis import event, given, settings
+from profiles import example_count
 
 from reference.cluster import (
     VCORE,
@@ -29,7 +30,7 @@ from reference.strategies import constraints, nodes
 from reference.validate import Rule, validate
 
 
-@settings(max_examples=200)
+@settings(max_examples=example_count(200))
 @given(nodes(), constraints())
 def test_matching_agrees_with_the_node_type(node: Node, wanted: Constraints) -> None:
     small = Cluster(

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from tiny_clusters import cluster, gang, leaf, tree, units
 
 from reference.cluster import (
@@ -41,7 +42,7 @@ EVERY = st.fixed_dictionaries(
 )
 
 
-@settings(max_examples=150)
+@settings(max_examples=example_count(150))
 @given(clusters(policies=tuple(SortPolicy)), EVERY)
 def test_placements_are_valid(drawn: Cluster, options: dict[str, object]) -> None:
     result = schedule(drawn, **options)

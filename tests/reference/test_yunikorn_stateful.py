@@ -18,6 +18,7 @@ from hypothesis.stateful import (
     rule,
     run_state_machine_as_test,
 )
+from profiles import example_count
 
 from reference.cluster import MEMORY, VCORE, Cluster, SortPolicy
 from reference.schedulers.yunikorn import (
@@ -175,10 +176,10 @@ class CoreMachine(RuleBasedStateMachine):
 
 
 def test_random_events() -> None:
-    run_state_machine_as_test(CoreMachine, settings=settings(max_examples=60, stateful_step_count=20))
+    run_state_machine_as_test(CoreMachine, settings=settings(max_examples=example_count(60), stateful_step_count=20))
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(CLUSTERS, OPTIONS, st.lists(st.integers(0, 2**16), max_size=40))
 def test_the_same_choices_give_the_same_records(cluster: Cluster, options: Options, choices: list[int]) -> None:
     def run() -> list[Record]:
@@ -197,7 +198,7 @@ def test_long_walks_reach_every_event_and_transition() -> None:
     seen: set[object] = set()
     lively = Environment(extra_reals=1, early_reals=True, cordons=1, resubmit=True)
 
-    @settings(max_examples=100)
+    @settings(max_examples=example_count(100))
     @given(clusters(max_groups=1), st.sampled_from(Gate), st.randoms(use_true_random=True))
     def walk(cluster: Cluster, gate: Gate, random: Random) -> None:
         core = Core(cluster, Options(gate=gate))

@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 from brute_force import best
 from hypothesis import HealthCheck, assume, given, settings
+from profiles import example_count
 
 import gangproof
 from reference.cluster import (
@@ -80,7 +81,7 @@ def test_the_witness_is_small_and_stands_alone() -> None:
     assert "(weight 50)" in witness.sentence
 
 
-@settings(max_examples=12, suppress_health_check=[HealthCheck.filter_too_much])
+@settings(max_examples=example_count(12), suppress_health_check=[HealthCheck.filter_too_much])
 @given(cluster=clusters(max_nodes=3, max_apps=4))
 def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:
     assume(weight_of(cluster, yunikorn(cluster)) < best(cluster)[0])
@@ -104,7 +105,7 @@ def test_a_minimal_witness_is_minimal(cluster: Cluster) -> None:
         assert not falls_short(replace(small, running=tuple(p for p in small.running if p is not pod)))
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=clusters(max_nodes=4, max_apps=4))
 def test_an_always_true_predicate_shrinks_to_an_empty_cluster(cluster: Cluster) -> None:
     for shrink in passes():
@@ -115,14 +116,14 @@ def test_an_always_true_predicate_shrinks_to_an_empty_cluster(cluster: Cluster) 
     assert [q.name for q in cluster.queues] == ["root"]
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=clusters(max_nodes=4, max_apps=4))
 def test_an_always_false_predicate_leaves_the_cluster_unchanged(cluster: Cluster) -> None:
     for shrink in passes():
         assert shrink(cluster, lambda _: False) is cluster
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=clusters(max_nodes=2, max_apps=2))
 def test_idle_queues_go_and_busy_ones_stay(cluster: Cluster) -> None:
     pruned = without_idle_queues(cluster)

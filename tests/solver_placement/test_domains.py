@@ -10,6 +10,7 @@ from fractions import Fraction
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 from reference.cluster import (
     Application,
@@ -141,7 +142,7 @@ def test_placements_are_valid_and_bounds_hold(seeds: range) -> None:
     assert outcomes["optimal"] > max(3 * outcomes["short"], len(seeds) / 20)
 
 
-@settings(max_examples=30, deadline=None)
+@settings(max_examples=example_count(30), deadline=None)
 @given(rich_clusters(SUPPORTED_FEATURES))
 def test_placements_are_valid_with_every_rule(cluster: Cluster) -> None:
     apps = tuple(replace(app, topology=app.topology or RACK) for app in cluster.applications)

@@ -10,6 +10,7 @@ import pytest
 from every_placement import good_placements, scores, tiny
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster.features import reduce_to
 from reference.schedulers import SUPPORTED_FEATURES
@@ -52,7 +53,7 @@ def check_any(chance: random.Random, methods: Sequence[str]) -> None:
 
 
 @pytest.mark.parametrize("name", OBJECTIVES[1:])
-@settings(max_examples=10)
+@settings(max_examples=example_count(10))
 @given(chance=st.randoms(use_true_random=True))
 def test_each_objective(name: str, chance: random.Random) -> None:
     first = name in ("priority", "guaranteed", "fairness")
@@ -60,13 +61,13 @@ def test_each_objective(name: str, chance: random.Random) -> None:
 
 
 @pytest.mark.parametrize("demand", DEMANDS)
-@settings(max_examples=20)
+@settings(max_examples=example_count(20))
 @given(chance=st.randoms(use_true_random=True))
 def test_each_inter_pod_rule(demand: str, chance: random.Random) -> None:
     check(chance, ("admission", "nodes"), (demand,), list(METHODS))
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(chance=st.randoms(use_true_random=False))
 def test_any_objectives_with_any_demands(chance: random.Random) -> None:
     check_any(chance, list(METHODS))

@@ -11,6 +11,7 @@ from fractions import Fraction
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from test_whole_question import placements
 
 from reference.cluster import Application, Cluster, Node, NodeType, Placement, Queue, QueueTree, Resources, TaskGroup
@@ -95,7 +96,7 @@ orders = st.permutations(("admission", "priority", "fairness", "nodes")).flatmap
 )
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=questions(), names=orders, method=st.sampled_from(("auto", "nodes", "patterns")))
 def test_each_phase_is_the_best_of_all_placements(cluster: Cluster, names: tuple[str, ...], method: str) -> None:
     answer = solve(cluster, objectives=names, method=method)
@@ -120,7 +121,7 @@ def offers(draw: st.DrawFn) -> Cluster:
     return Cluster(nodes, QUEUES, apps, node_types=types)
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(cluster=offers(), names=st.sampled_from(((), ("nodes",), ("admission", "nodes", "cost"))))
 def test_launches_are_the_best_of_all(cluster: Cluster, names: tuple[str, ...]) -> None:
     answer = solve(cluster, launch=True, objectives=names)

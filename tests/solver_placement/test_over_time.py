@@ -9,6 +9,7 @@ from fractions import Fraction
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 import gangproof
 from reference.cluster import (
@@ -134,7 +135,7 @@ def mean_completion(run):
     return run.metrics.completion and run.metrics.completion.mean
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=example_count(60), deadline=None)
 @given(st.integers(0, 2**32), st.integers(3, 4))
 def test_the_optimum_equals_enumeration(seed, jobs):
     cluster, workload = instance(random.Random(seed), jobs)
@@ -145,7 +146,7 @@ def test_the_optimum_equals_enumeration(seed, jobs):
     )
 
 
-@settings(max_examples=20, deadline=None)
+@settings(max_examples=example_count(20), deadline=None)
 @given(st.integers(0, 2**32), st.sampled_from((0, 600)))
 def test_no_policy_that_finishes_every_job_beats_the_bound(seed, time_limit):
     cluster, workload = instance(random.Random(seed), 6, racks=False)

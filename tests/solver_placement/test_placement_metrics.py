@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 import gangproof
 from gangproof.plots import write_plots
@@ -77,7 +78,7 @@ def test_without_gpus_nothing_is_fragmented() -> None:
     assert (found.idle_gpu, found.fragmentation, found.jain) == (None, None, None)
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(clusters(max_nodes=3, max_apps=4))
 def test_every_policy_gives_a_valid_placement(cluster: Cluster) -> None:
     for name, policy in ALL_POLICIES.items():
@@ -116,7 +117,7 @@ def test_fgd_keeps_whole_what_others_break() -> None:
     assert place_gangs(cluster, GpuRule.BEST_FIT).admitted == ("a0",)
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(clusters(max_nodes=4, max_apps=3))
 def test_compaction_is_the_shortest_beginning(cluster: Cluster) -> None:
     """First fit ignores nodes that come later, so bisection is exact."""

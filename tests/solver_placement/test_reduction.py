@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 from hypothesis import given, settings
+from profiles import example_count
 
 from reference.cluster import (
     Application,
@@ -157,7 +158,7 @@ def test_methods_that_cannot_be_used_are_named() -> None:
         solve(many, method="patterns")
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(cluster=clusters(max_nodes=4, max_apps=6))
 def test_there_and_back(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -168,7 +169,7 @@ def test_there_and_back(cluster: Cluster) -> None:
     assert len(placement.admitted) == sum(packing.gangs)
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(cluster=clusters(max_nodes=4, max_apps=6))
 def test_the_check_notices_a_pod_too_many_and_a_gang_too_many(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)

@@ -9,6 +9,7 @@ import pytest
 from brute_force import best
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import Assignment, Cluster, Node, Placement
 from reference.strategies import clusters, nodes
@@ -45,7 +46,7 @@ alike = clusters(max_nodes=2, max_apps=2, max_groups=1, max_members=3).map(twins
 tiny = clusters(max_nodes=3, max_apps=4, max_groups=2, max_members=3) | alike
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_exact_methods_find_the_optimum_of_enumeration(cluster: Cluster) -> None:
     optimum = best(cluster)
@@ -58,7 +59,7 @@ def test_exact_methods_find_the_optimum_of_enumeration(cluster: Cluster) -> None
         )
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_each_model_finds_the_optimum_from_an_empty_start(cluster: Cluster) -> None:
     problem, optimum = reduce_cluster(cluster), best(cluster)
@@ -70,7 +71,7 @@ def test_each_model_finds_the_optimum_from_an_empty_start(cluster: Cluster) -> N
         assert (found.bound, found.nodes_bound) == optimum, model
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny, data=st.data())
 def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataObject) -> None:
     problem, (weight, used) = reduce_cluster(cluster), best(cluster)
@@ -84,7 +85,7 @@ def test_counting_proves_only_optimal_packings(cluster: Cluster, data: st.DataOb
 
 
 @pytest.mark.slow
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(cluster=clusters(max_nodes=2, max_apps=6, max_groups=2, max_members=3))
 def test_priorities_solved_at_once_agree_with_one_phase_each(cluster: Cluster) -> None:
     apps = tuple(replace(app, priority=i % 3) for i, app in enumerate(cluster.applications))
@@ -93,7 +94,7 @@ def test_priorities_solved_at_once_agree_with_one_phase_each(cluster: Cluster) -
     assert (at_once.phases, at_once.refusals) == (in_turn.phases[:-1], ())
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_bounds_bracket_the_optimum_even_without_proof(cluster: Cluster) -> None:
     weight, used = best(cluster)
@@ -105,7 +106,7 @@ def test_bounds_bracket_the_optimum_even_without_proof(cluster: Cluster) -> None
             assert answer.nodes_bound <= used <= answer.objective.nodes, method
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_every_step_of_the_search_brackets_the_optimum_of_both_phases(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -124,7 +125,7 @@ def test_every_step_of_the_search_brackets_the_optimum_of_both_phases(cluster: C
             assert phase.score <= optimum <= phase.bound, kind.__name__
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=clusters(max_nodes=4, max_apps=6), data=st.data())
 def test_no_greedy_beats_the_optimum(cluster: Cluster, data: st.DataObject) -> None:
     order = data.draw(st.permutations(range(len(cluster.applications))))
@@ -167,7 +168,7 @@ def first_fit(cluster: Cluster, order: list[int]) -> Placement:
     return as_placement(placed, admitted)
 
 
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(cluster=clusters(max_nodes=4, max_apps=5), data=st.data())
 def test_names_and_order_do_not_matter(cluster: Cluster, data: st.DataObject) -> None:
     shuffled = data.draw(st.permutations(cluster.nodes))
@@ -181,20 +182,20 @@ def test_names_and_order_do_not_matter(cluster: Cluster, data: st.DataObject) ->
     assert solve(cluster).objective == solve(other).objective
 
 
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(cluster=clusters(max_nodes=3, max_apps=5), extra=nodes("extra"))
 def test_a_node_more_never_lowers_the_weight(cluster: Cluster, extra: Node) -> None:
     more = replace(cluster, nodes=(*cluster.nodes, extra))
     assert solve(more).objective.weight >= solve(cluster).objective.weight
 
 
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(cluster=clusters(max_nodes=4, max_apps=5))
 def test_the_same_input_gives_the_same_placement(cluster: Cluster) -> None:
     assert solve(cluster).placement == solve(cluster).placement
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_gangs_removed_by_presolve_do_not_fit_alone(cluster: Cluster) -> None:
     problem = reduce_cluster(cluster)
@@ -203,7 +204,7 @@ def test_gangs_removed_by_presolve_do_not_fit_alone(cluster: Cluster) -> None:
             assert best(replace(cluster, applications=(app,))) == (0, 0), problem.hopeless[app.name]
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cluster=tiny)
 def test_a_pending_gang_does_not_fit_beside_the_admitted(cluster: Cluster) -> None:
     answer = solve(cluster)

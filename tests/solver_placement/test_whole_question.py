@@ -9,6 +9,7 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, event, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import (
     Application,
@@ -90,14 +91,14 @@ def small(cluster: Cluster) -> bool:
 
 
 @pytest.mark.parametrize("feature", RULES, ids=lambda f: f.name)
-@settings(max_examples=12, suppress_health_check=list(HealthCheck))
+@settings(max_examples=example_count(12), suppress_health_check=list(HealthCheck))
 @given(data=st.data())
 def test_each_rule_gives_the_optimum_of_enumeration(feature: Feature, data: st.DataObject) -> None:
     agrees(data.draw(rich_clusters(frozenset({feature}), max_nodes=2, max_apps=2).filter(small)))
 
 
 @pytest.mark.slow
-@settings(max_examples=300, suppress_health_check=list(HealthCheck))
+@settings(max_examples=example_count(300), suppress_health_check=list(HealthCheck))
 @given(cluster=rich_clusters(frozenset(RULES), max_nodes=3, max_apps=3).filter(small))
 def test_all_rules_together_give_the_optimum_of_enumeration(cluster: Cluster) -> None:
     agrees(cluster)

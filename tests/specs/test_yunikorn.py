@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from hypothesis import event, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from samples import one_in
 from tables import assert_same_counts, found, load, reference, rows, told, vacuous, violated
 
@@ -165,7 +166,7 @@ def scopes(draw: st.DrawFn) -> dict[str, Any]:
     }
 
 
-@settings(max_examples=12)
+@settings(max_examples=example_count(12))
 @given(scopes())
 def test_no_scope_is_vacuous_and_only_progress_can_be_violated(p: dict[str, Any]) -> None:
     checked = scope(*(p[n] for n in ("apps", "size", "nodes", "capacity", "quota", "leaf_quota", "queues")))

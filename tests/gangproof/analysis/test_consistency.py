@@ -10,6 +10,7 @@ import pytest
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 from kueue_runs import World
+from profiles import example_count
 from small_clusters import snapshot
 from test_ray_exhaustive import World as RayWorld
 
@@ -169,7 +170,7 @@ def test_the_comparison_meets_evictions_and_timeouts(tmp_path, system, seed, ope
 SITUATIONS = {"seed": st.integers(0, 10**6), "operators": st.booleans()}
 
 
-@settings(max_examples=15, derandomize=True, deadline=None)
+@settings(max_examples=example_count(15), derandomize=True, deadline=None)
 @given(system=st.sampled_from(SYSTEMS[:3]), **SITUATIONS)
 def test_the_answers_agree(tmp_path_factory, system, seed, operators):
     check(system, seed, operators, tmp_path_factory.mktemp("cluster"))
@@ -177,13 +178,15 @@ def test_the_answers_agree(tmp_path_factory, system, seed, operators):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("system", SYSTEMS)
-@settings(max_examples=20, derandomize=True, deadline=None, phases=[Phase.generate])  # a smaller seed is no simpler
+@settings(
+    max_examples=example_count(20), derandomize=True, deadline=None, phases=[Phase.generate]
+)  # a smaller seed is no simpler
 @given(evicts=st.booleans(), **SITUATIONS)
 def test_the_answers_agree_on_many_clusters(tmp_path_factory, system, seed, operators, evicts):
     check(system, seed, operators, tmp_path_factory.mktemp("cluster"), evicts)
 
 
-@settings(max_examples=20, derandomize=True, deadline=None)
+@settings(max_examples=example_count(20), derandomize=True, deadline=None)
 @given(seed=st.integers(0, 10**6))
 def test_the_answers_about_ray_agree(seed):
     """Ray's demand is not simulated, and its schedule is the autoscaler's decision."""

@@ -2,6 +2,7 @@
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from gangproof.analysis.verification.bounds import slots_in
 from gangproof.analysis.verification.shares import Shares
@@ -11,7 +12,7 @@ sizes = st.builds(lambda cpu, gpu: Resources({"cpu": cpu, "gpu": gpu}), st.integ
 rooms = st.fixed_dictionaries({"cpu": st.integers(6, 14), "gpu": st.integers(6, 14)})
 
 
-@settings(max_examples=150, derandomize=True, deadline=None)
+@settings(max_examples=example_count(150), derandomize=True, deadline=None)
 @given(sizes, st.lists(sizes, min_size=1, max_size=3), st.lists(rooms, min_size=1, max_size=3), st.randoms())
 def test_pods_that_close_every_node_exceed_the_supply(request, others, nodes, random):
     shares, demand = Shares(request, nodes, {request, *others}), 0

@@ -6,6 +6,7 @@ import pytest
 import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from gangproof.editing.edits import END, assign, delete, edited, remove
 from gangproof.editing.steps import operations
@@ -38,7 +39,7 @@ def applied(value, patch):
     return value
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(MAPPINGS, MAPPINGS, st.sampled_from([json.dumps, lambda value: json.dumps(value, indent=2)]))
 def test_json_text_and_json_patches_reach_any_new_value(old, new, dump):
     text = dump(old)

@@ -24,6 +24,7 @@ from fix_objects import (
 )
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from public_reports import rolling_update
 
 import gangproof
@@ -398,7 +399,7 @@ def test_a_minimum_is_patched_in_place(tmp_path):
     assert fix.steps[0].words[:3] == ("kubectl", "patch", "podgroup.scheduling.k8s.io/g")
 
 
-@settings(max_examples=12, deadline=None, derandomize=True)
+@settings(max_examples=example_count(12), deadline=None, derandomize=True)
 @given(st.integers(0, 10**6))
 def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
     random, folder = Random(seed), tmp_path_factory.mktemp("cluster")
@@ -409,7 +410,7 @@ def test_what_if_agrees_with_the_changed_cluster(tmp_path_factory, seed):
     assert outlook(result) == outlooks(saved(folder, [*objects, new], "after.json")).get("default/new", "starts")
 
 
-@settings(max_examples=8, deadline=None, derandomize=True)
+@settings(max_examples=example_count(8), deadline=None, derandomize=True)
 @given(st.integers(0, 10**6))
 def test_what_if_agrees_with_a_review_of_the_patched_and_grown_cluster(tmp_path_factory, seed):
     random, folder = Random(seed), tmp_path_factory.mktemp("cluster")

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from command_line import validator
 from hypothesis import given, settings
+from profiles import example_count
 
 from gangproof.cli import run
 from gangproof.render.amounts import show_amount
@@ -150,7 +151,7 @@ def test_a_caveat_of_the_input_is_on_every_verdict() -> None:
     assert render(found).count("Caveat for gang-0: unseen-claim") == len(found.checks) + 1  # also in the summary
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(clusters())
 def test_pictures_show_every_node_once(any_cluster: Cluster) -> None:
     colours = {a.name: "g0" for a in any_cluster.applications}

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from command_line import validator
 from hypothesis import given, settings
+from profiles import example_count
 
 from gangproof.cli import run
 from gangproof.review import Budget, changes, render, review
@@ -203,7 +204,7 @@ def test_a_launcher_file_without_demand(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(rich_clusters(frozenset(Feature)))
 def test_any_cluster_gets_a_page_under_any_system(cluster: Cluster) -> None:
     for system in System:

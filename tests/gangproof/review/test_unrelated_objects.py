@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from review_objects import VOLCANO, obj, pod, queue, volcano_group, written
 from test_returning_pods import ELSEWHERE, GANGS, host
 
@@ -70,7 +71,7 @@ def busy(system, nodes, jobs, size):
 
 
 @pytest.mark.parametrize("system", GANGS)
-@settings(max_examples=20, deadline=None)
+@settings(max_examples=example_count(20), deadline=None)
 @given(data=st.data(), noise=st.lists(st.sampled_from(sorted(NOISE)), min_size=1, max_size=5))
 def test_noise_changes_no_outlook(system, tmp_path_factory, data, noise):
     folder, nodes = tmp_path_factory.mktemp("noise"), data.draw(st.sampled_from([1, 2, 20]))

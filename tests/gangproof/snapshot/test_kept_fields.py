@@ -13,6 +13,7 @@ import pytest
 import yaml
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from sample_clusters import ROOT, read, samples
 
 from gangproof.api.snapshot.kept import KINDS, configuration, rule_of
@@ -234,7 +235,7 @@ contents = st.recursive(
 )
 
 
-@settings(max_examples=25, phases=[Phase.generate])  # shrinking whole clusters takes minutes
+@settings(max_examples=example_count(25), phases=[Phase.generate])  # shrinking whole clusters takes minutes
 @given(st.sampled_from(WHOLE), secrets, new_names, contents)
 def test_a_secret_in_every_other_string_changes_nothing(name: str, secret: str, field: str, content: Any) -> None:
     objects, system = without_messages(planted(samples()[name][0], "x")), samples()[name][1]

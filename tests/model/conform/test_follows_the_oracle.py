@@ -9,6 +9,7 @@ import pytest
 from conform_oracle import Oracle
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.conform import Ending, Limits, Log, Pattern, Record, conform
 from model.conform.log import groups
@@ -94,7 +95,7 @@ def agree(machine: Machine, log: Log) -> Ending:
 
 
 @given(machines(most_states=60), _SEEDS)
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 def test_valid_and_corrupted_logs_agree_with_the_oracle(machine: Machine, seed: int) -> None:
     """The log of a run is a run, whatever it leaves out; of one that was corrupted both say the same."""
     chance = random.Random(seed)
@@ -123,7 +124,7 @@ def changes(machine: Machine, chance: random.Random, steps: int) -> Log:
 
 
 @given(machines(most_states=60), _SEEDS)
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 def test_changes_are_followed_as_the_oracle_does(machine: Machine, seed: int) -> None:
     """Of steps only what changes is told; several records may be of one step."""
     chance = random.Random(seed)
@@ -141,7 +142,7 @@ def test_changes_are_followed_as_the_oracle_does(machine: Machine, seed: int) ->
 
 
 @given(_SEEDS)
-@settings(max_examples=15)
+@settings(max_examples=example_count(15))
 def test_every_distinct_binding_of_names_is_tried(seed: int) -> None:
     """With names of its own for the elements, a log is a run if it is one for some way to give them."""
     chance = random.Random(seed)

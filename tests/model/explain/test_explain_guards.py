@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.errors import QueryError
 from model.explain.guards import Part, explain_call
@@ -33,7 +34,7 @@ def parts(part: Part) -> Iterator[Part]:
         yield from parts(each)
 
 
-@settings(max_examples=20, deadline=None, suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(20), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(machines(200), st.data())
 def test_guards_of_random_machines(machine: Machine, data: st.DataObject) -> None:
     s = Semantics(machine)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.explain.reach import nearest
 from model.language import Machine
@@ -41,7 +42,7 @@ def check(machine: Machine, text: str) -> Outcome:
     return found.outcome
 
 
-@settings(max_examples=25, deadline=None, suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(25), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(machines(200), st.data())
 def test_random_questions_about_random_machines(machine: Machine, data: st.DataObject) -> None:
     texts = []

@@ -9,6 +9,7 @@ import textwrap
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 import gangproof
 from gangproof.sweeps import points
@@ -223,7 +224,7 @@ def test_a_sweep_from_before_the_audit_is_reused_only_if_it_is_right(spec, tmp_p
     assert (found.worst.verdict, found.reused) == (verdict, reused)
 
 
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=example_count(60), deadline=None)
 @given(st.data())
 def test_validity_agrees_with_enumeration(data):
     m = Machine("terms")

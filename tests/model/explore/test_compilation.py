@@ -11,6 +11,7 @@ import pytest
 from agreement import assert_agrees
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.explore import explore
 from model.explore.codegen.bytecode import successors_code
@@ -121,7 +122,7 @@ def booleans(draw: st.DrawFn, cells: list[Scalar], depth: int) -> tuple[object, 
 
 
 @given(st.data())
-@settings(max_examples=80)
+@settings(max_examples=example_count(80))
 def test_compiled_expressions_agree_with_python(data: st.DataObject) -> None:
     m = Machine("expressions")
     cells = [m.scalar(f"x{i}", domain, init=domain.start) for i, domain in enumerate(CELLS)]

@@ -10,6 +10,7 @@ from agreement import assert_agrees
 from data_machines import App, Kind, Node, broadcast, outcome, pipe, relay, states_of
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.language import (
     Expr,
@@ -281,7 +282,7 @@ def test_sending_in_a_for_statement_fills_a_bag() -> None:
 FIELDS = {"kind": Kind, "app": App, "node": Node, "units": range(-1, 1), "urgent": bool}
 
 
-@settings(max_examples=12)
+@settings(max_examples=example_count(12))
 @given(data=st.data())
 def test_any_channel_has_as_many_states_as_contents(data: st.DataObject) -> None:
     """For any fields, options and receive pattern, a channel reaches every sequence or bag of messages."""

@@ -6,6 +6,7 @@ import networkx as nx
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.explore import explore
 from model.language import Expr, Machine, Scalar, among, choose, ite, require
@@ -58,7 +59,7 @@ def graphs(draw: st.DrawFn) -> tuple[int, dict[int, list[int]], list[list[int]]]
 
 
 @given(graphs())
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 def test_against_networkx(case: tuple[int, dict[int, list[int]], list[list[int]]]) -> None:
     size, edges, goals = case
     graph = nx.DiGraph([(a, b) for a, to in edges.items() for b in to])

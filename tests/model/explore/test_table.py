@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from numpy.typing import NDArray
+from profiles import example_count
 
 from model.explore.codegen.native import Kernels, Native
 from model.explore.kernels import context as c
@@ -80,7 +81,7 @@ class Table:
 
 
 @given(st.integers(1, 6), st.booleans(), st.data())
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 def test_the_table_is_an_ordered_set(words: int, collide: bool, data: st.DataObject) -> None:
     word = st.integers(0, 3) | st.integers(0, 2**64 - 1) | st.sampled_from([2**63, 2**64 - 1, 2**32])
     states = data.draw(st.lists(st.tuples(*[word] * words), max_size=120))

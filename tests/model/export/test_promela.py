@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from hypothesis import HealthCheck, given, settings
 from peers_agreement import expected
+from profiles import example_count
 from promela_reader import explored
 
 from gangproof.cli import run
@@ -51,7 +52,7 @@ def agrees(machine: Machine) -> None:
         assert found.stuck == deadlock
 
 
-@settings(max_examples=60, suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(60), suppress_health_check=SLOW_TO_DRAW)
 @given(machines(300))
 def test_random_machines(machine: Machine) -> None:
     agrees(machine)

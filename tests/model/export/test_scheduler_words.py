@@ -11,6 +11,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 from peers_agreement import disagreement_of_bounded, expected
+from profiles import example_count
 from test_peers import PEERS
 
 import gangproof
@@ -172,7 +173,7 @@ def test_faults_in_a_loop():
     assert found["one_write_per_cell"].trace.last == {"x": 4, "inbox": "[0, 2, 4, 6]"}
 
 
-@settings(max_examples=40, deadline=None)
+@settings(max_examples=example_count(40), deadline=None)
 @given(st.data())
 def test_a_queue_is_a_python_list(data):
     run, model = gangproof.run(lines), {"a": [], "b": []}

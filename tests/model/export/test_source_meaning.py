@@ -8,6 +8,7 @@ import concrete
 import pytest
 from hypothesis import given, settings
 from peers_agreement import expected
+from profiles import example_count
 from source_texts import bodies, body_from, spec_text
 from test_peers import PEERS
 
@@ -70,21 +71,21 @@ def compare(body):
 
 
 @pytest.mark.no_cover
-@settings(max_examples=250, deadline=None, derandomize=True)
+@settings(max_examples=example_count(250), deadline=None, derandomize=True)
 @given(bodies(has_locals=False))
 def test_names_helpers_conditions_and_loops(body):
     compare(body)
 
 
 @pytest.mark.no_cover
-@settings(max_examples=120, deadline=None, derandomize=True)
+@settings(max_examples=example_count(120), deadline=None, derandomize=True)
 @given(bodies())
 def test_local_values_nested_loops_and_late_guards(body):
     compare(body)
 
 
 @pytest.mark.slow
-@settings(max_examples=3000, deadline=None)
+@settings(max_examples=example_count(3000), deadline=None)
 @given(bodies())
 def test_many_more_bodies(body):
     compare(body)

@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, given, settings
 from mistakes import App, Color, Job, Node, State, small
+from profiles import example_count
 
 from model.language import Expr, Machine, Sort, all_, any_, choose, first, require, sum_, when
 from model.language.describe import describe, describe_expression
@@ -38,7 +39,9 @@ def test_the_gang_spec_round_trips(tmp_path: Path) -> None:
     assert again.actions[1].doc == machine.actions[1].doc
 
 
-@settings(max_examples=40, suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture])
+@settings(
+    max_examples=example_count(40), suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture]
+)
 @given(machines(60))
 def test_random_machines_round_trip(tmp_path: Path, machine: Machine) -> None:
     again = rebuilt(machine, tmp_path)

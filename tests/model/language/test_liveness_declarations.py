@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, given, settings
 from mistakes import App, Ghost, Mistakes, Node, State, check_mistake, small
+from profiles import example_count
 from test_describe import rebuilt
 
 from model.language import (
@@ -331,7 +332,9 @@ def test_a_mutant_is_fair_to_its_edited_action() -> None:
     explore(mutant)
 
 
-@settings(max_examples=25, suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture])
+@settings(
+    max_examples=example_count(25), suppress_health_check=[HealthCheck.too_slow, HealthCheck.function_scoped_fixture]
+)
 @given(live_machines(40))
 def test_random_machines_round_trip(tmp_path: Path, machine: Machine) -> None:
     again = rebuilt(machine, tmp_path)

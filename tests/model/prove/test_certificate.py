@@ -11,6 +11,7 @@ import z3
 from certificates import checked, lights, with_lemmas, written
 from few_examples import a_few
 from hypothesis import given, settings
+from profiles import example_count
 
 from model.errors import FileError
 from model.language import Expr, Machine, require
@@ -126,7 +127,7 @@ def test_certificates_of_random_machines_verify(machine: Machine, tmp_path_facto
 
 
 @pytest.mark.slow
-@settings(RANDOM, max_examples=60)
+@settings(RANDOM, max_examples=example_count(60))
 @given(machine=machines(200))
 def test_certificates_of_many_machines_verify(machine: Machine, tmp_path_factory: pytest.TempPathFactory) -> None:
     found = certificate_of(machine, prove(machine, time_limit=60))

@@ -8,6 +8,7 @@ import pytest
 import z3
 from few_examples import a_few
 from hypothesis import given, settings
+from profiles import example_count
 
 from model.language import Machine, PropertyKind, Sort
 from model.lowering.lower import lower
@@ -97,7 +98,7 @@ def test_the_steps_are_those_of_the_semantics(machine: Machine) -> None:
 
 
 @pytest.mark.slow
-@settings(RANDOM, max_examples=300)
+@settings(RANDOM, max_examples=example_count(300))
 @given(machines(200))
 def test_the_steps_of_many_machines_are_those_of_the_semantics(machine: Machine) -> None:
     same_steps(machine)

@@ -12,6 +12,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from model.language import Machine, Order, Sort, choose, record, require
 from model.semantics import Fault, Instance, Semantics, State
@@ -129,7 +130,7 @@ class Line:
 
 @pytest.mark.parametrize("order", Order)
 @pytest.mark.parametrize("blocking", [False, True])
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(data=st.data(), duplicates=st.booleans(), lossy=st.booleans())
 def test_a_channel_beside_a_deque(
     order: Order, blocking: bool, data: st.DataObject, duplicates: bool, lossy: bool

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from runs import run
 
 from model.language import Machine, Sort, choose, one_of, require
@@ -133,7 +134,7 @@ def test_the_table_keeps_its_width(width: int) -> None:
     assert change == f"number_of_placeholders_that_wait[{names[0]}]:0->1"
 
 
-@settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=example_count(30), suppress_health_check=[HealthCheck.too_slow])
 @given(machines(100), st.data())
 def test_every_table_of_a_random_run_keeps_its_width(machine: Machine, data: st.DataObject) -> None:
     trace = random_run(machine, data)
@@ -211,7 +212,7 @@ def test_a_run_from_another_initial_state_replays() -> None:
     assert Semantics(toy()).replay(Trace(start, ())) is None
 
 
-@settings(max_examples=30, suppress_health_check=[HealthCheck.too_slow])
+@settings(max_examples=example_count(30), suppress_health_check=[HealthCheck.too_slow])
 @given(machines(100), st.data())
 def test_random_runs_replay(machine: Machine, data: st.DataObject) -> None:
     assert Semantics(machine).replay(random_run(machine, data)) is None

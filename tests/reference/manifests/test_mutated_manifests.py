@@ -17,6 +17,7 @@ import pytest
 import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.errors import InputError
 from reference.manifests import LoadResult, load, to_native
@@ -127,7 +128,7 @@ class Tally:
 def test_damaged_manifests_are_read_or_refused(suffix: str, tmp_path: Path) -> None:
     tally = Tally()
 
-    @settings(max_examples=100 if suffix == "json" else 30)
+    @settings(max_examples=example_count(100 if suffix == "json" else 30))
     @given(manifests=damaged())
     def run(manifests: dict[str, Any]) -> None:
         try:
@@ -153,7 +154,7 @@ def test_damaged_manifests_are_read_or_refused(suffix: str, tmp_path: Path) -> N
 def test_damaged_native_files_are_read_or_refused(tmp_path: Path) -> None:
     tally = Tally()
 
-    @settings(max_examples=80)
+    @settings(max_examples=example_count(80))
     @given(data=st.data())
     def run(data: st.DataObject) -> None:
         native = copy.deepcopy(NATIVE)
@@ -171,7 +172,7 @@ def test_damaged_text_is_read_or_refused(tmp_path: Path) -> None:
     tally = Tally()
     sources = sorted(DATA.iterdir())
 
-    @settings(max_examples=100)
+    @settings(max_examples=example_count(100))
     @given(data=st.data())
     def run(data: st.DataObject) -> None:
         source = data.draw(st.sampled_from(sources))

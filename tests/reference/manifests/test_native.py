@@ -13,6 +13,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec import inspect
 from objects import gang, node
+from profiles import example_count
 
 from reference.cluster import (
     Application,
@@ -138,7 +139,7 @@ def any_cluster(draw: st.DrawFn) -> Cluster:
     )
 
 
-@settings(max_examples=30)
+@settings(max_examples=example_count(30))
 @given(any_cluster())
 def test_every_field_survives_the_way_through_json(cluster: Cluster) -> None:
     text = json.dumps(to_native(cluster))
@@ -205,7 +206,7 @@ def test_every_field_of_every_type_is_written() -> None:
         assert set(written) == {field.name for field in fields(value)}
 
 
-@settings(max_examples=50)
+@settings(max_examples=example_count(50))
 @given(cluster=clusters())
 def test_valid_clusters_load_from_a_file(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> None:
     path = tmp_path_factory.mktemp("native") / "cluster.json"

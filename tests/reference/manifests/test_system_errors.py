@@ -13,6 +13,7 @@ import pytest
 import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from test_mutated_manifests import Tally, answered, damage
 
 from reference.manifests import ManifestError, load
@@ -191,7 +192,7 @@ def test_damaged_objects_are_read_or_refused(tmp_path: Path) -> None:
     node = yaml.safe_load(NODE.split("\n")[0])
     path = tmp_path / "objects.json"
 
-    @settings(max_examples=100)
+    @settings(max_examples=example_count(100))
     @given(data=st.data())
     def run(data: st.DataObject) -> None:
         case = data.draw(st.sampled_from(CASES))

@@ -15,6 +15,7 @@ import pytest
 import system_words as words
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from test_mutated_manifests import Tally, answered, damage
 
 from reference.cluster import GangState, Limit, ReasonCode
@@ -162,7 +163,7 @@ def test_damaged_dumps_are_read_or_refused(tmp_path: Path) -> None:
     tally = Tally()
     path = tmp_path / "dump.json"
 
-    @settings(max_examples=80)
+    @settings(max_examples=example_count(80))
     @given(data=st.data())
     def go(data: st.DataObject) -> None:
         damaged = dump()

@@ -16,6 +16,7 @@ import pytest
 import yaml
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from gangproof.cli import run
 from reference.errors import InputError
@@ -180,7 +181,7 @@ def test_damaged_clusters_are_read_or_refused(tmp_path: Path) -> None:
         steps = list(value) if isinstance(value, dict) else list(range(len(value))) if isinstance(value, list) else []
         return [pair for step in steps for pair in [(value, step), *places(value[step])]]
 
-    @settings(max_examples=60)
+    @settings(max_examples=example_count(60))
     @given(data=st.data())
     def go(data: st.DataObject) -> None:
         root = copy.deepcopy(yaml.safe_load(data.draw(st.sampled_from([KUBERAY, LAUNCHER]))))

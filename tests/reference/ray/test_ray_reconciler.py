@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.parsing.document import json_field
 from reference.schedulers.ray import Edition, InstanceStatus, NodeTypeConfig, ResourceRequest
@@ -88,7 +89,7 @@ def cluster(most: int, **more: Any) -> tuple[Autoscaler, FakeCloud, FakeGcs, Aut
     return Autoscaler(cloud, gcs, FakeInstaller(), more.pop("edition", Edition.CURRENT)), cloud, gcs, config
 
 
-@settings(max_examples=15)
+@settings(max_examples=example_count(15))
 @given(st.integers(0, 9), st.integers(0, 5), st.sampled_from((0.0, 1.0, 4.0)), st.integers(1, 4))
 def test_a_good_cloud_gives_what_is_asked_and_takes_it_back(cpus: int, most: int, speed: float, under_way: int) -> None:
     autoscaler, cloud, gcs, config = cluster(

@@ -9,6 +9,7 @@ from fractions import Fraction
 
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from volcano_cases import Case, as_placement, cases, picture
 
 from reference.schedulers import schedule
@@ -19,7 +20,7 @@ from reference.validate import validate
 from specs.volcano.shares import deserved
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(cases())
 def test_the_running_tasks_are_valid_after_every_event(case: Case) -> None:
     """After every event and session step, counters match the tasks, and no node or queue is overcommitted.
@@ -51,7 +52,7 @@ def _nothing_is_broken(scheduler: Scheduler, step: Step) -> None:
         assert victim.ready_task_num >= victim.min_available
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(cases(), st.data())
 def test_a_discarded_statement_leaves_no_trace(case: Case, data: st.DataObject) -> None:
     """Whatever it allocated, pipelined and evicted: nodes, jobs, tasks and what the plugins count are as before."""
@@ -93,7 +94,7 @@ def _has_jobs(session: object, queue: str) -> bool:
     return any(job.queue == queue for job in session.jobs.values())  # type: ignore[attr-defined]
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(cases(), st.randoms(use_true_random=False))
 def test_neither_the_index_nor_any_order_changes_an_answer(case: Case, rng: random.Random) -> None:
     """With nodes, queues and HyperNodes in another order, and with every node tried for every task, all is the same."""
@@ -118,7 +119,7 @@ def _where(scheduler: Scheduler) -> dict[str, tuple[TaskStatus, str]]:
     return {name: (task.status, task.node) for name, task in scheduler.tasks.items()}
 
 
-@settings(max_examples=25)
+@settings(max_examples=example_count(25))
 @given(clusters(), st.sampled_from(["seed", "shipped", "current"]), st.randoms(use_true_random=False))
 def test_a_placement_of_a_cluster_is_valid(cluster, edition: str, rng: random.Random) -> None:  # type: ignore[no-untyped-def]
     """Whole gangs, within nodes and queues; and neither index nor file order changes it."""

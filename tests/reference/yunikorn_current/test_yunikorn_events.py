@@ -12,6 +12,7 @@ from random import Random
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import Application as Gang
 from reference.cluster import (
@@ -291,14 +292,14 @@ def run(seed: int, events: int) -> Counter[str]:
 
 @given(seed=st.integers(0, 2**32), events=st.integers(1, 120))
 @example(seed=476813, events=99)  # the clock stops exactly at a timer
-@settings(max_examples=50, deadline=None)
+@settings(max_examples=example_count(50), deadline=None)
 def test_random_events(seed: int, events: int) -> None:
     run(seed, events)
 
 
 @pytest.mark.slow
 @given(seed=st.integers(0, 2**32), events=st.integers(1, 300))
-@settings(max_examples=3000, deadline=None)
+@settings(max_examples=example_count(3000), deadline=None)
 def test_many_random_events(seed: int, events: int) -> None:
     run(seed, events)
 

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.errors import InputError
 from reference.scenarios import load, run, systems
@@ -118,7 +119,7 @@ REPLACEMENTS: list[Any] = [None, True, 0, -1, "", "root", [], {}, {"a": 1}, {"vc
 
 
 @given(st.randoms(use_true_random=False))
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=example_count(100), deadline=None)
 def test_a_damaged_scenario_runs_or_is_refused(random: Random) -> None:
     """Steps dropped, moved and changed: what upstream refuses is a difference, what cannot be read an InputError."""
     content = copy.deepcopy(dict(random.choice(SCENARIOS).content))

@@ -10,6 +10,7 @@ from functools import cache
 import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 
 from reference.cluster import (
     MEMORY,
@@ -133,7 +134,7 @@ def check_against_all_subsets(cluster: Cluster, most_constraints: int) -> None:
     assert blocking == {s for s in meeting if not any(other < s for other in meeting)}
 
 
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(drawn)
 def test_blocking_sets_and_corrections_are_those_of_all_subsets(cluster: Cluster) -> None:
     check_against_all_subsets(cluster, 6)
@@ -145,7 +146,7 @@ def test_larger_sets_are_those_of_all_subsets(cluster: Cluster) -> None:
     check_against_all_subsets(cluster, 10)
 
 
-@settings(max_examples=40)
+@settings(max_examples=example_count(40))
 @given(drawn, st.data())
 def test_lifting_more_never_hurts(cluster: Cluster, data: st.DataObject) -> None:
     (app,) = cluster.applications

@@ -11,6 +11,7 @@ from hypothesis import strategies as st
 from kubernetes_faults import FAULTS_OF_HIERARCHIES, Fault, assert_is_found, fault_name
 from kubernetes_walk import Parameters
 from kubernetes_walk import given as parameters
+from profiles import example_count
 
 from specs._support.loading import build_spec
 from specs._support.walking import Call
@@ -58,7 +59,7 @@ def same_offers(subject: Subject, follower: Follower) -> None:
     assert running or not {call for call in enabled if call[0] in INTERNAL}
 
 
-@settings(max_examples=10, deadline=None)
+@settings(max_examples=example_count(10), deadline=None)
 @given(st.sampled_from(SCOPES), st.integers(0, 2**32))
 def test_every_event_is_an_enabled_step_of_the_spec(scope: Parameters, seed: int) -> None:
     run(scope, Random(seed), 25)

@@ -8,6 +8,7 @@ from hypothesis import Phase, find, given, settings
 from hypothesis import strategies as st
 from kubernetes_driver import KubernetesDriver
 from kueue_driver import KueueDriver
+from profiles import example_count
 from ray_driver import RayDriver
 from volcano_drivers import PredicateCacheDriver, VolcanoDriver
 from yunikorn_driver import YuniKornDriver
@@ -159,7 +160,7 @@ def test_unequal_sizes_tell_the_two_readings_of_y9_apart():
     def failure(size):
         return fuzz(machine(size=size, strict_order=True), partial(YuniKornDriver, strict=False), 300).failure
 
-    size = find(numbers(3, 1, 4), failure, settings=settings(max_examples=64, phases=[Phase.generate]))
+    size = find(numbers(3, 1, 4), failure, settings=settings(max_examples=example_count(64), phases=[Phase.generate]))
     assert size[2] < size[1]
     assert failure(size).exchanges[-1].steps == [("allocate_placeholder", "app3", "node1")]
     covered(machine(size=size), YuniKornDriver, 300)

@@ -11,6 +11,7 @@ from collections.abc import Callable
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from volcano_faults import FAULTS
 
 from model.language import Machine
@@ -146,7 +147,7 @@ def _run(scope: str, data: st.DataObject) -> None:
         assert follower.scheduler.check_invariants() == []
 
 
-@settings(max_examples=12)
+@settings(max_examples=example_count(12))
 @given(st.sampled_from(["", GANGS, SECOND_PASS, PREEMPT]), st.data())
 def test_a_random_run_is_a_run_of_the_spec(scope: str, data: st.DataObject) -> None:
     _run(scope, data)
@@ -154,7 +155,7 @@ def test_a_random_run_is_a_run_of_the_spec(scope: str, data: st.DataObject) -> N
 
 @pytest.mark.slow
 @pytest.mark.timeout(1200)
-@settings(max_examples=60)
+@settings(max_examples=example_count(60))
 @given(scopes(), st.data())
 def test_random_runs_of_any_scope_are_runs_of_the_spec(scope: str, data: st.DataObject) -> None:
     for _ in range(3):

@@ -13,6 +13,7 @@ import networkx as nx
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
 from lively import check_liveness
+from profiles import example_count
 
 from model.language import Expr, Fairness, Machine, Scalar, Sort, Table, each, require, strong, weak
 from model.language.describe import describe
@@ -34,7 +35,13 @@ def agree_on(count: int, most_states: int) -> Counter[str]:
     for number in itertools.count():
 
         @seed(number)
-        @settings(max_examples=2, deadline=None, suppress_health_check=SLOW_TO_DRAW, database=None, derandomize=False)
+        @settings(
+            max_examples=example_count(2),
+            deadline=None,
+            suppress_health_check=SLOW_TO_DRAW,
+            database=None,
+            derandomize=False,
+        )
         @given(live_machines(most_states))
         def look(machine: Machine) -> None:
             text = describe(machine)

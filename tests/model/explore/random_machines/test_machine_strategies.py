@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import pytest
 from hypothesis import HealthCheck, Phase, find, settings
+from profiles import example_count
 from random_agreement import features
 
 from model.language import Machine
@@ -16,7 +17,7 @@ from model.strategies import machines
 pytestmark = pytest.mark.no_cover
 
 FAST = settings(
-    max_examples=400,
+    max_examples=example_count(400),
     phases=[Phase.generate, Phase.shrink],
     deadline=None,
     database=None,

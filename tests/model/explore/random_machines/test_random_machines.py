@@ -8,6 +8,7 @@ from collections.abc import Callable
 
 import pytest
 from hypothesis import HealthCheck, Phase, given, seed, settings
+from profiles import example_count
 from random_agreement import ALL_FEATURES, check_agreement, features
 
 from model.language import Machine
@@ -31,7 +32,13 @@ def explored_all(count: int, most_states: int, look: Callable[[Machine], Explore
     for number in itertools.count():
 
         @seed(number)
-        @settings(max_examples=2, deadline=None, suppress_health_check=SLOW_TO_DRAW, database=None, derandomize=False)
+        @settings(
+            max_examples=example_count(2),
+            deadline=None,
+            suppress_health_check=SLOW_TO_DRAW,
+            database=None,
+            derandomize=False,
+        )
         @given(machines(most_states))
         def each(machine: Machine) -> None:
             text = describe(machine)
@@ -97,7 +104,7 @@ def test_the_explorer_agrees_on_thousands(capsys: pytest.CaptureFixture[str]) ->
     assert shares["one_write_per_cell violated"] > 0
 
 
-@settings(max_examples=30, phases=[Phase.generate], suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(30), phases=[Phase.generate], suppress_health_check=SLOW_TO_DRAW)
 @given(machines(100))
 def test_no_machine_is_larger_than_asked(machine: Machine) -> None:
     assert len(explore(machine).distance) <= 100

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from random_agreement import check_agreement
 
 from model.language import Machine, SpecError
@@ -16,7 +17,7 @@ from model.strategies import machines
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(
-    max_examples=60,
+    max_examples=example_count(60),
     deadline=None,
     database=None,
     derandomize=True,

@@ -6,6 +6,7 @@ from collections import Counter
 
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
+from profiles import example_count
 
 from model.explore import Exploration
 from model.explore.coverage.blocked import Blockers, conjuncts_of
@@ -18,7 +19,7 @@ from model.strategies import machines
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(
-    max_examples=60,
+    max_examples=example_count(60),
     deadline=None,
     database=None,
     phases=[Phase.generate, Phase.shrink],

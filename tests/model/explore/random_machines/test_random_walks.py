@@ -7,6 +7,7 @@ from collections import Counter
 import numpy as np
 import pytest
 from hypothesis import HealthCheck, Phase, given, settings
+from profiles import example_count
 
 from model.explore.codegen.native import Native
 from model.explore.packing import PackedProgram, pack
@@ -23,7 +24,7 @@ from model.verdict import Outcome
 pytestmark = pytest.mark.no_cover
 
 RANDOM = settings(
-    max_examples=60,
+    max_examples=example_count(60),
     deadline=None,
     database=None,
     derandomize=True,

@@ -8,6 +8,7 @@ from random import Random
 
 import pytest
 from hypothesis import HealthCheck, given, seed, settings
+from profiles import example_count
 
 from model import semantics
 from model.explore import Exploration
@@ -110,7 +111,13 @@ def check_many(count: int, most_states: int) -> Counter[str]:
     for number in itertools.count():
 
         @seed(number)
-        @settings(max_examples=2, deadline=None, suppress_health_check=SLOW_TO_DRAW, database=None, derandomize=False)
+        @settings(
+            max_examples=example_count(2),
+            deadline=None,
+            suppress_health_check=SLOW_TO_DRAW,
+            database=None,
+            derandomize=False,
+        )
         @given(machines(most_states))
         def each(machine: Machine) -> None:
             text = describe(machine)

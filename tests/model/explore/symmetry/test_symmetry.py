@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, assume, given, settings
 from hypothesis import strategies as st
+from profiles import example_count
 from symmetry_agreement import check_symmetric_agreement, permuted
 
 from model.explore import Exploration, explore
@@ -135,13 +136,13 @@ def symmetric_machines(draw: st.DrawFn) -> Machine:
     return machine
 
 
-@settings(max_examples=150, deadline=None, suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(150), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(symmetric_machines())
 def test_random_machines(machine: Machine) -> None:
     check_symmetric_agreement(machine)
 
 
-@settings(max_examples=60, deadline=None, suppress_health_check=SLOW_TO_DRAW)
+@settings(max_examples=example_count(60), deadline=None, suppress_health_check=SLOW_TO_DRAW)
 @given(symmetric_machines(), st.data())
 def test_exchanging_elements_commutes_with_every_step(machine: Machine, data: st.DataObject) -> None:
     """In an accepted spec, the successors of a permuted state are the permuted successors."""

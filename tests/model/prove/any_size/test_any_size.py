@@ -11,6 +11,7 @@ import pytest
 from families import at_size, families
 from few_examples import a_few
 from hypothesis import given, settings
+from profiles import example_count
 
 from model.language import Expr, Machine, Sort, SpecError, all_, any_, count_, ite, require, sum_
 from model.language.mutation import Edit, drop_guard, mutated, without_update
@@ -363,7 +364,7 @@ def test_proofs_for_any_size_agree_with_exploration(machine: Machine) -> None:
 
 
 @pytest.mark.slow
-@settings(RANDOM, max_examples=100, derandomize=False)
+@settings(RANDOM, max_examples=example_count(100), derandomize=False)
 @given(families(200))
 def test_proofs_of_many_machines_agree_with_exploration(machine: Machine) -> None:
     """Few samples: then the induction has to see what is violated."""

@@ -6,6 +6,7 @@ import pytest
 from families import families
 from few_examples import a_few
 from hypothesis import given, settings
+from profiles import example_count
 
 from model.language import Expr, Machine, Op, PropertyKind, Quantified, Sort, Symbol
 from model.language.types import BOOL
@@ -83,7 +84,7 @@ def test_weakest_preconditions_agree_with_the_interpreter(machine: Machine) -> N
 
 
 @pytest.mark.slow
-@settings(RANDOM, max_examples=300, derandomize=False)
+@settings(RANDOM, max_examples=example_count(300), derandomize=False)
 @given(families(200))
 def test_many_weakest_preconditions_agree_with_the_interpreter(machine: Machine) -> None:
     agree(machine, 40)
