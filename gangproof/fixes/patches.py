@@ -82,7 +82,7 @@ def _rewritten(path: Path, documents: Sequence[tuple[Field, object]], added: Seq
 
 def _lines(text: str) -> list[str]:
     *whole, last = text.split("\n")
-    return [line + "\n" for line in whole] + [last] * bool(last)
+    return [line + "\n" for line in whole] + ([last] if last else [])
 
 
 if not TYPE_CHECKING:

@@ -85,7 +85,7 @@ class _Pass:
         divergence = teller.divergence(place, self._matched + 1, follower.history)
         try:
             broken = self._broken(before)
-        except BudgetSpent:  # that no run explains the record is certain all the same
+        except BudgetSpent:  # The divergence is already proved. Only its explanation ran out of time.
             broken = ()
         return self._result(Ending.DIVERGES, place.closed, divergence=divergence, broken=broken)
 

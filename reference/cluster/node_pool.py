@@ -30,7 +30,7 @@ _UNNAMED: Final = "new"
 
 @dataclass(frozen=True, slots=True)
 class NodePool:
-    """Nodes that ``autoscaler`` may add. No scheduler uses them: they only put a refusal in doubt.
+    """Nodes that ``autoscaler`` may add. No scheduler uses them. If they may help a gang, its answer is UNKNOWN.
 
     What the input does not show is left open, so a pool with only its names may add any node.
     """

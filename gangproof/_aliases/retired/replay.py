@@ -91,7 +91,7 @@ class Replay:
     def wait(self) -> None:
         """Run cycles until pending pods have had the time to reserve nodes and to preempt."""
         partition = self.run.partition
-        leaves = (app.queue for app in partition.applications.values() if app.pends)
+        leaves = (app.queue for app in partition.applications.values() if app.has_pending_asks)
         delays = {leaf.config.preemption_delay_ms for leaf in leaves if can_preempt(partition, leaf)}
         self.run.decide()
         for time in [partition.now + delay for delay in sorted({RESERVATION_DELAY_MS + 1, *delays})]:

@@ -156,7 +156,7 @@ class Growth:
     def _table_limit(self, shard: Shard) -> int:
         """Small tables grow when half full if memory is plentiful: fewer buckets overflow, and rehashing is cheaper."""
         is_cheap = shard.bits <= _SMALL_BITS and self.limit >= _PLENTY
-        return 1 << shard.bits - 1 if is_cheap else shard.limit_of_table
+        return 1 << shard.bits - 1 if is_cheap else shard.resize_threshold
 
     # ---- growth
 

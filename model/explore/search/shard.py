@@ -163,9 +163,11 @@ class Shard:
         return self.rows.size // self.row_bytes
 
     @property
-    def limit_of_table(self) -> int:
+    def resize_threshold(self) -> int:
         """The number of states at which the table should grow."""
         return int(LOAD * (1 << self.bits))
+
+    limit_of_table = resize_threshold  # released name
 
     @property
     def fixed_bytes(self) -> int:

@@ -178,7 +178,7 @@ def test_batches_at_the_boundaries_of_the_pipeline(words: int, count: int) -> No
 def test_growth_at_the_load_limit(words: int, past: int) -> None:
     bits = 8
     table = Table(words, bits=bits)
-    count = table.shard.limit_of_table + past
+    count = table.shard.resize_threshold + past
     states = [(i * 0x9E3779B97F4A7C15 % 2**64, *[i] * (words - 1)) for i in range(count)]
     table.insert(states)
     table.grow(bits + 1)

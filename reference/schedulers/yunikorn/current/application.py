@@ -192,9 +192,11 @@ class Application:
         return self.real_asks > 0 and not self.allocated_placeholder.is_zero()
 
     @property
-    def pends(self) -> bool:
+    def has_pending_asks(self) -> bool:
         """Whether any ask is pending."""
         return bool(self.waiting)
+
+    pends = has_pending_asks  # released name
 
     def placeholders(self) -> list[Request]:
         """Return the allocated placeholders in allocation order. Upstream uses a map's order."""

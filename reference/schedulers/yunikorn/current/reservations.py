@@ -51,7 +51,7 @@ def reconsider(partition: PartitionState) -> None:
             continue
         del partition.refused[shape]
         for app in apps:
-            if app.pends:
+            if app.has_pending_asks:
                 app.queue.untried.add(app)
 
 
