@@ -17,7 +17,7 @@ from model.conform.candidates import BudgetSpent
 from reference.external.drivers import Call, Connection
 
 _REPEATS: Final = 3
-_SHRINK_INPUTS: Final = 30_000
+_SHRINK_INPUTS: Final = 10_000
 _PROCESS_COST: Final = 50
 """A new process counts as this many inputs of the shrinker's budget."""
 
