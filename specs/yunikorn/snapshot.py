@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import io
 import pickle
-from typing import Any, Generic, TypeVar
+from typing import Generic, TypeVar
 
 T = TypeVar("T")
 
@@ -13,23 +13,33 @@ class Snapshot(Generic[T]):
     """A restorable copy of ``value``. Objects whose type is in ``fixed`` are shared."""
 
     def __init__(self, value: T, fixed: frozenset[type]) -> None:
-        self._shared: list[object] = []
-        self._fixed = fixed
         buffer = io.BytesIO()
-        pickler = pickle.Pickler(buffer, protocol=pickle.HIGHEST_PROTOCOL)
-        pickler.persistent_id = self._share  # type: ignore[method-assign]
+        pickler = _Pickler(buffer, protocol=pickle.HIGHEST_PROTOCOL)
+        pickler.fixed, pickler.shared = fixed, []
         pickler.dump(value)
-        self._bytes = buffer.getvalue()
+        self._bytes, self._shared = buffer.getvalue(), pickler.shared
 
     def restore(self) -> T:
         """Return a new copy."""
-        unpickler = pickle.Unpickler(io.BytesIO(self._bytes))
-        unpickler.persistent_load = self._shared.__getitem__  # type: ignore[method-assign]
-        copied: Any = unpickler.load()
-        return copied  # type: ignore[no-any-return]
+        unpickler = _Unpickler(io.BytesIO(self._bytes))
+        unpickler.shared = self._shared
+        copied: T = unpickler.load()
+        return copied
 
-    def _share(self, value: object) -> int | None:
-        if type(value) not in self._fixed:
+
+class _Pickler(pickle.Pickler):
+    fixed: frozenset[type]
+    shared: list[object]
+
+    def persistent_id(self, value: object) -> int | None:
+        if type(value) not in self.fixed:
             return None
-        self._shared.append(value)
-        return len(self._shared) - 1
+        self.shared.append(value)
+        return len(self.shared) - 1
+
+
+class _Unpickler(pickle.Unpickler):
+    shared: list[object]
+
+    def persistent_load(self, number: int) -> object:
+        return self.shared[number]
