@@ -33,6 +33,11 @@ def conform(machine: Machine, log: Log, limits: Limits | None = None, progress: 
     naming = Naming(machine, log)
     program = pack(machine)
     work = Work(program, Native(program), Semantics(machine), naming, log, limits or Limits())
+    return answer(work, progress)
+
+
+def answer(work: Work, progress: Progress | None = None) -> Conformance:
+    """The same for a machine that is already compiled."""
     return _Pass(work, progress).answer()
 
 

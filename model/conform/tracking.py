@@ -7,11 +7,15 @@ from __future__ import annotations
 
 import functools
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
 from typing import Final, NamedTuple, TypeAlias
 
 import numpy as np
 
+from model.conform.answer import Conformance
 from model.conform.candidates import BudgetSpent
+from model.conform.conform import answer
+from model.conform.follower import Limits, Work
 from model.conform.log import Log, Pattern, Record, Told
 from model.conform.matching import States, Steps
 from model.conform.naming import Naming
@@ -101,6 +105,11 @@ class Tracker:
         """Return those of ``instances`` that are enabled in every candidate."""
         expanded = (self._expanded(state) for state, _ in candidates)
         return instances.intersection(*(each.faulty.union(each.targets) for each in expanded))
+
+    def conform(self, records: Iterable[Record]) -> Conformance:
+        """Return the answer of `conform`. Raises FileError as that does."""
+        log = replace(self.header, records=tuple(records))
+        return answer(Work(self._program, self._native, self.semantics, self._naming, log, Limits()))
 
     def unpacked(self, state: int) -> State:
         """Return the raw value of each cell."""

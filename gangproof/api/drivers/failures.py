@@ -12,7 +12,7 @@ import msgspec
 
 from gangproof.api.drivers.runs import Exchange, Kind, Run
 from gangproof.api.drivers.vocabulary import Vocabulary, call_text
-from model.conform import Divergence, conform
+from model.conform import Divergence
 from model.errors import FileError
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
@@ -46,7 +46,7 @@ def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> F
     if run.kind in (Kind.CRASH, Kind.TIMEOUT, Kind.VALUE):
         return failure
     try:
-        found = conform(machine, replace(words.tracker.header, records=tuple(run.records)))
+        found = words.tracker.conform(run.records)
     except FileError as error:  # another cell of the same observation is out of range
         return replace(failure, kind=Kind.VALUE, message=f"observed{error}")
     if run.kind is Kind.PROPERTY:
