@@ -13,7 +13,10 @@ from typing import Final
 import numpy as np
 from numpy.typing import NDArray
 
+from model.explore.layout import Layout
 from model.explore.walks.stepper import Packed, Stepper
+from model.semantics import Semantics
+from model.trace import Trace, named_state
 
 NO_STEP: Final = -1
 
@@ -109,15 +112,25 @@ class History:
 
     def run(self, number: int) -> tuple[NDArray[np.uint64], list[int]]:
         """The first state that is still known on the way to candidate ``number``, and the instances from there."""
-        instances: list[int] = []
+        first, steps = self._path(number)
+        return first, [instance for instance, _ in steps]
+
+    def trace(self, number: int, semantics: Semantics, layout: Layout) -> Trace:
+        """The same as a trace. It has the kept states, because interpreting a long run can take minutes."""
+        first, path = self._path(number)
+        steps = (semantics.step(semantics.instances[each], layout.unpack(state.tolist())) for each, state in path)
+        return Trace(named_state(semantics.machine, layout.unpack(first.tolist())), tuple(steps))
+
+    def _path(self, number: int) -> tuple[Packed, list[tuple[int, Packed]]]:
+        steps: list[tuple[int, Packed]] = []
         while True:
             layer = self._layer_of(number)
             row = number - layer.first
             parent = int(layer.parents[row])
             if parent == NO_STEP or parent < self._layers[0].first:
-                return layer.states[row], instances[::-1]
+                return layer.states[row], steps[::-1]
             if layer.instances[row] != NO_STEP:
-                instances.append(int(layer.instances[row]))
+                steps.append((int(layer.instances[row]), layer.states[row]))
             number = parent
 
     def _layer_of(self, number: int) -> Layer:

@@ -124,8 +124,7 @@ class _Pass:
         run, names = None, {}
         if layer is not None and len(layer):
             states = sorted({unpack(row) for row in layer.states.tolist()})
-            first, instances = self._follower.history.run(layer.first)
-            run = self._work.semantics.run(unpack(first.tolist()), instances)
+            run = self._follower.history.trace(layer.first, self._work.semantics, self._work.program.layout)
             names = self._follower.names(layer)
         return Conformance(
             ending,

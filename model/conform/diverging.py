@@ -53,8 +53,6 @@ class Teller:
         best = int(layer.matched.tolist().index(max(layer.matched.tolist(), key=int.bit_count)))
         done = int(layer.matched[best])
         record = next(r for bit, r in enumerate(place.group) if not done >> bit & 1)
-        unpack = self._program.layout.unpack
-        first, instances = history.run(layer.first + best)
         near = list(self._near(place, record))
         fault = next((fault for fault, *_ in near if fault is not None), None)
         nearest = min((n for _, n in near), key=lambda n: n[0], default=None)
@@ -67,7 +65,7 @@ class Teller:
             self._seen(place, record),
             fault,
             None if nearest is None else (nearest[1], nearest[2]),
-            self._semantics.run(unpack(first.tolist()), instances),
+            history.trace(layer.first + best, self._semantics, self._program.layout),
             len({row.tobytes() for row in layer.states}),
         )
 

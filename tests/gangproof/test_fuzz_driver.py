@@ -267,6 +267,7 @@ def test_each_run_is_judged_as_conform_judges_its_log(machine, seed):
     while judged.offers and len(judged.exchanges) < 8:
         judged.send(("tick",))
     found = conform(machine, replace(words.tracker.header, records=tuple(judged.records)))
+    assert semantics.replay(found.run) is None
     assert found.matched == len(judged.records) - (judged.kind not in (None, Kind.PROPERTY))
     assert any(each.property not in ignored for each in found.broken) == (judged.kind is Kind.PROPERTY)
 
