@@ -21,6 +21,7 @@ from reference.manifests import LoadResult
 from reference.parsing.files import find_files
 from reference.parsing.pipes import pipes_read_once
 from reference.simulation import Settings, Workload
+from reference.simulation.engine import is_oversized
 from reference.simulation.settings_file import SettingsFile, read_settings
 from reference.simulation.traces import Trace
 from reference.simulation.traces.machine import EXAMPLE, cluster_of, without_other_resources
@@ -143,14 +144,7 @@ def _size_warnings(cluster: Cluster, workload: Workload) -> Iterator[str]:
     """Warn about pods that are larger than every node. The usual cause is a wrong unit."""
     capacities = {node.capacity for node in cluster.nodes}
     offered = {name for each in capacities for name in each}
-    too_large = {
-        id(app.task_groups)
-        for app in workload.gangs()
-        for group in app.task_groups
-        if group.min_member
-        and offered.issuperset(group.min_resource)
-        and not any(map(group.min_resource.fits_in, capacities))
-    }
+    too_large = {id(app.task_groups) for app in workload.gangs() if is_oversized(app, capacities, offered)}
     if names := [job.name for job in workload.jobs if id(job.application.task_groups) in too_large]:
         yield f"{len(names):,} of {len(workload.jobs):,} jobs have a pod larger than any node: {sample(names, 3)}"
 

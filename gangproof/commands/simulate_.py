@@ -106,7 +106,7 @@ def _columns(_context: click.Context, _parameter: click.Parameter, given: tuple[
 @click.option("--workers", type=Count(1, 1024), help="Number of local processes.  [default: one per core]")
 @click.option("--log", metavar="FILE", help="Write all events to this file as JSON lines.")
 @click.option("--jobs-csv", metavar="FILE", help="Write a row for each job of each run to this file.")
-@click.option("--gantt", metavar="FILE", help="Draw the jobs on their nodes over time, as SVG.")
+@click.option("--gantt", metavar="FILE", help="Draw the jobs of a single run on their nodes over time, as SVG.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @click.pass_context
 def command(

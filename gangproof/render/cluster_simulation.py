@@ -10,7 +10,6 @@ from gangproof.render.placement import caveats_text, cut, release_text
 from gangproof.render.text import counted, paragraph, percent, table
 from reference.cluster.amounts import resource_name
 from reference.simulation import Metrics
-from reference.simulation.jobs import TrackedJob
 from reference.simulation.metrics import Times
 
 _MS = {"h": 3_600_000, "min": 60_000, "s": 1_000}
@@ -34,8 +33,8 @@ def _text(result: Simulated) -> str:
     others = [
         f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
     ]
-    if m.restarts:
-        others.append(counted(m.restarts, "restart"))
+    if m.restarts > m.preemptions:  # a preemption counts as a restart too
+        others.append(counted(m.restarts - m.preemptions, "restart") + " from the beginning" * bool(m.preemptions))
     if m.preemptions:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:
@@ -52,7 +51,7 @@ def _text(result: Simulated) -> str:
         ]
         parts += ["", cut(["queue", "admitted", "dominant share", "mean wait"], shown)]
     lost = [(job.name, f"{job.state.value}: {job.reason}") for job in run.jobs if job.state.is_over and job.reason]
-    lost += [(job.name, _waits(job)) for job in run.jobs if not job.state.is_over]
+    lost += [(job.name, job.why_unfinished) for job in run.jobs if not job.state.is_over]
     if lost:
         parts += ["", cut(["gang", "not finished because"], lost)]
     return "\n".join([*parts, *(["", caveats_text(result.caveats)] if result.caveats else [])])
@@ -91,12 +90,6 @@ def _bound_text(bound: Fraction, gap: Fraction | None) -> str:
         f"which is proved to be at least {span(bound)}. "
         "A larger --time-limit may improve both."
     )
-
-
-def _waits(job: TrackedJob) -> str:
-    if bound := sum(not pod.placeholder for pod in job.pods.values()):
-        return f"runs {counted(bound, 'pod')}, and waits forever for {sum(job.missing().values()):,} more"
-    return "waits forever"
 
 
 def _times_text(m: Metrics) -> str:

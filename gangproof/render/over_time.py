@@ -23,12 +23,23 @@ _LAST_COLUMN = 16
 def over_time_text(result: ComparedOverTime) -> str:
     """Return the table, what it means, and the caveats."""
     with showing_owners(result.display_names):
-        head, rows = columns(result)
-        # The last column holds figures, which need no room for wrapping.
-        figures = table(head, rows, WIDTH + max(_LAST_COLUMN - max(len(row[-1]) for row in (head, *rows)), 0))
+        figures = "\n\n".join(_tables(*columns(result)))
         parts = [paragraph(headline(result)), figures, "\n".join(map(paragraph, notes(result)))]
         parts.append(caveats_text(result.caveats) if result.caveats else "")
         return "\n\n".join(filter(None, parts)) + release_text(result.release)
+
+
+def _tables(head: list[str], rows: list[list[str]]) -> Iterator[str]:
+    """Yield the table, and another with the columns that do not fit. A very long label gets a line of its own."""
+    widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
+    first, room = list(range(1, len(head))), WIDTH - min(widths[0], _MAX_LABEL)
+    for name in ("p99 wait", "queued", "slowdown"):
+        if sum(2 + widths[i] for i in first) > room:
+            first = [i for i in first if not head[i].startswith(name)]
+    for kept in filter(None, (first, [i for i in range(1, len(head)) if i not in first])):
+        titles, *cells = ([row[i] for i in (0, *kept)] for row in (head, *rows))
+        # The last column holds figures, which need no room for wrapping.
+        yield table(titles, cells, WIDTH + max(_LAST_COLUMN - widths[kept[-1]], 0))
 
 
 def headline(result: ComparedOverTime) -> str:
@@ -71,11 +82,6 @@ def columns(result: ComparedOverTime) -> tuple[list[str], list[list[str]]]:
     if result.status:
         cells["gap, %"] = list(map(_gap_cell, result.rows))
     labels = [row.label for row in result.rows]
-    # Drop columns until the table fits. A very long label gets a line of its own.
-    room = WIDTH - min(max(map(len, ("policy", *labels))), _MAX_LABEL)
-    for name in (f"p99 wait, {unit}", f"queued, {unit}", "slowdown"):
-        if sum(2 + max(map(len, (title, *column))) for title, column in cells.items()) > room:
-            cells.pop(name, None)
     return ["policy", *cells], [list(row) for row in zip(labels, *cells.values(), strict=True)]
 
 

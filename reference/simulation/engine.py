@@ -7,11 +7,11 @@ gang's work starts when its minimum is bound. If it loses a pod, it is resubmitt
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, replace
 
-from reference.cluster import Application, Cluster, Node
+from reference.cluster import Application, Cluster, Node, Resources
 from reference.cluster.features import RULES, Feature, gang_features, refuse
 from reference.errors import InputError
 from reference.parsing.memory import collector_paused
@@ -69,7 +69,19 @@ def simulate(
         scheduler.binds_together = not have_own_fates
     # A heuristic makes no reference cycles, and collections would scan all jobs again and again.
     with collector_paused() if isinstance(scheduler, HeuristicScheduler) and not autoscaler else nullcontext():
-        return _Simulation(cluster, workload, scheduler, settings, autoscaler).run()
+        run = _Simulation(cluster, workload, scheduler, settings, autoscaler).run()
+    if run.metrics.waiting and autoscaler is None and not workload.node_changes:
+        capacities = {node.capacity for node in cluster.nodes}
+        offered = {name for each in capacities for name in each}
+        for job in (each for each in run.jobs if each.started is None):
+            job.is_oversized = is_oversized(job.job.application, capacities, offered)
+    return run
+
+
+def is_oversized(app: Application, capacities: Collection[Resources], offered: set[str]) -> bool:
+    """Return whether ``app`` needs a pod that asks only for ``offered`` resources, but exceeds all ``capacities``."""
+    requests = (group.min_resource for group in app.task_groups if group.min_member)
+    return any(offered.issuperset(each) and not any(map(each.fits_in, capacities)) for each in requests)
 
 
 def _is_bundled(scheduler: OnlineScheduler) -> bool:

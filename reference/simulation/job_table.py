@@ -41,5 +41,5 @@ def job_rows(runs: Iterable[tuple[str, int, Run]]) -> Iterator[Sequence[object]]
                 slowdown,
                 max(tracked.epoch - 1, 0),
                 tracked.preemptions,
-                tracked.reason,
+                tracked.why_unfinished,
             )

@@ -73,6 +73,8 @@ class TrackedJob:
     restart_ms: int = 0
     pauses: tuple[int, ...] = ()
     """When it stopped running to wait, and when it ran again, in turn."""
+    is_oversized: bool = False
+    """Whether it never started, and needs a pod that no node could hold. It is set at the end of the run."""
 
     def __post_init__(self) -> None:
         self.rest = self.job
@@ -101,6 +103,15 @@ class TrackedJob:
     def completion(self) -> int | None:
         """The time from its arrival to its finish, or None if it has not finished."""
         return self.ended - self.job.arrival if self.state is JobState.FINISHED and self.ended is not None else None
+
+    @property
+    def why_unfinished(self) -> str:
+        """Why it has not finished by the end of the run. It is empty if it has."""
+        if self.state.is_over:
+            return self.reason
+        if bound := sum(not pod.placeholder for pod in self.pods.values()):
+            return f"runs {bound:,} pod{'s' * (bound > 1)}, and waits forever for {sum(self.missing().values()):,} more"
+        return "waits forever: a pod is larger than any node" if self.is_oversized else "waits forever"
 
     def keep_progress(self, now: int, restart_ms: int) -> None:
         """Record a preemption, and reduce ``rest`` to the work that remains. Time spent restarting is no progress."""

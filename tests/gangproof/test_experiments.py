@@ -111,6 +111,20 @@ def test_options_are_told_from_the_name_of_a_policy(text, expected):
     assert settings_of(text) == expected
 
 
+def test_an_oversized_job_has_a_reason_and_costs_no_column(capsys):
+    Path("big.csv").write_text("id,at,run,g\na,0,100,4\nb,10,5,4\nbig,20,30,8\n")
+    common = "simulate big.csv --nodes 1:gpu=4 --column name=id,arrival=at:s,duration=run:s,gpus=g --jobs-csv out.csv"
+    run(f"{common} --policy shortest-remaining-time".split())
+    text = capsys.readouterr().out
+    assert ("1 preemption" in text, "restart" in text) == (True, False)
+    rows = csv.DictReader(Path("out.csv").read_text().splitlines())
+    assert ["larger than any node" in row["reason"] for row in rows] == [False, False, True]
+    run(f"{common} --policy shortest-remaining-time --policy optimal".split())
+    text = capsys.readouterr().out
+    assert all(name in text for name in ("slowdown", "p99 wait", "never start"))
+    assert max(map(len, text.splitlines())) <= 80
+
+
 def test_the_range_of_an_unproved_gap_contains_the_true_gap():
     proved, rough = (
         gangproof.compare_over_time("jobs.csv", ["easy", "optimal"], nodes="1:gpu=4", time_limit=t) for t in (60, 0)
