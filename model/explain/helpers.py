@@ -43,8 +43,15 @@ class HelperWording(Wording):
         self._defined: Expr | None = None
         self.definitions: dict[str, str] = {}
         """The expression of each helper, by its signature."""
+        self._looped = {s.uid for action in machine.actions for stage in action.later_stages for s in stage.bound}
+        self._roots: list[Expr] = []
         for expr, site in _roots(machine):
-            self._scan(expr, site)
+            self.add(expr, site)
+
+    def add(self, expr: Expr, user: Site | None) -> None:
+        """Find the helpers and constructs in an expression that ``user`` uses."""
+        self._roots.append(expr)  # keeps its identity unique
+        self._scan(expr, user)
 
     def _scan(self, expr: Expr, user: Site | None) -> None:
         """An expression is a helper's result if the helper built it and code outside the helper uses it."""
@@ -102,6 +109,10 @@ class HelperWording(Wording):
         match expr:
             case Op(op="==", args=(Lookup(table=MappingTable(name=name), indices=(source, target)), Const(raw=1))):
                 return f"{name}[{self.text(source, env)}] == {self.text(target, env)}", COMPARISON
+            case Let(definition=definition, arguments=arguments) if definition.origin is not None and not env:
+                # It is listed inside its in_order loops, so their variables need no mention.
+                own = tuple(each for each in arguments if not isinstance(each, Symbol) or each.uid not in self._looped)
+                return self._indexed(definition.name, own, env), ATOM
             # What a parameter has switched off leaves a neutral operand.
             case Op(op=op, args=(left, Const(raw=raw))) if _NEUTRAL.get(op) == raw:
                 return self._text(left, env)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import enum
 import itertools
 import operator
@@ -9,7 +10,7 @@ import re
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Any
+from typing import Any, NamedTuple
 
 from model.explain.helpers import HelperWording, assignment_text, construct_text, source_node
 from model.explain.wording import Wording
@@ -17,11 +18,12 @@ from model.language import Action, Const, Expr, Location, Machine, Op, Property,
 from model.language.data.base import View
 from model.language.data.mappings import MappingTable
 from model.language.definitions import as_written, expressions_of, stage_of, uses_in
+from model.language.expressions import Let
 from model.language.origins import Site
 from model.language.tracing import Guard, Stage
 from model.language.types import describe_domain
 from model.language.variables import BooleanTable
-from model.language.walking import conjunction, free_symbols
+from model.language.walking import children, conjunction, free_symbols, with_children
 from model.notebook import Displayed
 from model.trace import show
 from model.verdict import typed
@@ -183,21 +185,50 @@ def _body(action: Action, wording: Wording) -> Iterator[str]:
     for choice in action.choices:
         yield f"choose {_typed((choice,))}"
     loops: tuple[Symbol, ...] = ()
-    assignments = _assignments(action) if isinstance(wording, HelperWording) else {}
-    for stage in (None, *action.later_stages):
-        guards = [each for each in action.guards if _stage_in(action, each) is stage]
-        updates = [u for u in action.updates if u.stage is stage and (u.is_copy or not u.variable.is_generated)]
-        conditions = [as_written(each.condition) if stage else each.condition for each in guards]
-        lines = [*assignments.get(stage, ()), *_lets([*conditions, *expressions_of(updates)], wording)]
-        for guard, condition in zip(guards, conditions, strict=True):
-            lines += _require(action, guard, condition, wording)
-        lines += _writes(updates, wording)
+    stages = {stage: list(_stage(action, stage, wording)) for stage in (None, *action.later_stages)}
+    helpers = wording.definitions.values() if isinstance(wording, HelperWording) else ()
+    for update in reversed(action.updates):
+        if update.is_copy and isinstance(update.value, Read):
+            if update.variable.name in re.findall(r"\w+", " ".join(itertools.chain(*stages.values(), helpers))):
+                stages[update.stage].insert(0, f"let {update.variable.name} = {update.value.variable.label}")
+    is_first = True
+    for stage, lines in stages.items():
         if stage is None:
             yield from lines
         elif lines:
-            yield from _headings(stage, loops)
+            yield from (each for each in _headings(stage, loops) if not is_first or each != "then")
             yield from (_INDENT * len(stage.symbols) + line for line in lines)
             loops = stage.symbols
+        is_first = is_first and not lines
+
+
+class _Statement(NamedTuple):
+    """A line of an action, inside the ``for`` and ``when`` lines of ``blocks``. ``number`` orders the source."""
+
+    number: int
+    blocks: list[str]
+    text: str
+
+
+def _number(site: Site | None) -> int:
+    return site.number if site else 0
+
+
+def _stage(action: Action, stage: Stage | None, wording: Wording) -> Iterator[str]:
+    guards = [each for each in action.guards if _stage_in(action, each) is stage]
+    last_guard = max((_number(each.origin) for each in guards), default=0)
+    statements = list(_named_values(action, stage, wording))
+    for guard in guards:
+        condition = as_written(guard.condition) if stage else guard.condition
+        statements += [_Statement(last_guard, [], text) for text in _require(action, guard, condition, wording)]
+    updates = [each for each in action.updates if each.stage is stage and not each.variable.is_generated]
+    statements += [each._replace(number=max(each.number, last_guard)) for each in _writes(updates, wording)]
+    opened: list[str] = []
+    for _, blocks, text in sorted(statements, key=lambda each: each.number):
+        common = sum(1 for _ in itertools.takewhile(bool, map(operator.eq, opened, blocks)))
+        yield from (_INDENT * depth + blocks[depth] for depth in range(common, len(blocks)))
+        yield _INDENT * len(blocks) + text
+        opened = blocks
 
 
 def _stage_in(action: Action, guard: Guard) -> Stage | None:
@@ -222,16 +253,46 @@ def _lets(roots: Iterable[Expr], wording: Wording) -> Iterator[str]:
             yield f"let {wording.text(each(), {})} = {wording.text(each.body, {})}"
 
 
-def _assignments(action: Action) -> dict[Stage | None, list[str]]:
-    """Return the statements that name elements and sets. Those that use them are shown as source, with these names."""
-    roots = [*(as_written(each.condition) for each in action.guards), *expressions_of(action.updates)]
-    bodies = [each.body for each in uses_in(roots) if each.is_encoding]
-    found: dict[Stage | None, list[str]] = {}
-    for body in sorted(bodies, key=lambda each: each.origin.number if each.origin else 0):
-        lines = found.setdefault(body.stage if body.stage in action.later_stages else None, [])
-        if (text := assignment_text(body.origin)) is not None and text not in lines:
-            lines.append(text)
-    return found
+def _named_values(action: Action, stage: Stage | None, wording: Wording) -> Iterator[_Statement]:
+    """Yield each ``let`` of ``stage`` once, and the source of the statements that name elements and sets."""
+    written = (each for each in action.updates if not each.variable.is_generated)
+    roots = [*(as_written(each.condition) for each in action.guards), *expressions_of(written)]
+    updates = [each for each in action.updates if each.stage is stage]
+    saved = {id(u.variable): u.value.variable for u in updates if u.is_copy and isinstance(u.value, Read)}
+    shown: set[object] = set()
+    for each, uses in uses_in(roots).items():
+        home = each.body.stage if each.is_encoding else uses[0].stage
+        if each.stage is not None or (home if home in action.later_stages else None) is not stage:
+            continue
+        if each.is_encoding:
+            text = assignment_text(each.body.origin) if isinstance(wording, HelperWording) else None
+            if text is not None and text not in shown:
+                shown.add(text)
+                yield _Statement(_number(each.body.origin), [], text)
+        elif (each.name, each.origin) not in shown:
+            shown.add((each.name, each.origin))
+            body = _without_copies(each.body, saved) if saved else each.body
+            if isinstance(wording, HelperWording):
+                wording.add(body, each.origin)
+            blocks = _blocks((), conjunction(_conditions_around(each.origin, updates)), wording)
+            yield _Statement(_number(each.origin), blocks, f"let {wording.text(each(), {})} = {wording.text(body, {})}")
+
+
+def _without_copies(expr: Expr, saved: Mapping[int, VariableBase]) -> Expr:
+    """Read variables in place of their copies, which equal them in the stage that saves them."""
+    if isinstance(expr, Read) and id(expr.variable) in saved:
+        expr = copy.copy(expr)
+        expr.variable = saved[id(expr.variable)]
+    if isinstance(expr, Read | Let):
+        return expr
+    return with_children(expr, [_without_copies(each, saved) for each in children(expr)])
+
+
+def _conditions_around(site: Site | None, updates: list[Update]) -> tuple[Expr, ...]:
+    """Return the ``when`` conditions of a ``let`` as a write of its stage has them: these read the right copies."""
+    wanted = [each.origin for each in site.conditions] if site else []
+    found = (each.origin.conditions[: len(wanted)] for each in updates if each.origin and not each.origin.loops)
+    return next((conditions for conditions in found if [each.origin for each in conditions] == wanted), ())
 
 
 def _require(action: Action, guard: Guard, condition: Expr, wording: Wording) -> Iterator[str]:
@@ -241,15 +302,11 @@ def _require(action: Action, guard: Guard, condition: Expr, wording: Wording) ->
         yield f"require {f'{guard.name}: ' if guard.name and as_source else ''}{wording.text(condition, {})}"
 
 
-def _writes(updates: list[Update], wording: Wording) -> Iterator[str]:
+def _writes(updates: list[Update], wording: Wording) -> Iterator[_Statement]:
     as_source = isinstance(wording, HelperWording)
     shown: set[Site] = set()
-    opened: list[str] = []
     # A channel records its writes at the end of the body.
-    for update in sorted(updates, key=lambda each: each.origin.number if each.origin else 0):
-        if update.is_copy and isinstance(update.value, Read):
-            yield f"let {update.variable.name} = {update.value.variable.label}"
-            continue
+    for update in sorted(updates, key=lambda each: _number(each.origin)):
         site, loops, condition = update.origin, update.binders, update.condition
         text = _statement(site) if as_source else None
         if text is not None and site is not None:
@@ -257,17 +314,17 @@ def _writes(updates: list[Update], wording: Wording) -> Iterator[str]:
                 continue
             shown.add(site)
             loops, condition = site.loops, conjunction(site.conditions)
-        blocks = _blocks(loops, condition, wording)
-        common = sum(1 for _ in itertools.takewhile(bool, map(operator.eq, opened, blocks)))
-        yield from (_INDENT * depth + blocks[depth] for depth in range(common, len(blocks)))
-        yield _INDENT * len(blocks) + (text or _write(update, wording))
-        opened = blocks
+        yield _Statement(_number(site), _blocks(loops, condition, wording), text or _write(update, wording))
 
 
 def _statement(site: Site | None) -> str | None:
     """Return the source of an operation on a set, channel or timer, whose writes are only its encoding."""
     node = source_node(site) if site is not None and site.is_construct else None
-    return None if node is None else construct_text(node, site)
+    return (
+        None
+        if node is None
+        else re.sub(r"(?<= = )(True|False)$", lambda word: word[0].lower(), construct_text(node, site))
+    )
 
 
 def _blocks(loops: tuple[Symbol, ...], condition: Expr, wording: Wording) -> list[str]:

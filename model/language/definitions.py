@@ -11,6 +11,7 @@ from model.language.expressions import After, Expr, Ite, Let, Op, Quantified, Sy
 from model.language.walking import children, copied, free_symbols, walk
 
 if TYPE_CHECKING:
+    from model.language.origins import Site
     from model.language.tracing import Stage, Update
 
 
@@ -29,6 +30,8 @@ class Definition:
     """Whether the language made it, as for ``argmin``. Digests and certificates have its body in place of its name."""
     stage: Stage | None = None
     updates: tuple[Update, ...] = ()
+    origin: Site | None = None
+    """The call of ``let`` that made it."""
 
     def __call__(self, *first: Expr) -> Expr:
         """Return its value at ``first``. The remaining parameters stand for themselves."""

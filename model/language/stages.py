@@ -54,6 +54,8 @@ def in_order(*domains: Any, key: Any = None, where: Any = None) -> Iterator[Any]
 
     ``key`` and ``where`` are as for `argmin`. The elements and their order are fixed when the loop starts, and ties
     keep the order of the sort or queue. ``in_order(Job, Node)`` takes all pairs. Loops nest, up to 1,000 passes.
+    A loop, ``then()`` and ``local()`` may stand inside ``when``. For a key that changes in the cycle, as in DRF,
+    loop over ``range(n)``, pick ``j = let(argmin(...))`` in each pass, and write under ``when(~j.is_none())``.
 
     The action is still one step, and only its final values must be in range. Within a pass, all writes happen at once.
     Guards and choices come before or after the loop. If an index is none in the loop, the step sets the variable

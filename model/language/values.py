@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from types import FrameType
 from typing import Any, Generic, TypeVar, cast, overload
 
@@ -96,7 +97,10 @@ def let(value: Any) -> Any:
     expr = lift(value)
     if isinstance(expr, Const | Symbol):
         return expr
-    return define(OPEN.recording.unique(name) if OPEN.recording else name, expr, is_encoding=False)()
+    if (site := current_site()) is not None and OPEN.recording is not None:
+        site.conditions = tuple(OPEN.recording.conditions)
+    definition = define(OPEN.recording.unique(name) if OPEN.recording else name, expr, is_encoding=False)
+    return replace(definition, origin=site)()
 
 
 def _built(value: object) -> object:

@@ -36,7 +36,7 @@ from model.language.data.shown import QueueText
 from model.language.errors import Location, SpecError, standing_at, where
 from model.language.expressions import Expr, Quantified, Symbol, ite
 from model.language.indexing import ComputedElement, Selection
-from model.language.origins import STAGE, reading_in
+from model.language.origins import STAGE, Site, current_site, reading_in
 from model.language.sorts import Sort
 from model.language.tracing import Recording, Stage
 from model.language.variables import VariableBase
@@ -114,7 +114,9 @@ class ElementQueue(Derived, Generic[S]):
         changes = current.pending.setdefault(id(self._variable), _Changes(self._variable))
         assert isinstance(changes, _Changes)
         with selection.writing(self.name):
-            changes.made.append(_Change(is_append, indices, tuple(current.loops), both(current.conditions), where()))
+            changes.made.append(
+                _Change(is_append, indices, tuple(current.loops), both(current.conditions), where(), current_site())
+            )
         current.written_later.setdefault(self._variable.name, where())
 
 
@@ -162,6 +164,7 @@ class _Change:
     binders: Indices
     condition: Expr
     at: Location
+    origin: Site | None
 
     def hits(self, indices: Indices) -> Expr:
         """Return whether it changes this element of this queue."""
@@ -186,7 +189,15 @@ class _Changes:
                 is_queued = is_queued | hits_a if change.is_append else is_queued & ~hits_a
                 is_ahead = ite(hits_b, is_queued if change.is_append else False, is_ahead & ~hits_a)
                 later = [~either(each) for each in hits[number + 1 :]]
-                write(recording, self.variable, cell, is_ahead, binders=cell, condition=both([hits_a | hits_b, *later]))
+                write(
+                    recording,
+                    self.variable,
+                    cell,
+                    is_ahead,
+                    binders=cell,
+                    condition=both([hits_a | hits_b, *later]),
+                    origin=change.origin,
+                )
 
 
 def declare_queue(machine: Machine, name: str, of: object, over: object) -> Any:

@@ -12,7 +12,7 @@ from model import semantics
 from model.explore import explore
 from model.export.promela import promela
 from model.export.tla import tla
-from model.language import Machine, Sort, Variation, all_, choose, let, require
+from model.language import Machine, Sort, Variation, all_, choose, in_order, let, require, then, when
 from model.language.digest import digest
 from model.language.generic_mutants import generic_mutants
 from model.prove.any_size.prover import prove_any_size
@@ -241,6 +241,38 @@ def test_a_named_value_is_written_once(spec, body):
     assert len(str(gangproof.show(machine))) < 10_000
     assert explore(machine).coverage.distinct_states == len(semantics.explore(machine).distance)
     assert gangproof.diff(machine, spec(body.replace("- 1", "- 2").replace("2)", "1)"))(4)).edits
+
+
+def test_a_listing_has_each_statement_once_and_in_its_place():
+    class Job(Sort):
+        pass
+
+    m = Machine("cycle")
+    m.sort(Job, 2, ordered=True)
+    free, line, done = m.scalar("free", range(4), init=3), m.queue("line", Job), m.queue("done", Job)
+
+    @m.action
+    def cycle():
+        for j in in_order(Job):
+            with when(free > 0):
+                rest = let(free - 1)
+                free.next = 0
+                then()
+                free.next = rest
+                line.remove(j); done.append(j)  # noqa: E702  # fmt: skip
+
+    assert gangproof.show(m)["cycle"].parts[0].lines == (
+        "for j: Job, in order:",
+        "  let old_free = free",
+        "  when free > 0:",
+        "    let rest = free - 1",
+        "    free = 0",
+        "  then",
+        "  when old_free > 0:",
+        "    free = rest",
+        "    line.remove(j)",
+        "    done.append(j)",
+    )
 
 
 @pytest.mark.peers
