@@ -115,6 +115,8 @@ class _Definedness:
         self._definitions: dict[Definition, Definition | None] = {}
 
     def of(self, expr: Expr) -> Expr | None:
+        if isinstance(expr, (Symbol, Const)):
+            return None
         if id(expr) not in self._known:
             if isinstance(expr, Let):
                 found = self._of_let(expr)

@@ -17,9 +17,10 @@ from model.language.blocks import is_read
 from model.language.data.base import Handle
 from model.language.data.elements import ElementArray
 from model.language.data.records import Record
-from model.language.errors import Location, SpecError, folder_of, is_language, nodes_at
+from model.language.errors import Location, SpecError, folder_of, nodes_at
 from model.language.expressions import Expr
 from model.language.indexing import ComputedElement
+from model.language.marks import BUNDLED
 from model.language.order import predecessor, successor
 from model.language.variables import Table, VariableBase
 
@@ -37,6 +38,8 @@ def check_code(
 
     ``variables`` are the names of the machine's variables, and ``scopes`` the code that declares its parts.
     """
+    if body.__code__.co_filename.startswith(BUNDLED):
+        return []
     for i in _assignments(body.__code__):
         instruction = bytecode.instructions(body.__code__)[i]
         if (name := instruction.argval) in variables:
@@ -45,8 +48,6 @@ def check_code(
                 f"or, for a single cell, {name}.next = ...; a set has add(), discard() and assign()",
                 _location(instruction, body.__code__),
             )
-    if is_language(body.__code__):
-        return []
     found = list(_codes(body, set(), None))
     for code, values in found:
         _Code(code, values, scopes, is_body=code is body.__code__).check()
