@@ -12,6 +12,7 @@ from gangproof.api.arguments import StrPath, check_choice, check_limits, fields_
 from gangproof.api.specs import Instance, Spec, check_properties, instance_for, machine, takes_parameters
 from gangproof.api.stored import legacy_machine
 from gangproof.errors import UsageError
+from model.language.versions import legacy_warning
 from model.limits import LENGTH, MAX_ATOMS, MAX_K, SAMPLES
 from model.proof import Claimed, Method, Proof
 from model.prove.certificate.check import Answer, Checked, check_certificate, is_certificate_of
@@ -20,7 +21,6 @@ from model.prove.needs import Limits
 from model.prove.solving import Deadline, OutOfTime
 from model.verdict import Outcome, is_true_with_warning
 from specs._support.families import SpecFamily, load_family
-from specs._support.legacy import legacy_warning
 from specs._support.slices.check import SliceReport
 from specs.registry import SHIPPED
 

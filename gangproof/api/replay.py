@@ -18,9 +18,9 @@ from model.errors import FileError, QueryError
 from model.explain.guards import Enabling, explain_call
 from model.export.itf import trace_of_itf
 from model.language import Machine
+from model.language.versions import legacy_warning
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
-from specs._support.legacy import legacy_warning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from gangproof.api.arguments import value_text
 from gangproof.api.specs import Instance, Spec, machine
-from gangproof.errors import UserError
 from model.explore.search.checkpoint import is_checkpoint_of
-from model.language import Machine, SpecError
-from model.language.digest import digest
+from model.language import Machine
+from model.language.digest import digest, legacy_twin
 from model.language.marks import is_bundled
-from specs._support.legacy import LEGACY, legacy_specs, legacy_warning
+from model.language.versions import legacy_warning
+from specs._support.legacy import LEGACY, rebuild
 from specs._support.loading import load_spec
 from specs.registry import SHIPPED
 
@@ -31,16 +30,8 @@ def legacy_machine(spec: Spec) -> Machine | None:
         return None
     if isinstance(spec, Instance) and f"{LEGACY}=false" in map(str.lower, spec.assignments):
         return None
-    try:
-        if isinstance(spec, Machine):
-            spec = Instance.parse(built.name, [f"{n}={value_text(v)}" for n, v in built.parameters.items()])
-            if digest(spec.machine) != digest(built):
-                return None
-        with legacy_specs():
-            old = _build_again(spec)
-    except (SpecError, UserError):
-        return None  # the spec needs something that version 0.1 lacked
-    if digest(old) == digest(built):
+    old = legacy_twin(spec) if isinstance(spec, Machine) else rebuild(lambda: _build_again(spec), as_legacy=True)
+    if old is None or digest(old) == digest(built):
         return None
     if old.name in SHIPPED:
         old.parameters[LEGACY] = True

@@ -21,7 +21,8 @@ from gangproof.sweeps.points import EXIT_STATUS, Options, Point, check_point, st
 from gangproof.sweeps.source import Source, source_of
 from model.explore.search.memory import default_budget
 from model.language import Machine
-from specs._support.legacy import LEGACY, has_legacy, legacy_warning
+from model.language.versions import legacy_warning
+from specs._support.legacy import LEGACY, has_legacy
 from specs._support.loading import SpecLoadError, find_function
 from specs._support.parameters import ParameterError, parameters_of
 

@@ -20,6 +20,7 @@ from model.language.sorts import Sort, is_sort
 from model.language.tracing import Update, closed
 from model.language.types import BOOL, LARGEST, SortType, describe_domain, domain_type
 from model.language.variables import Table, VariableBase
+from model.language.versions import is_recent
 from model.language.walking import children, free_symbols
 
 if TYPE_CHECKING:
@@ -160,6 +161,8 @@ def check_expression(
 ) -> None:
     """Check nesting and that symbols are bound, sorts are declared, variables are this machine's, and ``<`` is used
     only on ordered sorts. It may read the local variables of ``updates``."""
+    if isinstance(expr, Symbol) and expr.uid in bound:  # most indices
+        return
     known: dict[int, tuple[int, frozenset[int]]] = {}
     parts: list[Expr] = []
 
@@ -222,6 +225,8 @@ def property_function(machine: Machine, body: object) -> tuple[FunctionType, Loc
     function = is_function(body, "a property")
     name, at = function.__name__, definition(function.__code__)
     closed(f"property {name}")
+    if is_recent(machine, "properties", name):
+        machine.properties[:] = [each for each in machine.properties if each.name != name]
     declared = (*machine.properties, *machine.auxiliaries, *machine.terminals, *machine.initial_constraints)
     if name in [p.name for p in declared]:
         raise SpecError(f"two properties are named {name}", at)

@@ -22,12 +22,14 @@ from model.language.fairness import Fairness
 from model.language.marks import is_property_marked
 from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
+from model.language.relinking import Unlinker
 from model.language.slips import Audit, aliases
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import Kind, Recording, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import BooleanTable, Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
+from model.language.versions import is_recent
 from model.notebook import Displayed
 
 T = TypeVar("T")
@@ -56,6 +58,8 @@ class Machine(DataDeclarations, Displayed):
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
     _audit: Audit = field(default_factory=Audit, init=False)
+    rebuild: Callable[[bool], Machine | None] | None = field(default=None, init=False)
+    """Calls the spec's function again; with True, on the bundled specs of version 0.1. None if the call fails."""
 
     def __post_init__(self) -> None:
         self._note_scope()
@@ -152,8 +156,25 @@ class Machine(DataDeclarations, Displayed):
                 raise SpecError(f"{name}: declare the sort first, with m.sort({sort.__name__}, ...)", where())
 
     def _check_new(self, name: str) -> None:
+        if is_recent(self, "variables", name):
+            self._check_new(f"bundled_{name}")
+            self._rename_variable(next(each for each in self.variables if each.name == name), f"bundled_{name}")
         if name in [*(v.name for v in self.variables), *(t.name for t in self.tables), *self._groups]:
             raise SpecError(f"two variables or tables are named {name}", where())
+
+    def _rename_variable(self, variable: VariableBase, name: str) -> None:
+        variable.name = variable.label = name
+
+    def _drop_recent_action(self, name: str) -> None:
+        """Free ``name`` for a user's action, which inherits no fairness and no ``enabled`` from the bundled one."""
+        if not is_recent(self, "actions", name):
+            return
+        known = frozenset(each.name for each in self.actions)
+        self.actions = [each for each in self.actions if each.name != name]
+        relinker = Unlinker(self, {}, known)
+        self.actions = [relinker.action(each.name) for each in self.actions]
+        for claims in (self.properties, self.auxiliaries, self.terminals):
+            claims[:] = map(relinker.property, claims)
 
     def reserve(self, name: str) -> None:
         """Take ``name`` for a group of variables, a channel or a record, that traces show as one."""
@@ -263,12 +284,16 @@ class Machine(DataDeclarations, Displayed):
         at = definition(function.__code__)
         self._check_new_action(name, at)
         parameters = checks.parameters(self, function, sys._getframe(1), at)
-        self._check_code(function, checks.handles(self, sys._getframe(1)))
+        handles = checks.handles(self, sys._getframe(1))
+        local = handles.intersection(function.__code__.co_varnames + function.__code__.co_cellvars)
+        self._check_code(function, handles - {each for each in local if is_recent(self, "variables", each)})
         self._add_action(name, parameters, body, at, ActionState(function, at), must_fire)
 
     def _check_new_action(self, name: str, at: Location) -> None:
         closed(f"action {name}")
         self._note_scope()
+        if self._actions_fixed_at is None:
+            self._drop_recent_action(name)
         if any(a.name == name for a in self.actions):
             raise SpecError(f"two actions are named {name}", at)
         if self._actions_fixed_at is not None:
@@ -342,8 +367,8 @@ class Machine(DataDeclarations, Displayed):
     def auxiliary(self, body: F) -> F:
         """An invariant that helps `prove`, which proves it like any other. No other engine evaluates it."""
         with self._declaring("properties", body):
-            declared = len(self.properties)
             self._add_property(PropertyKind.ALWAYS, body, self.properties)
+            declared = [each.name for each in self.properties].index(body.__name__)
             # A lemma may be vacuous. Its generated check that indices are defined moves with it.
             self.auxiliaries += [replace(p, premises=(), is_auxiliary=True) for p in self.properties[declared:]]
             del self.properties[declared:]

@@ -112,6 +112,7 @@ class Variation(Machine):
         for edit in edits:
             if edit.action == name and edit.beside is not None:
                 body = edit.beside(self)
+                self._drop_recent_action(body.__name__)
                 if any(each.name == body.__name__ for each in self.actions):
                     raise SpecError(f"two actions are named {body.__name__}", where())
                 self.action(body)
@@ -148,6 +149,9 @@ class Variation(Machine):
             raise SpecError(f"two {kind} are named {name}", at)
 
     def _put_action(self, action: Action) -> None:
+        sorts = [each.type for each in action.parameters]
+        if any(old.name == action.name and [each.type for each in old.parameters] != sorts for old in self.actions):
+            self._drop_recent_action(action.name)
         known = frozenset(each.name for each in self.actions)
         if action.name in known:
             self.actions[self.actions.index(self._action_named(action.name))] = action
@@ -192,13 +196,21 @@ class Variation(Machine):
                 )
         new.initial = old.initial if init is None else _frozen(init)
         checks.check_initial(self, new)
+        self._replace_variable(old, new)
+        return self
+
+    def _rename_variable(self, variable: VariableBase, name: str) -> None:
+        new = copy.copy(variable)
+        super()._rename_variable(new, name)
+        self._replace_variable(variable, new)
+
+    def _replace_variable(self, old: VariableBase, new: VariableBase) -> None:
         self.variables = [new if each is old else each for each in self.variables]
         self._replaced.append(old)  # keeps its identity unique
         self._successors = {key: new if each is old else each for key, each in self._successors.items()} | {
             id(old): new
         }
         self._relink(frozenset(each.name for each in self.actions))
-        return self
 
     def remove(self, *names: str) -> Self:
         """Remove actions, properties, terminal conditions or initial constraints."""

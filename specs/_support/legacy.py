@@ -7,13 +7,17 @@ excuse changes the old machine too. The tests compare its digests with stored on
 from __future__ import annotations
 
 import contextlib
+import functools
 import inspect
 from collections.abc import Callable, Iterator, Sequence
 from contextvars import ContextVar
-from typing import Any, Final
+from typing import Any, Final, ParamSpec
 
-from model.language import Machine
+from gangproof.errors import UserError
+from model.language import Machine, SpecError
 from model.language.relinking import Relinker
+
+P = ParamSpec("P")
 
 LEGACY: Final = "legacy"
 """The parameter that selects that version."""
@@ -29,6 +33,28 @@ def legacy_specs() -> Iterator[None]:
         yield
     finally:
         _IS_FORCED.reset(token)
+
+
+def rebuild(build: Callable[[], Machine], as_legacy: bool) -> Machine | None:
+    """Call ``build`` for `Machine.rebuild`."""
+    try:
+        with legacy_specs() if as_legacy else contextlib.nullcontext():
+            return build()
+    except (SpecError, UserError, ValueError):
+        return None  # the spec needs something that version 0.1 lacked
+
+
+def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
+    """Let the machines of ``spec`` find their version 0.1, unless the caller chooses a version."""
+
+    @functools.wraps(spec)
+    def build(*arguments: P.args, **keywords: P.kwargs) -> Machine:
+        m = spec(*arguments, **keywords)
+        if LEGACY not in keywords:
+            m.rebuild = functools.partial(rebuild, functools.partial(spec, *arguments, **keywords))
+        return m
+
+    return build
 
 
 def has_legacy(function: Callable[..., Machine]) -> bool:
@@ -56,11 +82,3 @@ def kept(m: Machine, actions: Sequence[Callable[..., Any]], parameter: bool) -> 
     """Return those of ``actions`` that `pruned_if_legacy` keeps."""
     pruned = {each.name for each in m.actions if is_legacy(parameter) and not each.must_fire}
     return [each for each in actions if each.__name__ not in pruned]
-
-
-def legacy_warning(subject: object, advice: str) -> str:
-    """Tell the user that ``subject``, a file, has selected the spec of version 0.1."""
-    return (
-        f"{subject} was written for the bundled spec of gangproof 0.1, so this answer is about that spec "
-        f"({LEGACY}=true). Today's spec has been corrected, and its answer may differ: {advice}."
-    )

@@ -21,9 +21,10 @@ from gangproof._user_files import SourceOnly, neighbours_in
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation
 from model.language.errors import explained
+from model.language.marks import BUNDLED
 from model.language.variation import UNNAMED
 from specs._support.editions import of_edition
-from specs._support.legacy import LEGACY, has_legacy
+from specs._support.legacy import LEGACY, has_legacy, rebuild
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
 
@@ -178,6 +179,8 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
             f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
         )
     machine.note_spec(function)
+    if machine.rebuild and inspect.isfunction(function) and not function.__code__.co_filename.startswith(BUNDLED):
+        machine.rebuild = functools.partial(rebuild, functools.partial(_call, spec, function, values))
     if isinstance(machine, Variation) and machine.name.endswith(UNNAMED) and function.__name__.isidentifier():
         machine.name = function.__name__
     machine.parameters = {n: shown(v) for n, v in of_edition(function, values).items()}

@@ -27,7 +27,7 @@ def load_mutants(spec: str | Callable[..., Machine]) -> Sequence[Mutant]:
         if name == function.__name__ and str(function.__module__).startswith(package)
     ]:
         return mutants(shipped[0])
-    path = (inspect.getsourcefile(function) or spec) if isinstance(spec, str) else function.__name__
+    path = (inspect.getsourcefile(inspect.unwrap(function)) or spec) if isinstance(spec, str) else function.__name__
     own = [mutant for mutant in _listed(path, function) if mutant.build is function]
     if not own:
         raise SpecLoadError(f"{path}: no entry of MUTANTS builds {function.__name__}")

@@ -61,7 +61,9 @@ def parameters_of(function: Callable[..., Machine]) -> list[Parameter]:
     try:
         # Skip "return": a typed file may import Machine only under TYPE_CHECKING.
         annotations = {n: a for n, a in function.__annotations__.items() if n != "return"}
-        hints = typing.get_type_hints(types.SimpleNamespace(__annotations__=annotations), function.__globals__)
+        hints = typing.get_type_hints(
+            types.SimpleNamespace(__annotations__=annotations), inspect.unwrap(function).__globals__
+        )
     except (NameError, TypeError, SyntaxError) as error:
         raise ParameterError(f"{function.__name__}: a parameter's annotation cannot be read: {error}") from None
     found: list[Parameter] = []

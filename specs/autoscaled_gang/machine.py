@@ -11,7 +11,7 @@ Applications are numbered in the order of submission.
 from __future__ import annotations
 
 from model.language import Machine
-from specs._support.legacy import pruned_if_legacy
+from specs._support.legacy import pruned_if_legacy, versioned
 from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang import actions, properties
 from specs.autoscaled_gang.life_cycle import Instance, declare_transitions
@@ -22,6 +22,7 @@ __all__ = ["MOST", "App", "AppState", "Policy", "autoscaled_gang"]
 MOST = 100
 
 
+@versioned
 def autoscaled_gang(
     apps: int = 2,
     size: int = 3,

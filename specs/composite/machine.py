@@ -7,7 +7,7 @@ a fixed order, without backtracking. Each candidate's result is kept on its own 
 from __future__ import annotations
 
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
 from specs.composite.properties import declare_decision, declare_placements, declare_progress
@@ -15,6 +15,7 @@ from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.state import Queue
 
 
+@versioned
 def composite(
     children: int = 2,
     pods: int | tuple[int, ...] = 2,

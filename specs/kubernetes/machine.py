@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from model.language import Expr, Machine, all_, any_, choose, ite, require, when
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if
 from specs.kubernetes.parameters import Cycle, Edition, Scope, Scoring, requests_of, scope
 from specs.kubernetes.properties import (
@@ -24,6 +24,7 @@ from specs.kubernetes.state import Condition, Misfit, Node, PodGroup, Queue, Sta
 from specs.kubernetes.unequal_pods import Pods, declare_unequal_pods
 
 
+@versioned
 def kubernetes(
     groups: int = 2,
     pods: int = 3,

@@ -9,12 +9,13 @@ all are created.
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, implies, ite, require, sum_
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.parameters import check_each, check_size
 from specs.kueue.properties import declare
 from specs.kueue.shares import Cohort, Gates, Stage, Strategy, Workload
 
 
+@versioned
 def kueue(
     nominal: tuple[int, ...] = (4, 2),
     weight: tuple[int, ...] = (1, 1),

@@ -7,12 +7,13 @@ This follows an account of a training job that never started (Volcano issue 2937
 from __future__ import annotations
 
 from model.language import Expr, Machine, all_, any_, implies, ite, require
-from specs._support.legacy import pruned_if_legacy
+from specs._support.legacy import pruned_if_legacy, versioned
 from specs.predicate_cache.parameters import Annotation, Constraint, Edition, First, Scope, Workload, scope
 from specs.predicate_cache.properties import declare
 from specs.predicate_cache.state import Checked, Job, Node, Phase, Replica, State, TaskGroup
 
 
+@versioned
 def predicate_cache(
     workload: Workload = Workload.TRAINING,
     constraint: Constraint = Constraint.SELECTOR,

@@ -10,7 +10,7 @@ from collections.abc import Mapping, Sequence
 from itertools import pairwise
 
 from model.language import Expr, Machine, ite, require
-from specs._support.legacy import is_legacy, kept, pruned_if_legacy
+from specs._support.legacy import is_legacy, kept, pruned_if_legacy, versioned
 from specs.ray.crashes import declare_crashes
 from specs.ray.liveness import declare_liveness
 from specs.ray.parameters import Edition, Scope, Timers
@@ -27,6 +27,7 @@ from specs.ray.sync import Actions, declare_begin, declare_sync
 from specs.ray.world import declare_world
 
 
+@versioned
 def ray(
     edition: Edition = Edition.CURRENT,
     instances: int = 2,

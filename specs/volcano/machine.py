@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Machine, all_, any_, require, sum_
-from specs._support.legacy import pruned_if_legacy
+from specs._support.legacy import pruned_if_legacy, versioned
 from specs._support.parameters import check_size
 from specs.volcano.events import declare_events
 from specs.volcano.parameters import Edition, Events, Layout, Sizes, scope
@@ -20,6 +20,7 @@ from specs.volcano.properties import Life, declare
 from specs.volcano.state import Job, Namespace, Phase, Queue, Session, State
 
 
+@versioned
 def volcano(
     edition: Edition = Edition.SEED,
     layout: Layout = Layout.GRID,

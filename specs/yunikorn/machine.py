@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from model.language import Machine
 from specs._support.editions import EDITION, by_edition, of_edition
+from specs._support.legacy import versioned
 from specs.yunikorn.current.machine import yunikorn_current
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.parameters import Edition, Queues, Timers
@@ -14,6 +15,7 @@ from specs.yunikorn.seed.machine import yunikorn_seed
 from specs.yunikorn.seed.parameters import Gate, Policy
 
 
+@versioned
 def yunikorn(
     edition: Edition = Edition.SEED,
     apps: int = by_edition(seed=2, current=1),

@@ -9,8 +9,10 @@ from click.testing import CliRunner
 import gangproof
 from gangproof.cli import cli
 from model.errors import FileError
+from model.explore import explore
 from model.language.digest import digest
 from specs._support.loading import load_spec
+from specs.yunikorn.machine import yunikorn
 
 DATA = Path(__file__).parent / "data" / "v0.1"
 DIGESTS = {line[17:]: line[:16] for line in (DATA / "digests.txt").read_text().splitlines()}
@@ -43,6 +45,27 @@ def test_a_checkpoint_is_resumed_saved_and_resumed_again():
 def test_the_earlier_spec_can_be_asked_for():
     result = gangproof.check("yunikorn", **UNEQUAL, legacy=True, resume="yunikorn.checkpoint")
     assert (result.coverage.distinct_states, is_told(result)) == (18_542, False)
+
+
+def test_the_explorer_resumes_a_checkpoint():
+    result = explore(gangproof.machine("yunikorn", **UNEQUAL), resume=Path("yunikorn.checkpoint"))
+    assert (result.coverage.distinct_states, is_told(result)) == (18_542, True)
+    with pytest.raises(FileError, match="stale"):
+        explore(gangproof.machine("yunikorn", **UNEQUAL, legacy=False), resume=Path("yunikorn.checkpoint"))
+
+
+def test_a_machine_that_was_built_without_the_loader():
+    gangproof.check(yunikorn(**UNEQUAL, legacy=True), checkpoint="own", max_states=100)
+    assert explore(yunikorn(**UNEQUAL), resume=Path("own")).coverage.distinct_states == 18_542
+
+
+@pytest.mark.parametrize("check", [explore, gangproof.check])
+def test_a_variation_that_a_spec_function_has_built(check):
+    def no_gate():
+        return gangproof.vary("yunikorn", size=2, quota=3).drop_guard("allocate_placeholder", "may_start")
+
+    result = check(gangproof.machine(no_gate), resume=Path("variation.checkpoint"))
+    assert (result.coverage.distinct_states, is_told(result)) == (1_608, True)
 
 
 def test_a_checkpoint_of_a_variation():

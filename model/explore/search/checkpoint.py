@@ -262,7 +262,10 @@ def _mismatch(header: dict[str, Any], search: Search) -> str | None:
     if header["spec"] != mine["spec"] or not header["parameters"].items() <= mine["parameters"].items():
         return f"is a checkpoint of {_describe(header)}, not of {_describe(mine)}"
     if header["machine"] not in digests.accepted_digests(search.program.machine):
-        return f"is stale: the spec {mine['spec']} has changed since it was written"
+        hint = (
+            "; if gangproof 0.1 wrote it, give the bundled spec legacy=True" if search.program.machine.rebuild else ""
+        )
+        return f"is stale: the spec {mine['spec']} has changed since it was written{hint}"
     # Files of the first release have no "symmetry", and their "code" is a digest of generated code. `_fits` checks
     # them.
     if header["shards"] != search.native.shards or (

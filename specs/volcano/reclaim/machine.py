@@ -10,13 +10,14 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, require
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.parameters import check_each, check_size
 from specs.volcano.reclaim.properties import declare
 from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Rules, Stage, State
 from specs.volcano.reclaim.statements import declare_statements
 
 
+@versioned
 def volcano_reclaim(
     queues: int = 2,
     jobs: int = 1,

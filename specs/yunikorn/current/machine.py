@@ -7,7 +7,7 @@ document, and IDs such as YUNIKORN-1900 are upstream reports.
 from __future__ import annotations
 
 from model.language import Machine
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if
 from specs.yunikorn.current.core import declare_confirmations, declare_cycle, declare_expiry, declare_pods
 from specs.yunikorn.current.events import declare_events
@@ -28,6 +28,7 @@ from specs.yunikorn.current.timers import declare_timers
 from specs.yunikorn.parameters import Queues, Timers
 
 
+@versioned
 def yunikorn_current(
     apps: int = 1,
     size: int = 2,

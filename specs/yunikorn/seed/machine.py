@@ -12,7 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 from model.language import Expr, Machine, all_, among, implies, ite, require
-from specs._support.legacy import is_legacy, pruned_if_legacy
+from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if, require_of_parameters
 from specs.yunikorn.parameters import Queues, Timers
 from specs.yunikorn.seed.parameters import Gate, Policy, Scope, scope
@@ -30,6 +30,7 @@ from specs.yunikorn.seed.properties import (
 from specs.yunikorn.seed.state import App, AppState, Node, State
 
 
+@versioned
 def yunikorn_seed(
     apps: int = 2,
     size: int | tuple[int, ...] = 3,

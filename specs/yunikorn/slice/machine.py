@@ -6,13 +6,14 @@ It is the design edition without order, gates, timers and messages. Each action 
 from __future__ import annotations
 
 from model.language import Machine, among, ite, require
-from specs._support.legacy import pruned_if_legacy
+from specs._support.legacy import pruned_if_legacy, versioned
 from specs._support.parameters import check_size
 from specs.yunikorn.seed.state import App, Node
 from specs.yunikorn.slice.properties import declare
 from specs.yunikorn.slice.state import Life, Queue, State
 
 
+@versioned
 def yunikorn_slice(
     apps: int = 2,
     size: int = 2,
