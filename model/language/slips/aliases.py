@@ -33,15 +33,16 @@ def note_aliases(recording: Recording, frame: FrameType) -> None:
     frames = list(_running(frame))
     finder = _Finder(recording, frames)
     for each in frames:
-        code = each.f_code
-        for name, value in each.f_locals.items():
-            if name in code.co_freevars or finder.is_declared_as(name, value):
+        code, own = each.f_code, dict(each.f_locals)
+        for name, value in own.items():
+            has_twin = sum(other is value for other in own.values()) > 1
+            if name in code.co_freevars or (finder.is_declared_as(name, value) and not has_twin):
                 continue
             if not list(finder.variables(value)):
                 continue
             found = finder.variables(_only_read(code, name, value))
-            # A helper may take a variable under the variable's own name, unless it also reads it as an attribute.
-            others = [variable for variable in found if variable.name != name or name in code.co_names]
+            # A helper may take a variable under the variable's own name, unless it also reaches it in another way.
+            others = [variable for variable in found if variable.name != name or has_twin or name in code.co_names]
             if others and is_read(code, each.f_lasti, name):
                 _note(recording, name, others, _assignment(each, name))
         for value in _waiting_operands(each):

@@ -131,6 +131,7 @@ def after_submitting(machine, *jobs):
         "def charge(old):\n  _place()\n  charged.next = old - free\ncharge(free)",
         "def since(old):\n  return lambda: old - free\ntaken = since(free)\n_place()\ncharged.next = taken()",
         "charged.next = free - _place()",
+        "def use(pool):\n  free = pool\n  pool.next = 0\n  then()\n  charged.next = free - pool\nuse(free)",
         "c = types.SimpleNamespace(old=free, total=charged)\n_place()\nc.total.next = c.old - free",
         "old = {'gpu': {}}\nold['gpu']['free'] = free\n_place()\ncharged.next = old['gpu']['free'] - free",
         "pairs = zip([free], [1])\n_place()\nfor old, price in pairs:\n  charged.next = (old - free) * price",
