@@ -250,6 +250,7 @@ bench-review: $(READY)
 bench-fuzz: $(READY)
 	$(BIN)/python bench/fuzz.py
 	$(BIN)/python bench/fuzz.py --accept
+	$(BIN)/python -P bench/drivers.py
 
 bench-prove: $(READY)
 	$(BIN)/python bench/prove.py
