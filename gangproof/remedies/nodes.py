@@ -80,7 +80,7 @@ def back_in_service(scope: Scope) -> Iterator[Setting]:
         if scope.gangs and not any(slots(node, g) and not node.why_not_selected(g.constraints) for g in groups):
             continue
         effects = [_without_taints(field, lambda key: key.startswith(_STATE))]
-        change = Change(f"uncordon node {node.name}", Risk.CAUSE, effects=tuple(effects))
+        change = Change(f"uncordon node {node.name}", Risk.CAUSE, effects=tuple(effects), only_relaxes=True)
         if faults:
             text = f"repair node {node.name} ({', '.join(faults)})" + " and uncordon it" * (not node.schedulable)
             effects.append(remove(field, "status", "conditions"))

@@ -92,6 +92,16 @@ def test_proofs_are_not_used_if_the_scheduler_acts_before_a_rule_is_tightened(tm
     assert not uses_proofs("2")
 
 
+def test_a_fix_that_ends_with_an_uncordon_keeps_the_proofs(tmp_path, monkeypatch):
+    kept, check = [], Rollout.stays_within_last_rules
+    monkeypatch.setattr(Rollout, "stays_within_last_rules", lambda self: kept.append(check(self)) or kept[-1])
+    nodes, queue = [node(2), node(2, "n2", unschedulable=True)], volcano_queue("a", capability={"cpu": "2"})
+    path = saved(tmp_path, [*nodes, queue, volcano_job("small", 1, "a"), volcano_job("large", 4, "a")])
+    fix = find_fixes(path, quick=True).problems[0].fixes[0]
+    assert "uncordon node n2" in fix.changes
+    assert set(kept) == {True}
+
+
 def test_a_job_that_backs_off_can_be_overtaken(tmp_path):
     owner, other = stored(job("x", 2)), job("y", 2)
     failed = [each | {"status": {"phase": "Failed"}} for each in pods_of(owner, ["", ""])]
