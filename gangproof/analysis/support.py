@@ -21,6 +21,8 @@ PATIENCE_MINUTES: Final = 5
 
 EXPECTED_RIVAL: Final = "expected rival"
 """The subject of a caveat about a gang that may lose its room to ``Cluster.expected``, unless it starts at once."""
+WAITING_RIVAL: Final = "waiting rival"
+"""The subject of a caveat about a gang that a waiting pod of another scheduler may delay."""
 EXPECTED_PREEMPTOR: Final = "expected preemptor"
 OVERDUE_EVICTION: Final = "overdue eviction"
 
@@ -117,7 +119,8 @@ class Support:
 
     def against_starting_now(self, name: str) -> str:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
-        return self.against_start(name, at_once=True) or self._contradiction(name)
+        delays = (each.text for each in self._caveats_of(name) if each.subject == WAITING_RIVAL)
+        return self.against_start(name, at_once=True) or self._contradiction(name) or next(delays, "")
 
     def against_waiting_now(self, name: str, reason: Reason) -> str:
         """Return why we cannot say that the gang does not start at once, although it does not in the model."""

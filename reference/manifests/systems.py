@@ -32,6 +32,7 @@ from reference.manifests.scheduler_names import HOW_TO_NAME
 from reference.manifests.volcano.system import VOLCANO
 from reference.manifests.workloads import Workload
 from reference.manifests.yunikorn.system import YUNIKORN
+from reference.manifests.yunikorn.task_groups import placeholders_of
 from reference.parsing.document import ManifestError, VariableError
 
 if TYPE_CHECKING:
@@ -101,7 +102,7 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
         own.update(claims[KUBERNETES])
     chosen.read(builder, [pod for pod in pods if pod in own])
     _add_held_without_pods(builder, workloads)
-    foreign = ForeignPods(builder)
+    foreign = ForeignPods(builder, placeholders_of)
     for other, claimed in claims.items():
         if other is not chosen:
             active = [pod for pod in claimed if pod.is_active and pod not in own]

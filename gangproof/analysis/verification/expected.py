@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cache
 from typing import Protocol
 
-from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
+from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL, WAITING_RIVAL
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
@@ -90,6 +90,18 @@ def _lost_room(analysis: _Facts, expected: Sequence[Application]) -> Iterator[Ca
     for name in sorted(suspects - {app.name for app in expected}):
         if rival := rivals.of(now.left[name]):
             yield _rival_caveat(rival, name)
+    if waiting := [app for app in expected if _kind(app) == FOREIGN_SERVICE]:
+        yield from _delays(rules, waiting)
+
+
+def _delays(rules: Rules, waiting: Sequence[Application]) -> Iterator[Caveat]:
+    """A gang that is sure to start in the end can still lose the room that is free now."""
+    now, room = rules.inventory, Room(rules.inventory, busy=True)
+    claims, rivals = [room.claim(name) for name in now.left], _Rivals(room, waiting)
+    for name in sorted(room.blockable(claims, claims) - {app.name for app in waiting}):
+        if rival := rivals.of(now.left[name]):
+            text = f"{rival.name} may take the free room before {name} does"
+            yield Caveat(WAITING_RIVAL, text, name, effects=Effect.NONE)
 
 
 def _rival_caveat(rival: Application, gang: str) -> Caveat:

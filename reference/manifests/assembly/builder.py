@@ -100,6 +100,8 @@ class ClusterBuilder:
         self.contested_namespaces: set[str] = set()
         """The namespaces whose ResourceQuota has no room for all jobs, although no pod is on hold for it."""
         self.resource_quotas: tuple[ResourceQuota, ...] = ()
+        self.unmodelled: dict[Pod, str] = {}
+        """The waiting pods whose scheduler is not modelled, each with what its caveat says about that scheduler."""
         self.stand_ins: dict[tuple[str, str], Pod] = {}
         """By gang and pod set, pods that are not in the input and whose claims count."""
         self._entries: dict[str, _Entry] = {}

@@ -33,9 +33,9 @@ class _Shrinks(_Undecided):
 
 
 def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Sequence[Pod], index: Index) -> list[Pod]:
-    """Return a bound pod for each DaemonSet and each node that it selects and that lacks one.
+    """Return a pod for each DaemonSet and each node that it selects and that lacks one.
 
-    A DaemonSet whose pods would have to wait, evict or replace others is a caveat instead.
+    The pod is bound if the node has room. A DaemonSet whose pods would replace others is a caveat instead.
     """
     hosted: dict[str, list[tuple[Pod, Resources]]] = {name: [] for name in nodes}
     for pod in pods:
@@ -52,7 +52,7 @@ def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Se
             index.notices.caveat(each.field, Caveat("DaemonSet", text, effects=effects))
             index.notices.unread_work.add("DaemonSet")
             continue
-        for pod in own:
+        for pod in (pod for pod in own if pod.is_bound):
             hosted[pod.node].append((pod, request))
         added += own
     return added
@@ -78,15 +78,24 @@ def _pods_of(
                 doubt = _Undecided if all(each.fits_in(request) for each in existing) else _Shrinks
                 raise doubt("they replace pods with other requests")
             continue
-        if not node.counted(total([request, *(amounts for _, amounts in hosted[name])])).fits_in(node.available):
-            raise _Undecided(f"node {name} has no room for one")
+        used = total([request, *(amounts for _, amounts in hosted[name])])
+        own = patched(spec, nodeName=name) if node.counted(used).fits_in(node.available) else _waiting_for(name, spec)
         metadata = mapping_at(template, "metadata") | {
             "name": f"{obj.name}-{name}",
             "namespace": obj.namespace,
             "ownerReferences": [{"kind": "DaemonSet", "name": obj.name, "controller": True}],
         }
-        pods.append(read_pod(patched(template, metadata=metadata, spec=patched(spec, nodeName=name).value), obj.number))
+        pods.append(read_pod(patched(template, metadata=metadata, spec=own.value), obj.number))
     return request, pods
+
+
+def _waiting_for(node: str, spec: Field) -> Field:
+    """The controller replaces the required node affinity with the name of the node."""
+    if text_at(spec, "nodeName"):
+        raise _Undecided(f"node {node} has no room for one")
+    term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+    required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
+    return patched(spec, affinity=mapping_at(spec, "affinity") | {"nodeAffinity": required})
 
 
 def _with_tolerations(spec: Field) -> Field:

@@ -10,7 +10,6 @@ from reference.cluster import (
     Effect,
 )
 from reference.manifests.assembly.builder import DEFAULT_QUEUE, ClusterBuilder
-from reference.manifests.assembly.foreign_pods import note_unmodelled_scheduler
 from reference.manifests.assembly.queue_system import Groups, QueueSystem, System
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
@@ -60,7 +59,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
             builder.run(pod, quotas[pod.namespace])
     others = (pod for pod in pods if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles))
     unmodelled = [pod for pod in others if not _is_coscheduled(pod)]
-    note_unmodelled_scheduler(builder, unmodelled, "is not modelled: its pods are placed as kube-scheduler would")
+    builder.unmodelled = dict.fromkeys(unmodelled, "is not modelled: its pods are placed as kube-scheduler would")
     if index.of(COSCHEDULING, "ElasticQuota", "PodGroup") or any(map(_is_coscheduled, pods)):
         builder.system = System.COSCHEDULING.value
         text = (

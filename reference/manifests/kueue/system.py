@@ -13,7 +13,6 @@ from reference.cluster import (
 from reference.cluster.amounts import resource_name
 from reference.cluster.flavors import Flavors
 from reference.manifests.assembly.builder import ClusterBuilder
-from reference.manifests.assembly.foreign_pods import note_unmodelled_scheduler
 from reference.manifests.assembly.queue_system import QueueSystem, System
 from reference.manifests.assembly.topologies import read_topologies
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod
@@ -88,7 +87,7 @@ def _read(builder: ClusterBuilder, pods: Sequence[Pod]) -> None:
 
     profiles = read_gangs(builder, [pod for pod in pods if pod not in managed], unmanaged, claimed=managed)
     unmodelled = [pod for pod in pods if pod.is_waiting and pod.scheduler not in ("", DEFAULT_SCHEDULER, *profiles)]
-    note_unmodelled_scheduler(builder, unmodelled, "and its queues are not modelled: kube-scheduler places its pods")
+    builder.unmodelled = dict.fromkeys(unmodelled, "and its queues are not modelled: kube-scheduler places its pods")
 
 
 KUEUE: Final = QueueSystem(

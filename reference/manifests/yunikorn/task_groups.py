@@ -15,9 +15,11 @@ from reference.cluster.resources import PODS, VCORE, Resources
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.constraints import read_constraints
 from reference.manifests.core.neighbours import read_neighbours
+from reference.manifests.core.pods import Pod
 from reference.manifests.notices import Notices
 from reference.manifests.quantity import INT64_MAX, QuantityError, base_name, parse_quantity
-from reference.parsing.document import Field, embedded_json
+from reference.manifests.yunikorn.labels import TASK_GROUPS
+from reference.parsing.document import Field, ManifestError, embedded_json
 
 DEFAULT_TIMEOUT_SECONDS: Final = 900
 INT32_MAX: Final = 2**31 - 1
@@ -43,6 +45,15 @@ def read_task_groups(annotation: Field, namespace: str, notices: Notices) -> tup
                 raise element.invalid(f"the total {name} of the task groups does not fit in 64 bits")
         groups.append(group)
     return tuple(groups)
+
+
+def placeholders_of(pod: Pod) -> tuple[TaskGroup, ...] | None:
+    """Return the task groups that a pod declares, without warnings, or None if they are invalid."""
+    annotation = pod.annotations.first(TASK_GROUPS)
+    try:
+        return read_task_groups(annotation, pod.namespace, Notices()) if annotation else ()
+    except ManifestError:
+        return None
 
 
 def _read_group(element: Field, namespace: str, notices: Notices) -> TaskGroup:

@@ -31,7 +31,8 @@ def daemon_set(cpu=1, **more):
         ([daemon_set(), node(4, "n3", unschedulable=True)], [1000, 1000, 1000], False),
         ([daemon_set(), node(4, "n3", taints=[{"key": "a", "effect": "NoSchedule"}])], [1000, 1000, 0], False),
         ([daemon_set(2), AGENT], [1000, 0], True),
-        ([daemon_set(5)], [0, 0], True),
+        ([daemon_set(5)], [0, 0], False),
+        ([daemon_set(5, nodeName="n1")], [0, 0], True),
         ([daemon_set("${CPU}")], [0, 0], True),
     ],
 )

@@ -1,5 +1,6 @@
 """Objects that cannot affect a gang change no answer about it, and those that can put it in doubt."""
 
+import json
 from dataclasses import replace
 
 import pytest
@@ -24,7 +25,7 @@ def requesting(**amounts):
 
 
 def stray(name, owner="ReplicaSet", **more):
-    return pod(name, owner, {"namespace": "shop"}, schedulerName="default-scheduler", **more)
+    return pod(name, owner, {"namespace": "shop"}, **{"schedulerName": "default-scheduler", **more})
 
 
 def on_node(name):
@@ -40,7 +41,53 @@ def other_pool(name, **more):
     return [node, stray(name, nodeSelector={"pool": name}, tolerations=[{"key": name, "operator": "Exists"}], **more)]
 
 
+def unapplied(kind, waiting, namespace="shop"):
+    template = {"template": {"spec": waiting["spec"]}}
+    return obj("apps/v1", kind, waiting["metadata"]["name"], {"namespace": namespace}, spec=template)
+
+
+def under_quota(name, namespace):
+    node, waiting = other_pool(name)
+    quota = obj("v1", "ResourceQuota", name, {"namespace": namespace}, spec={"hard": {"pods": "2"}})
+    return [node, quota, unapplied("Deployment", waiting, namespace)]
+
+
+def daemon_set_without_room(name):
+    node, waiting = other_pool(name)
+    return [node, pod(f"{name}-job", "Job", nodeName=name, **requesting(cpu="2")), unapplied("DaemonSet", waiting)]
+
+
+def devices(name, node, namespace="shop"):
+    api, pool = "resource.k8s.io/v1", {"name": name, "generation": 1, "resourceSliceCount": 1}
+    claim = {"devices": {"requests": [{"name": "r", "exactly": {"deviceClassName": name}}]}}
+    offer = {"driver": "example.com", "nodeName": node, "pool": pool, "devices": [{"name": "d"}]}
+    return [
+        obj(api, "DeviceClass", name, spec={}),
+        obj(api, "ResourceSlice", name, spec=offer),
+        obj(api, "ResourceClaimTemplate", name, {"namespace": namespace}, spec={"spec": claim}),
+    ]
+
+
+def claiming(name):
+    return {"resourceClaims": [{"name": "c", "resourceClaimTemplateName": name}]}
+
+
+def with_task_group(name, *, stays_in_pool=True):
+    node, waiting = other_pool(name)
+    rules = {key: waiting["spec"][key] for key in ("nodeSelector", "tolerations") if stays_in_pool}
+    groups = [{"name": "w", "minMember": 2, "minResource": {"cpu": "1"}, **rules}]
+    waiting["metadata"]["annotations"] = {"yunikorn.apache.org/task-groups": json.dumps(groups)}
+    waiting["spec"]["schedulerName"] = "yunikorn"
+    return [node, waiting]
+
+
 NOISE = {
+    "task-group": with_task_group,
+    "other-pool-and-scheduler": lambda name: other_pool(name, schedulerName="acme"),
+    "claim": lambda name: [*devices(name, name), *other_pool(name, **claiming(name))],
+    "claim-urgent": lambda name: [*devices(name, "n0"), stray(name, priority=1000, **claiming(name), **ELSEWHERE)],
+    "quota": lambda name: under_quota(name, name),
+    "daemon-set": daemon_set_without_room,
     "no-label": lambda name: [stray(name, **ELSEWHERE)],
     "no-label-urgent": lambda name: [stray(name, priority=1000, **ELSEWHERE)],
     "no-label-job": lambda name: [stray(name, "Job", priority=1000, **ELSEWHERE)],
@@ -73,11 +120,61 @@ def busy(system, nodes, jobs, size):
 @pytest.mark.parametrize("system", GANGS)
 @settings(max_examples=example_count(20), deadline=None)
 @given(data=st.data(), noise=st.lists(st.sampled_from(sorted(NOISE)), min_size=1, max_size=5))
-def test_noise_changes_no_outlook(system, tmp_path_factory, data, noise):
+def test_noise_changes_no_answer(system, tmp_path_factory, data, noise):
     folder, nodes = tmp_path_factory.mktemp("noise"), data.draw(st.sampled_from([1, 2, 20]))
     objects = busy(system, nodes, 2 * nodes - data.draw(st.integers(0, 2)), data.draw(st.integers(1, 4)))
     added = [each for i, kind in enumerate(noise) for each in NOISE[kind](f"{kind}-{i}")]
-    assert outlook(read(folder, system, *objects, *added)) == outlook(read(folder, system, *objects))
+    assert_same_answers(read(folder, system, *objects), read(folder, system, *objects, *added))
+
+
+def assert_same_answers(plain, noisy):
+    assert outlook(noisy) == outlook(plain)
+    before, after = verify(plain, time_limit=200), verify(noisy, time_limit=200)
+    for question in Question:
+        assert plain.gangs().keys() & after[question].gangs == set(before[question].gangs)
+        # Noise that this scheduler has to place may itself never start.
+        if question is not Question.NEVER_STARTS or noisy.gangs().keys() == plain.gangs().keys():
+            assert after[question].verdict is before[question].verdict, after[question].summary
+
+
+@pytest.mark.parametrize("system", GANGS)
+@pytest.mark.parametrize("kind", NOISE)
+def test_each_kind_of_noise_changes_no_answer(system, kind, tmp_path):
+    objects = busy(system, 2, 3, 4)
+    assert_same_answers(read(tmp_path, system, *objects), read(tmp_path, system, *objects, *NOISE[kind](kind)))
+
+
+@pytest.mark.parametrize(
+    ("system", "rival"),
+    [
+        ("kubernetes", [stray("web", "Job", schedulerName="acme")]),
+        ("volcano", [*devices("card", "n0"), stray("web", **claiming("card"))]),
+        ("volcano", with_task_group("web", stays_in_pool=False)),
+        ("volcano", [unapplied("DaemonSet", stray("logs"))]),
+    ],
+)
+def test_a_bounded_rival_puts_in_doubt_only_a_gang_that_needs_its_room(system, rival, tmp_path):
+    small, large = (outlook(read(tmp_path, system, *busy(system, 2, 4, size), *rival)) for size in (2, 4))
+    assert (small, large) == (Outlook.WAIT, Outlook.UNKNOWN)
+
+
+@pytest.mark.parametrize(("size", "expected"), [(2, "starts now"), (3, Outlook.UNKNOWN)])
+def test_a_waiting_service_may_take_the_room_that_is_free_now(size, expected, tmp_path):
+    cluster = read(tmp_path, "volcano", *busy("volcano", 2, 1, size), stray("web"))
+    assert outlook(cluster) == expected
+    assert verify(cluster)[Question.NEVER_STARTS].verdict is Verdict.HOLDS
+
+
+def test_a_service_on_other_nodes_may_take_the_resource_quota_of_a_gang(tmp_path):
+    objects = *busy("volcano", 1, 0, 2), *under_quota("web", "default")
+    assert outlook(read(tmp_path, "volcano", *objects)) is Outlook.UNKNOWN
+
+
+def test_a_service_may_take_the_device_of_a_gang(tmp_path):
+    card = *devices("card", "n0"), devices("card", "n0", "default")[-1]
+    objects = host("n0", 9), queue("a"), *card, volcano_group("g", 1, 1, **claiming("card"))
+    assert outlook(read(tmp_path, "volcano", *objects)) == "starts now"
+    assert outlook(read(tmp_path, "volcano", *objects, stray("web", **claiming("card")))) is Outlook.UNKNOWN
 
 
 @pytest.mark.parametrize("jobs", [0, 4])
