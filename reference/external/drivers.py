@@ -74,7 +74,8 @@ def connect(
     seconds = parse_timeout(own.pop("timeout", _DEFAULT_SECONDS))
     if callable(driver):
         return _Local(name, parameters, own, seconds, driver)
-    if not isinstance(driver, str) or not is_external(driver):
+    given: object = driver  # a caller without a type checker may pass anything
+    if not isinstance(given, str) or not is_external(driver):
         raise InputError(reprlib.repr(driver), "a class, FILE.py:NAME or exec:COMMAND", where="driver")
     if driver.startswith(EXEC):
         return _Piped(name, parameters, own, seconds, Program.parse(driver.removeprefix(EXEC)))

@@ -104,7 +104,7 @@ def _instance(problem: Problem, order: Sequence[int]) -> tuple[Instance, int]:
 
 def _exclusive_jobs(demands: Ints, capacities: Ints) -> list[int]:
     """Return jobs of which no two fit together, as a greedy clique."""
-    conflicts = (demands[:, None] + demands > capacities).any(axis=2)
+    conflicts = np.asarray((demands[:, None] + demands > capacities).any(axis=2))
     clique: list[int] = []
     for job in np.argsort(-conflicts.sum(axis=1), kind="stable").tolist():
         if conflicts[job, clique].all():

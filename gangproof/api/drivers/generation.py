@@ -183,7 +183,7 @@ class Generator:
         style, random = min(_STYLES, key=lambda each: self._spent[each] + each.length // 4), self._random
         steady, self._weights = _SteadyWeights(random), _Weights(self._mix, random)
         sent, idle, seen = run.inputs, 0, set[Candidates]()
-        taken = Counter(call[0] for each in run.exchanges for call in (each.input, *each.steps))
+        taken = Counter[object](call[0] for each in run.exchanges for call in (each.input, *each.steps))
         # In some runs an element is left alone from some input on, as a gang that outlives the others is.
         pause = len(sent) + int(random.expovariate(0.3)) if random.random() < 0.25 else None
         for _ in range(style.length):

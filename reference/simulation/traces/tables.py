@@ -90,7 +90,8 @@ def read_table(
 
 def _columns(file: str, text: str, cluster: Cluster) -> tuple[tables.Header, _Sources, list[str]]:
     """Return the header, what its columns hold, and a note on each column that is ignored."""
-    offered = {name for each in (*cluster.nodes, *cluster.node_types) for name in each.capacity}
+    offered = {name for each in cluster.nodes for name in each.capacity}
+    offered |= {name for each in cluster.node_types for name in each.capacity}
     amounts = [*_TIMES, "cpu", GPU, VCORE, MEMORY, *sorted(offered)]
     known = ["name", *OPTIONAL, *_WHOLE_UNITS, *amounts]
     head = tables.header(text, known)
