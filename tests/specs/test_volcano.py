@@ -40,7 +40,7 @@ CASES = re.findall(
 
 
 def test_the_tables_are_read() -> None:
-    assert len([spec for spec, _ in ROWS if spec == "volcano"]) == 35
+    assert len([spec for spec, _ in ROWS if spec == "volcano"]) == 41
     assert len([spec for spec, _ in ROWS if spec == "volcano_reclaim"]) == 23
     assert len(CASES) == 10
 
