@@ -1,4 +1,4 @@
-"""Checks two predictions of notebooks/review_a_proposal.ipynb on a complete Volcano, each beside a control.
+"""Checks two predictions of notebooks/volcano_gang_eviction.ipynb on a complete Volcano, each beside a control.
 
     python -m bench.gang_eviction PROGRAMS FILE [RUNS]
 

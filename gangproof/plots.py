@@ -8,7 +8,8 @@ from html import escape
 from pathlib import Path
 
 from gangproof.files import write_text
-from reference.cluster import PODS, Cluster, Placement, Resources, total
+from gangproof.views.figures import placements as figures
+from reference.cluster import PODS, Cluster, Placement
 from solver_placement.comparison.compare import Comparison
 
 WIDTH, LABEL, BAR, GAP = 860, 230, 18, 8
@@ -77,27 +78,5 @@ def bars(title: str, rows: Bars) -> str:
 
 
 def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
-    """Draw a strip for each policy and a cell for each node, shaded by the usage of its fullest resource."""
-    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
-    free = cluster.free_by_node()
-    room = WIDTH - LABEL - 16
-    body, y = [], 36
-    for label, placement in placements.items():
-        placed: dict[str, list[Resources]] = {}
-        for a in placement.assignments:
-            placed.setdefault(a.node, []).append(groups[a.application, a.task_group].pod_resource * a.count)
-        body.append(f'<text x="{LABEL - 8}" y="{y + 18}" text-anchor="end">{escape(label)}</text>')
-        for i, node in enumerate(cluster.nodes):
-            left, right = (LABEL + room * k // max(len(cluster.nodes), 1) for k in (i, i + 1))
-            taken = node.available - free[node.name] + total(placed.get(node.name, ()))
-            share = max(
-                (Fraction(taken.amount(t), whole) for t, whole in node.available.items() if whole > 0 and t != PODS),
-                default=Fraction(0),
-            )
-            grey = 245 - int(200 * min(share, Fraction(1)))
-            body.append(
-                f'<rect x="{left}" y="{y}" width="{max(right - left, 1)}" height="26" fill="rgb({grey},{grey},{grey})">'
-                f"<title>{escape(node.name)}: {float(share * 100):.0f} %</title></rect>"
-            )
-        y += 26 + GAP
-    return _svg("Usage of the fullest resource on each node", y + 8, body)
+    """Draw the nodes under each policy, as a notebook does."""
+    return figures.node_picture(cluster, placements)

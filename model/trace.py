@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+import pkgutil
 import textwrap
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -13,6 +14,7 @@ from model.notebook import Displayed
 
 if TYPE_CHECKING:  # the review of a cluster has traces, but needs no spec language
     from model.language import Machine
+    from model.scene import Illustration
 
 Value: TypeAlias = int | bool | str
 NamedState: TypeAlias = Mapping[str, Value]
@@ -136,6 +138,7 @@ class Trace(Displayed):
     steps: tuple[Step, ...]
     loop_start: int | None = None
     evidence: Evidence | None = field(default=None, compare=False, repr=False, kw_only=True)
+    illustration: Illustration | None = field(default=None, compare=False, repr=False, kw_only=True)
 
     def __len__(self) -> int:
         return len(self.steps)
@@ -151,6 +154,18 @@ class Trace(Displayed):
         return self.table(width) + (f"\n\n{self.evidence.text(width)}" if self.evidence else "")
 
     @property
+    def has_picture(self) -> bool:
+        """Whether each state can be drawn as a cluster."""
+        return self.illustration is not None and len(self.illustration.scenes) == len(self) + 1
+
+    def svg(self) -> str:
+        """The run as a strip of pictures. Raises ValueError if it has none; see `Machine.picture`."""
+        if not self.has_picture:
+            raise ValueError((self.illustration and self.illustration.error) or "this run has no picture")
+        drawn: str = pkgutil.resolve_name("model.display.strips:strip")(self)
+        return drawn
+
+    @property
     def last(self) -> NamedState:
         """The state at the end."""
         return self.steps[-1].state if self.steps else self.initial
@@ -158,7 +173,7 @@ class Trace(Displayed):
     def sound(self) -> Trace:
         """The run without its last step if that is a faulty one."""
         faulty = bool(self.steps) and self.steps[-1].fault is not None
-        return replace(self, steps=self.steps[:-1], evidence=None) if faulty else self
+        return replace(self, steps=self.steps[:-1], evidence=None, illustration=None) if faulty else self
 
     def changes(self) -> list[dict[str, tuple[Value, Value]]]:
         """For each step the cells that changed, with the value before and after."""

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import base64
 import re
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from gangproof.render.text import paragraph, table
-from model.display import environment
+from model.display import data_uri, environment
 from model.trace import Trace
 
 if TYPE_CHECKING:
@@ -71,7 +70,7 @@ class Image:
     @property
     def uri(self) -> str:
         """The document as a data URI."""
-        return "data:image/svg+xml;base64," + base64.b64encode(self.svg.encode(errors="replace")).decode()
+        return data_uri(self.svg)
 
 
 @dataclass(frozen=True, slots=True)

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 from gangproof import __version__
 from gangproof.render.verdict import reason_of
 from model.display import environment
+from model.display.strips import frames
 from model.verdict import Outcome, Verdict
 
 if TYPE_CHECKING:
@@ -30,6 +31,7 @@ class _Run:
     machine: Machine
     name: str = ""
     note: str = ""
+    both_sides: str | None = None
 
     @property
     def docs(self) -> dict[str, str]:
@@ -51,6 +53,8 @@ def check_page(machine: Machine, verdict: Verdict) -> str:
 
 def diff_page(found: Difference) -> str:
     """Return the page of a difference. It has the new violations first, and the runs that only one side allows."""
+    from model.difference.views import both_sides
+
     old, new = found.machines
     changes = [*found.violations, *(each for each in found.properties if each not in found.violations)]
     runs = []
@@ -58,10 +62,17 @@ def diff_page(found: Difference) -> str:
         for side, verdict, machine in (("new", each.new, new), ("old", each.old, old)):
             if verdict is not None and verdict.outcome is Outcome.VIOLATED and verdict.trace is not None:
                 title = f"A run of the {side} spec that violates {each.name}"
-                runs.append(_Run(title, verdict.trace, machine, each.name, verdict.note or ""))
+                picture = both_sides(found, verdict.trace, side)
+                runs.append(_Run(title, verdict.trace, machine, each.name, verdict.note or "", picture))
                 break
     runs += [
-        _Run(side.summary, side.trace, new if side.side == "new" else old, note=side.why)
+        _Run(
+            side.summary,
+            side.trace,
+            new if side.side == "new" else old,
+            note=side.why,
+            both_sides=both_sides(found, side.trace, side.side),
+        )
         for side in found.comparisons
         if side.trace is not None
     ]
@@ -75,6 +86,7 @@ def _page(template: str, runs: list[_Run], **values: object) -> str:
         .get_template(template)
         .render(
             runs=runs,
+            frames=frames,
             anchors={each.name: f"run-{number}" for number, each in enumerate(runs, 1) if each.name},
             script=script,
             script_hash=base64.b64encode(hashlib.sha256(script.encode()).digest()).decode(),

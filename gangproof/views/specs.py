@@ -73,7 +73,8 @@ def _properties(properties: Iterable[PropertyVerdict]) -> Iterator[Block]:
 
 def _counterexample(violated: PropertyVerdict | None) -> Iterator[Block]:
     if violated and violated.trace:
-        yield f"This run violates {violated.name}:"
+        if not violated.trace.has_picture:
+            yield f"This run violates {violated.name}:"
         yield violated.trace
         yield from [f"Note on this trace: {violated.note}."] if violated.note else []
 
@@ -94,9 +95,11 @@ def explanation(result: Explained) -> Iterator[Block]:
 def conformance(result: Conformed) -> Iterator[Block]:
     """Yield whether a log is a run of the spec."""
     from gangproof.render.conformance import conformance_text
+    from model.explain.scenes import illustrated
 
     yield from _with_run(
-        conformance_text(result.machine, result, show_run=False), result.run if result.matched <= 100 else None
+        conformance_text(result.machine, result, show_run=False),
+        illustrated(result.machine, result.run) if result.run and result.matched <= 100 else None,
     )
 
 

@@ -16,6 +16,7 @@ from model.difference.result import Difference, Edited, Inclusion, PropertyChang
 from model.explain.evidence import with_evidence
 from model.explain.helpers import HelperWording, enabled_text
 from model.explain.listing import Part, behaviour, declarations
+from model.explain.scenes import illustrated
 from model.explain.stepping import Run
 from model.explain.wording import Wording
 from model.explore import INTERRUPTED, Exploration, Progress
@@ -93,8 +94,8 @@ def difference(
     )
     warnings = [*dict.fromkeys((*old_verdict.warnings, *new_verdict.warnings)), *_other_parameters(old, new)]
     warnings += _no_longer_firing(before.verdict, after.verdict)
-    only_old = runs.inclusion("old", "new") if mapping is None else None
-    only_new = runs.inclusion("new", "old")
+    only_old = _with_pictures(old, runs.inclusion("old", "new")) if mapping is None else None
+    only_new = _with_pictures(new, runs.inclusion("new", "old"))
     return Difference(
         old_verdict,
         verdict,
@@ -106,6 +107,10 @@ def difference(
         (old, new),
         tuple(_never_run(old, new, edits, new_verdict, is_same_scope)),
     )
+
+
+def _with_pictures(machine: Machine, found: Inclusion) -> Inclusion:
+    return found if found.trace is None else replace(found, trace=illustrated(machine, found.trace))
 
 
 def _never_run(old: Machine, new: Machine, edits: list[Edited], verdict: Verdict, is_same_scope: bool) -> Iterator[str]:

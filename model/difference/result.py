@@ -115,7 +115,7 @@ class Difference(Displayed):
     In a refinement check, ``only_new`` is that check and ``only_old`` is None. ``result[name]`` is one property.
     """
 
-    _renderer = "model.explain.views:html"
+    _renderer = "model.difference.views:html"
 
     old: Verdict
     new: Verdict

@@ -1,11 +1,12 @@
 """Verdicts, traces and machines as HTML: what a notebook shows, and the parts that the review page reuses.
 
-Everything is a plain table without scripts, so it stays readable where a viewer strips styles. No times are shown: the
-same answer always gives the same HTML.
+Everything is a plain table or an image, without scripts, so it stays readable where a viewer strips styles.
+No times are shown: the same answer always gives the same HTML.
 """
 
 from __future__ import annotations
 
+import base64
 import contextlib
 import functools
 import sys
@@ -29,6 +30,11 @@ if TYPE_CHECKING:
 def counted(count: int, one: str, many: str = "") -> str:
     """``1 node``, ``1,213 nodes``; ``many`` for a plural that is not ``one`` with an s."""
     return f"{count:,} {one if count == 1 else many or one + 's'}"
+
+
+def data_uri(svg: str) -> str:
+    """Return an SVG document as the source of an image. Notebook viewers remove inline SVG."""
+    return "data:image/svg+xml;base64," + base64.b64encode(svg.encode(errors="replace")).decode()
 
 
 def _domain(domain: Any) -> str:
@@ -66,7 +72,7 @@ def environment(*packages: str) -> Environment:
     )
     found.globals.update(bars=bars, gantt=gantt, sequence=sequence)
     found.filters.update(value=show, summary=summary, typed=typed, counted=counted, domain=_domain)
-    found.filters.update(shown_changes=_shown_changes)
+    found.filters.update(shown_changes=_shown_changes, data_uri=data_uri)
     return found
 
 

@@ -11,6 +11,7 @@ from typing import Final
 
 from model.explain.helpers import HelperWording
 from model.explain.reasons import Comparison, Reasoner
+from model.explain.scenes import illustrated
 from model.language import Const, Expr, Machine, Property, PropertyKind, Quantified
 from model.language.expressions import Let
 from model.language.walking import children, walk
@@ -29,7 +30,7 @@ _MAX_WORK: Final = 2_000_000
 
 
 def with_evidence(machine: Machine, verdicts: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
-    """Return ``verdicts`` with `Evidence` in the trace of each violation."""
+    """Return ``verdicts`` with `Evidence` and pictures in the trace of each violation."""
     return tuple(map(_Explainer(machine).explained, verdicts))
 
 
@@ -49,11 +50,12 @@ class _Explainer:
         trace = verdict.trace
         if verdict.outcome is not Outcome.VIOLATED or trace is None or trace.evidence or len(trace) > _MAX_STEPS:
             return verdict
+        trace = illustrated(self._machine, trace, verdict.name)
         claim = next((each for each in self._machine.properties if each.name == verdict.name), None)
         if trace.steps and (fault := trace.steps[-1].fault) is not None:
             evidence = Evidence("", f"Step {len(trace)} is an error in the spec", (Reason(0, fault),))
         elif self._work(claim, trace) > _MAX_WORK or (states := self._states(trace)) is None:
-            return verdict
+            return replace(verdict, trace=trace)
         elif claim is None:
             evidence = Evidence("", f"No action is enabled {_place(len(trace))}", _few(self._blocked(states[-1])))
         else:

@@ -15,6 +15,7 @@ from model.explain.evidence import with_evidence
 from model.explain.guards import Conjunct, Part, explain_guards, explain_value
 from model.explain.helpers import HelperWording
 from model.explain.listing import wrapped
+from model.explain.scenes import illustrated
 from model.language import Machine, PropertyKind
 from model.language.partial import definedness
 from model.notebook import Displayed
@@ -160,9 +161,10 @@ class Run(Displayed):
 
     @property
     def counterexample(self) -> Trace:
-        """The steps so far, with the evidence for the first property that is `violated`."""
+        """The steps so far, with their pictures and the evidence for the first property that is `violated`."""
         found = [PropertyVerdict(name, "", Outcome.VIOLATED, "", self.trace) for name in self.violated[:1]]
-        return next((each.trace for each in with_evidence(self.machine, found) if each.trace), self.trace)
+        trace = next((each.trace for each in with_evidence(self.machine, found) if each.trace), self.trace)
+        return illustrated(self.machine, trace)
 
     @property
     def violated(self) -> tuple[str, ...]:

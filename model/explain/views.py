@@ -1,4 +1,4 @@
-"""Listings, runs and differences as HTML for notebooks. Like `model.display`, it has no scripts and shows no times."""
+"""Listings and runs as HTML for notebooks. Like `model.display`, it has no scripts and shows no times."""
 
 from __future__ import annotations
 

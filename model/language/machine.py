@@ -31,6 +31,7 @@ from model.language.types import LARGEST, Domain, EnumType, SortType, describe_d
 from model.language.variables import BooleanTable, Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
 from model.language.versions import is_recent
 from model.notebook import Displayed
+from model.scene import Scene
 
 T = TypeVar("T")
 U = TypeVar("U")
@@ -54,6 +55,7 @@ class Machine(DataDeclarations, Displayed):
     terminals: list[Property] = field(default_factory=list, init=False)
     initial_constraints: list[Property] = field(default_factory=list, init=False)
     auxiliaries: list[Property] = field(default_factory=list, init=False)
+    picture_function: Callable[[Any, Scene], object] | None = field(default=None, init=False)
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _groups: list[str] = field(default_factory=list, init=False)
     _actions_fixed_at: Location | None = field(default=None, init=False)
@@ -137,6 +139,24 @@ class Machine(DataDeclarations, Displayed):
         if not isinstance(found := self._attached.get(kind), kind):
             raise SpecError(f"{self.name} has no {kind.__name__} attached", where())
         return found
+
+    def picture(self, body: F) -> F:
+        """Declare how a state looks as a cluster. This changes no verdict and no digest.
+
+        ``body(s, cluster)`` is plain Python. It reads the values of one state from ``s``, as in ``s.held[j] for j in
+        s.Job``, and adds nodes, queues, gangs and pods to ``cluster``, a `model.scene.Scene`.
+        """
+        closed("a picture")
+        try:
+            inspect.signature(body).bind(None, None)
+        except (TypeError, ValueError):
+            raise SpecError(
+                "a picture is a function with two parameters, as in def draw(s, cluster)", where()
+            ) from None
+        if isinstance(body, FunctionType):
+            body.__gangproof_declared__ = True  # type: ignore[attr-defined]
+        self.picture_function = body
+        return body
 
     def rename(self, sort: type[Sort], names: Sequence[str]) -> None:
         """Name the elements of ``sort``. The names must be distinct."""

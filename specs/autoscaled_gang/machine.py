@@ -10,11 +10,14 @@ Applications are numbered in the order of submission.
 
 from __future__ import annotations
 
+from functools import partial
+
 from model.language import Machine
 from specs._support.legacy import pruned_if_legacy, versioned
 from specs._support.parameters import check_member, check_product, check_size
 from specs.autoscaled_gang import actions, properties
 from specs.autoscaled_gang.life_cycle import Instance, declare_transitions
+from specs.autoscaled_gang.picture import picture
 from specs.autoscaled_gang.state import App, AppState, Policy, State
 
 __all__ = ["MOST", "App", "AppState", "Policy", "autoscaled_gang"]
@@ -57,6 +60,7 @@ def autoscaled_gang(
     m.sort(Instance, instances + spare_rows, symmetric=True)
     s = State(m, apps, size, instances, capacity, policy, retries, max_concurrent_launches, kuberay)
     m.attach(s)
+    m.picture(partial(picture, size, capacity))
     actions.declare_queue(m, s)
     actions.declare_launches(m, s)
     actions.declare_drains(m, s)

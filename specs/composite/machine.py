@@ -6,10 +6,13 @@ a fixed order, without backtracking. Each candidate's result is kept on its own 
 
 from __future__ import annotations
 
+from functools import partial
+
 from model.language import Machine, all_, any_, implies, ite, require, sum_, when
 from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.parameters import check_each, check_product, check_size
 from specs.composite.parameters import levels
+from specs.composite.picture import picture
 from specs.composite.properties import declare_decision, declare_placements, declare_progress
 from specs.composite.state import Block, Child, Middle, Outcome, Rack, Tree
 from specs.kubernetes.state import Queue
@@ -55,6 +58,7 @@ def composite(
     m = Machine("composite", doc="Kubernetes CompositePodGroup scheduling, alpha in 1.37")
     t = Tree(m, each, min_count, composites, blocks, slots, busy, failures, changes, is_legacy(legacy))
     m.attach(t)
+    m.picture(partial(picture, min_count))
     _queue(m, t, changes)
     _place(m, t)
     _decide(m, t)

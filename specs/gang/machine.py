@@ -8,9 +8,11 @@ real pods and finishes.
 from __future__ import annotations
 
 import enum
+from functools import partial
 
 from model.language import Expr, Machine, Sort, all_, among, implies, ite, require, sum_
 from specs._support.parameters import check_product, check_size
+from specs.gang.picture import picture
 
 MOST = 100
 
@@ -50,6 +52,7 @@ def gang(apps: int = 2, size: int = 2, nodes: int = 2, capacity: int = 2, quota:
     state = m.variable("state", App, AppState, init=AppState.NEW)
     placeholders = m.variable("placeholders", (App, Node), range(size + 1), init=0)
     reals = m.variable("reals", (App, Node), range(size + 1), init=0)
+    m.picture(partial(picture, size, capacity, quota))
 
     def used(n: Node) -> Expr:
         return sum_(placeholders[a, n] + reals[a, n] for a in App)

@@ -8,11 +8,13 @@ pods are identical: each takes one unit of a node, and its group's share of the 
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 
 from model.language import Expr, Machine, all_, any_, choose, ite, require, when
 from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if
 from specs.kubernetes.parameters import Cycle, Edition, Scope, Scoring, requests_of, scope
+from specs.kubernetes.picture import picture, picture_of_unequal_pods
 from specs.kubernetes.properties import (
     declare_conditions,
     declare_cycle,
@@ -60,12 +62,14 @@ def kubernetes(
     m = Machine("kubernetes", doc="Kubernetes PodGroup scheduling, mid 2026")
     if requests:
         m.attach(unequal := Pods(m, checked, requests_of(checked, requests), scoring))
+        m.picture(partial(picture_of_unequal_pods, checked))
         declare_unequal_pods(m, unequal)
         return m
     if scoring is not Scoring.LEAST_ALLOCATED:
         raise ValueError("scoring requires requests: identical pods may take any node")
     s = State(m, checked)
     m.attach(s)
+    m.picture(partial(picture, checked))
     _create(m, s, checked)
     if cycle is Cycle.POD_BY_POD:
         _schedule_pods(m, s)

@@ -6,9 +6,12 @@ This follows an account of a training job that never started (Volcano issue 2937
 
 from __future__ import annotations
 
+from functools import partial
+
 from model.language import Expr, Machine, all_, any_, implies, ite, require
 from specs._support.legacy import pruned_if_legacy, versioned
 from specs.predicate_cache.parameters import Annotation, Constraint, Edition, First, Scope, Workload, scope
+from specs.predicate_cache.picture import picture
 from specs.predicate_cache.properties import declare
 from specs.predicate_cache.state import Checked, Job, Node, Phase, Replica, State, TaskGroup
 
@@ -36,6 +39,7 @@ def predicate_cache(
     m = Machine("predicate_cache", doc="Volcano's cache of predicate errors")
     s = State(m, checked, jobs)
     m.attach(s)
+    m.picture(partial(picture, room))
     _session(m, s)
     _place(m, s, checked, first, room)
     _statement(m, s, may_fail=checked.may_fail)

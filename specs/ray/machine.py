@@ -7,6 +7,7 @@ tables of 2.48 and 2.60. The cloud, Ray and the users are adversarial: see `spec
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from itertools import pairwise
 
 from model.language import Expr, Machine, ite, require
@@ -14,6 +15,7 @@ from specs._support.legacy import is_legacy, kept, pruned_if_legacy, versioned
 from specs.ray.crashes import declare_crashes
 from specs.ray.liveness import declare_liveness
 from specs.ray.parameters import Edition, Scope, Timers
+from specs.ray.picture import picture
 from specs.ray.properties import declare_properties
 from specs.ray.state import Loop, State
 from specs.ray.step import (
@@ -97,6 +99,7 @@ def ray(
     m = Machine("ray", doc="Ray's autoscaler v2: instance records, reconciled with the cloud and the GCS")
     s = State(m, scope)
     m.attach(s)
+    m.picture(partial(picture, scope))
     declare_world(m, s)
     _loop(m, s)
     if autoscaler_crashes:

@@ -8,6 +8,7 @@ optionally some memory.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from model.language import Machine, all_, any_, require, sum_
@@ -15,6 +16,7 @@ from specs._support.legacy import pruned_if_legacy, versioned
 from specs._support.parameters import check_size
 from specs.volcano.events import declare_events
 from specs.volcano.parameters import Edition, Events, Layout, Sizes, scope
+from specs.volcano.picture import picture
 from specs.volcano.preemption import Preemption, declare_preemption, declare_preemption_properties
 from specs.volcano.properties import Life, declare
 from specs.volcano.state import Job, Namespace, Phase, Queue, Session, State
@@ -88,6 +90,7 @@ def volcano(
     m = Machine("volcano", doc="Volcano's allocate action with namespace fair share")
     s = State(m, checked, edition, repaired, events)
     m.attach(s)
+    m.picture(partial(picture, checked))
     preemption = Preemption(m, s) if preempt else None
     _session(m, s, events, preemption)
     _statement(m, s)

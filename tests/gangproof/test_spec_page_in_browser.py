@@ -34,6 +34,14 @@ def hostile(most: int = 3):
     def spread():
         return all_(pods[j] < 2 for j in Job)
 
+    @m.picture
+    def draw(s, cluster):
+        cluster.node("W" * 70, 4, rack=MARKUP, status=MARKUP)
+        cluster.note("\x00" + MARKUP)
+        for j in s.Job:
+            cluster.gang(j, 2)
+            cluster.pods(j, "W" * 70, running=s.pods[j])
+
     grow.__doc__ = quota.__doc__ = MARKUP
     m.action(grow)
     m.always(quota)
@@ -85,9 +93,26 @@ def test_the_reader_steps_through_each_counterexample(visit, tmp_path):
         page.keyboard.press("ArrowRight")
         assert state_of(player) == states[1]
         assert trace.steps[0].call in player.locator("output").text_content()
+        assert trace.steps[0].action in player.locator(".frames svg:visible").text_content()
         assert player.locator(".state .changed").count() == len(trace.changes()[0])
         player.locator(f'.gantt thead tr:first-child [data-step="{len(trace)}"]').click()
         assert state_of(player) == states[-1]
+
+
+def test_no_label_of_a_picture_is_cut_or_covered(visit, tmp_path):
+    gangproof.diff(hostile, new_parameters={"most": 5}, html=tmp_path / "page.html")
+    faults = (
+        visit(tmp_path / "page.html")
+        .locator("svg")
+        .evaluate_all(
+            """pictures => pictures.map(svg => {
+            const boxes = [...svg.querySelectorAll("text")].map(text => text.getBBox());
+            const covers = (a, b) => a !== b && Math.abs(a.y - b.y) < 8 && a.x <= b.x && b.x < a.x + a.width;
+            return boxes.filter(a => a.x + a.width > svg.width.baseVal.value || boxes.some(b => covers(a, b))).length;
+        })"""
+        )
+    )
+    assert set(faults) == {0}
 
 
 def test_the_page_of_a_difference_fits_a_phone_and_needs_no_script(visit, tmp_path):

@@ -22,15 +22,19 @@ PROMISED = {
     "predicate_cache": ["worker first +VIOLATED", "replica type +HOLDS", "off +HOLDS", "one role for all +VIOLATED"],
     "ray_autoscaler": ["ray: HOLDS.*keeps_minimum: VIOLATED.*ray: HOLDS", "3}; OPTIMAL: {'m': 2}", "{'small': 3}"],
     "review_a_proposal": [
-        "broke: no_partial_gang_runs.*broke: evictions_are_needed",
-        "healed: no_partial_gang_runs.*healed: evictions_are_needed",
-        "proposal: VIOLATED.*HOLDS",
+        "deadlock_free: VIOLATED.*healed: deadlock_free.*HOLDS.*3 of 3 properties proved",
+        "VIOLATED.*allocate.*PASSED.*1 of 4.*2 of 4.*3 of 4",
     ],
     "test_your_scheduler": [
         "VIOLATED after.*queue max.*version_1 on the failing cluster: invalid.*cluster: valid.*PASSED version_2",
         "largest_first reaches the optimum",
     ],
     "volcano_fair_share": [r"ns2 \| 9 \| 9 ", "11 or 12", "all_jobs_can_end: VIOLATED", "2 +4 +HOLDS.*3 +4 +VIOLATED"],
+    "volcano_gang_eviction": [
+        "broke: no_partial_gang_runs.*broke: evictions_are_needed",
+        "healed: no_partial_gang_runs.*healed: evictions_are_needed",
+        "proposal: VIOLATED.*HOLDS",
+    ],
     "why_fair_is_rejected": ["quota 5: impossible.*quota 6: possible", "deadlock_free: VIOLATED"],
     "your_own_manifests": ["holds 2 of 3 placeholders.*from 4 to 5.*no deadlock: HOLDS.*regressions: 0"],
 }
@@ -88,6 +92,11 @@ def test_notebook_is_stored_complete_and_deterministic(path: Path) -> None:
             assert output.get("name") != "stderr"
             # times and addresses differ in every run
             assert not re.search(r"\d\.\d+ ?s\b|0x[0-9a-f]{6}", str(output))
+
+
+@pytest.mark.parametrize("path", NOTEBOOKS, ids=lambda path: path.stem)
+def test_notebook_has_a_picture_in_its_first_two_results(path: Path) -> None:
+    assert "<img" in str(shown(nbformat.read(path, as_version=4))[:2])
 
 
 def test_the_verdicts_on_fair_queues_support_the_text() -> None:

@@ -92,15 +92,24 @@ def test_both_placements_are_drawn_and_names_stay_text():
     html = gangproof.compare(CLUSTER, "first-fit")._repr_html_()
     assert MARKUP not in html
     assert escape(MARKUP) in html
-    assert {"first-fit: 1 of 3 gangs", "optimal: 2 of 3 gangs", MARKUP, "b", "c"} <= texts(figures(html)[0])
+    assert {"first-fit", "1 of 3 gangs", "optimal", "2 of 3 gangs", MARKUP, "b", "c"} <= texts(figures(html)[0])
 
 
-def test_without_matplotlib_the_tables_remain(monkeypatch):
+def test_many_nodes_are_drawn_by_their_usage():
+    nodes = tuple(Node(f"n{i:03}", Resources(vcore=4000)) for i in range(200))
+    (figure,) = figures(gangproof.schedule(replace(CLUSTER, nodes=nodes), "first-fit")._repr_html_())
+    columns = [each.text.split(" %: ") for each in figure.iterfind("{*}rect/{*}title")]
+    assert [(share, len(names.split())) for share, names in columns] == [("100", 1), ("75", 1), ("0", 198)]
+
+
+def test_without_matplotlib_the_tables_and_placements_remain(monkeypatch):
     monkeypatch.setitem(sys.modules, "matplotlib", None)
     monkeypatch.setitem(sys.modules, "matplotlib.style", None)
-    html = gangproof.schedule(CLUSTER, "first-fit")._repr_html_()
+    html = RESULTS["simulate cluster"]()._repr_html_()
     assert not figures(html)
     assert "gangproof[plots]" in html
+    html = gangproof.schedule(CLUSTER, "first-fit")._repr_html_()
+    assert "3 of 4" in texts(figures(html)[0])
     assert "/w × 3" in html
 
 

@@ -150,8 +150,8 @@ def test_plots_stand_alone(tmp_path: Path) -> None:
         assert root.tag.endswith("svg")
         assert "href" not in text
         assert {"yunikorn", "fgd", "optimal"} <= {e.text for e in root.iter() if e.tag.endswith("text")}
-    cells = [e for e in ElementTree.fromstring(paths[2].read_text()).iter() if e.tag.endswith("title")]
-    assert len(cells) == 1 + 3 * len(cluster.nodes)
+    labels = list(ElementTree.fromstring(paths[2].read_text()).itertext())
+    assert [labels.count(each.name) for each in cluster.nodes] == [3 * 2] * 2  # by placement and resource
 
 
 PUBLISHED = {GpuRule.FGD: 95.39, GpuRule.BEST_FIT: 93.08, GpuRule.DOT_PRODUCT: 90.85, GpuRule.RANDOM: 87.47}

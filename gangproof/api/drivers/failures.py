@@ -16,6 +16,7 @@ from model.conform import Divergence
 from model.errors import FileError
 from model.explain.evidence import with_evidence
 from model.explain.guards import Enabling, explain_call
+from model.explain.scenes import illustrated
 from model.trace import Trace
 from model.verdict import Outcome, PropertyVerdict
 from reference.external.drivers import Call
@@ -56,14 +57,15 @@ def explained(words: Vocabulary, run: Run, is_minimal: bool, repeats: bool) -> F
             (verdict,) = with_evidence(machine, [verdict])
         return replace(failure, message=f"the run violates the property {run.detail}", trace=verdict.trace)
     assert found.divergence, "conform accepts the run"
+    trace = found.divergence.run and illustrated(machine, found.divergence.run)
     if run.kind is Kind.STATE:
         observed, seen = run.records[-1].state, found.divergence.seen
         cells = tuple((cell, _shown(observed[cell]), " or ".join(values)) for cell, values in seen.items())
         message = "{} is {} in the scheduler but {} in the spec".format(*cells[0])
-        return replace(failure, message=message, trace=found.divergence.run, differences=cells)
+        return replace(failure, message=message, trace=trace, differences=cells)
     nearest = found.divergence.nearest
     guard = explain_call(machine, *nearest) if nearest else None
-    return replace(failure, message=_message(run, found.divergence), trace=found.divergence.run, guard=guard)
+    return replace(failure, message=_message(run, found.divergence), trace=trace, guard=guard)
 
 
 def _message(run: Run, divergence: Divergence) -> str:

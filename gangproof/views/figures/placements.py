@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
+import itertools
 from collections import Counter
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from fractions import Fraction
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
 from gangproof.render.text import percent
-from gangproof.views.figures.canvas import COLOURS, GREY, WIDTH, canvas, label, to_svg, unit_of
+from gangproof.views.figures.canvas import COLOURS, WIDTH, canvas, label, to_svg, unit_of
+from model.display import counted, drawing
+from model.display.drawing import Panel, Profile, Row, Segment, Text
 from reference.cluster import PODS, Cluster, Placement, Resources, total
-
-if TYPE_CHECKING:
-    from matplotlib.axes import Axes
 
 _MAX_NODES: Final = 16
 _MAX_LEGEND: Final = 18
@@ -24,37 +24,29 @@ Loads = dict[str, dict[str, Resources]]
 
 
 def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
-    """Draw the placements side by side. Each row is one of the two resources that are most in demand."""
-    loads = {name: _loads(cluster, placement) for name, placement in placements.items()}
-    resources = _scarcest(cluster)[:2]
-    if not cluster.nodes or not resources:
-        return None
-    is_small = len(cluster.nodes) <= _MAX_NODES
-    gangs = list(dict.fromkeys(g for each in loads.values() for load in each.values() for g in load if g != _BOUND))
-    colours = {_BOUND: GREY} | {gang: COLOURS[number % len(COLOURS)] for number, gang in enumerate(sorted(gangs))}
-    height = len(resources) * (0.3 * len(cluster.nodes) + 0.55 if is_small else 1.9) + (0.75 if is_small else 0.3)
-    with canvas(height, WIDTH if len(placements) > 1 else 0.65 * WIDTH) as figure:
-        from matplotlib.patches import Patch
-        from matplotlib.ticker import MaxNLocator
+    """Draw the placements side by side, or return None if there are no nodes or requests."""
+    return node_picture(cluster, placements) if cluster.nodes and _scarcest(cluster) else None
 
-        grid = figure.subplots(len(resources), len(placements), squeeze=False, sharey=True, sharex="row")
-        for column, (name, placement) in enumerate(placements.items()):
-            every = len(placement.admitted) + len(placement.pending)
-            grid[0, column].set_title(f"{label(name, 28)}: {len(placement.admitted):,} of {every:,} gangs")
-            for axes, resource in zip(grid[:, column], resources, strict=True):
-                axes.xaxis.set_major_locator(MaxNLocator("auto", steps=[1, 2, 5, 10], integer=True))
-                if is_small:
-                    _bars(axes, cluster, loads[name], resource, colours)
-                else:
-                    _profile(axes, cluster, loads[name], resource)
-        if is_small:
-            grid[0, 0].set_ylim(len(cluster.nodes) - 0.5, -0.5)
-            shown = [gang for gang in colours if any(gang in load for each in loads.values() for load in each.values())]
-            if 0 < len(shown) <= _MAX_LEGEND:
-                patches = [Patch(color=colours[gang]) for gang in shown]
-                names = [label(gang, 22) or "already bound" for gang in shown]
-                figure.legend(patches, names, loc="outside lower center", ncols=5 if len(placements) > 1 else 3)
-        return to_svg(figure)
+
+def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
+    """Draw a panel for each placement, with the two resources that are most in demand."""
+    loads = {name: _loads(cluster, placement) for name, placement in placements.items()}
+    is_small, resources = len(cluster.nodes) <= _MAX_NODES, _scarcest(cluster)[:2]
+    gangs = sorted({gang for each in loads.values() for load in each.values() for gang in load})
+    colours = dict(zip((gang for gang in gangs if gang != _BOUND), itertools.cycle(drawing.COLOURS)))
+    colours[_BOUND] = drawing.GREY
+    panels = []
+    for name, placement in placements.items():
+        parts: list[Row | Profile | Text] = []
+        for resource in resources:
+            if is_small:
+                parts += _bars(cluster, loads[name], resource, colours)
+            else:
+                parts += _profile(cluster, loads[name], resource)
+        every = len(placement.admitted) + len(placement.pending)
+        panels.append(Panel(name, [f"{len(placement.admitted):,} of {every:,} gangs"], parts))
+    legend = [(Segment(colours[gang]), gang or "already bound") for gang in gangs]
+    return drawing.draw("The usage of each node", panels, legend if is_small and len(gangs) <= _MAX_LEGEND else ())
 
 
 def _loads(cluster: Cluster, placement: Placement) -> Loads:
@@ -86,43 +78,31 @@ def _scarcest(cluster: Cluster) -> list[str]:
     return [name for name, ratio in ratios.most_common() if name != PODS or ratio >= max(ratios.values())]
 
 
-def _bars(axes: Axes, cluster: Cluster, loads: Loads, resource: str, colours: Mapping[str, str]) -> None:
+def _bars(cluster: Cluster, loads: Loads, resource: str, colours: Mapping[str, str]) -> Iterator[Row | Text]:
     title, unit = unit_of(resource, cluster.system)
-    for row, node in enumerate(cluster.nodes):
-        start = 0
-        for gang, amounts in loads[node.name].items():
-            if amount := amounts.amount(resource):
-                axes.barh(row, amount / unit, 0.7, start / unit, color=colours[gang], edgecolor="white")
-                start += amount
-        capacity = node.capacity.amount(resource)
-        is_exceeded = start > capacity and (resource != PODS or PODS in node.capacity)
-        edge, width = ("#b3261e", 2) if is_exceeded else ("#333333", 0.8)
-        axes.barh(row, capacity / unit, 0.7, fill=False, edgecolor=edge, linewidth=width)
-    axes.set_yticks(range(len(cluster.nodes)), [label(node.name, 24) for node in cluster.nodes])
-    axes.tick_params(axis="y", length=0)
-    axes.spines["left"].set_visible(False)
-    axes.use_sticky_edges = False
-    axes.margins(x=0.01)
-    axes.set_xlabel(title)
+    yield Text(title)
+    for node in cluster.nodes:
+        amounts = {gang: each.amount(resource) for gang, each in loads[node.name].items()}
+        segments = tuple(Segment(colours[gang], amount) for gang, amount in amounts.items() if amount > 0)
+        used, capacity = sum(amounts.values()), node.capacity.amount(resource)
+        is_limited = resource != PODS or PODS in node.capacity
+        note = f"{round(used / unit, 3):g}" + (f" of {round(capacity / unit, 3):g}" if is_limited else "")
+        yield Row(node.name, capacity, segments, note, unit=resource, is_violated=is_limited and used > capacity)
 
 
-def _profile(axes: Axes, cluster: Cluster, loads: Loads, resource: str) -> None:
-    """Draw the nodes that have the resource from the fullest to the emptiest."""
+def _profile(cluster: Cluster, loads: Loads, resource: str) -> Iterator[Profile | Text]:
+    """Yield the nodes that have the resource from the fullest to the emptiest."""
     title, unit = unit_of(resource, cluster.system)
-    pairs = [
-        (sum(each.amount(resource) for each in loads[node.name].values()), capacity)
-        for node in cluster.nodes
-        if (capacity := node.capacity.amount(resource))
-    ]
-    steps = Counter(round(100 * used / capacity) for used, capacity in pairs)
-    shares, edges = sorted(steps, reverse=True), [0]
-    for share in shares:
-        edges.append(edges[-1] + steps[share])
-    axes.stairs(shares, edges, fill=True, color=COLOURS[0])
-    idle = sum(max(capacity - used, 0) for used, capacity in pairs) / unit
-    axes.set_xlabel(f"nodes, fullest first; {idle:,.0f} {title} idle")
-    axes.set_ylabel(f"% of {title}")
-    axes.margins(x=0)
+    by_share: dict[int, list[str]] = {}
+    idle = 0
+    for node in cluster.nodes:
+        if capacity := node.capacity.amount(resource):
+            used = sum(each.amount(resource) for each in loads[node.name].values())
+            by_share.setdefault(round(100 * used / capacity), []).append(node.name)
+            idle += max(capacity - used, 0)
+    yield Text(f"{title}, 0 to 100 %: {idle / unit:,.0f} idle")
+    yield Profile(tuple((share, tuple(by_share[share])) for share in sorted(by_share, reverse=True)))
+    yield Text(f"{counted(sum(map(len, by_share.values())), 'node')}, fullest first")
 
 
 def gaps(by_policy: Mapping[str, Fraction]) -> str:

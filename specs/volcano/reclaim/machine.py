@@ -7,11 +7,13 @@ findings and upstream bugs.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from model.language import Expr, Machine, all_, any_, ite, require
 from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.parameters import check_each, check_size
+from specs.volcano.reclaim.picture import picture
 from specs.volcano.reclaim.properties import declare
 from specs.volcano.reclaim.state import Claims, Job, Line, Needs, Node, Phase, Queue, Rules, Stage, State
 from specs.volcano.reclaim.statements import declare_statements
@@ -53,6 +55,7 @@ def volcano_reclaim(
     m = Machine("volcano_reclaim", doc="Volcano's reclaim across queues")
     s = State(m, jobs, size, minimum, nodes, room, widths, Rules(gang, claims, needs, preempt, repaired))
     m.attach(s)
+    m.picture(partial(picture, size, minimum, room, widths))
     finish = _jobs(m, s)
     _session(m, s)
     _turns(m, s)

@@ -6,6 +6,8 @@ document, and IDs such as YUNIKORN-1900 are upstream reports.
 
 from __future__ import annotations
 
+from functools import partial
+
 from model.language import Machine
 from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if
@@ -13,6 +15,7 @@ from specs.yunikorn.current.core import declare_confirmations, declare_cycle, de
 from specs.yunikorn.current.events import declare_events
 from specs.yunikorn.current.life_cycle import declare_life_cycles
 from specs.yunikorn.current.parameters import Recovery, Scope, Style
+from specs.yunikorn.current.picture import picture
 from specs.yunikorn.current.progress import declare_progress
 from specs.yunikorn.current.properties import (
     declare_admission,
@@ -111,6 +114,7 @@ def yunikorn_current(
     m = Machine("yunikorn", doc="YuniKorn gang scheduling, as implemented in 2026")
     s = State(m, scope)
     m.attach(s)
+    m.picture(partial(picture, scope))
     declare_submission(m, s)
     declare_expiry(m, s)
     with reachable_if(m, not scope.oversized):

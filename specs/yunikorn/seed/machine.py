@@ -9,6 +9,7 @@ Every placeholder and real pod takes one unit of a node and of each quota on its
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 from model.language import Expr, Machine, all_, among, implies, ite, require
@@ -16,6 +17,7 @@ from specs._support.legacy import is_legacy, pruned_if_legacy, versioned
 from specs._support.reachability import reachable_if, require_of_parameters
 from specs.yunikorn.parameters import Queues, Timers
 from specs.yunikorn.seed.parameters import Gate, Policy, Scope, scope
+from specs.yunikorn.seed.picture import picture
 from specs.yunikorn.seed.properties import (
     declare_ends,
     declare_gangs,
@@ -57,6 +59,7 @@ def yunikorn_seed(
     m = Machine("yunikorn", doc="YuniKorn gang scheduling, as in the design document of 2020/21")
     s = State(m, checked)
     m.attach(s)
+    m.picture(partial(picture, checked))
     declare_ends(m, s)
     accepts_gangs = not (policy is Policy.FAIR and reject_fair)
     if not accepts_gangs:

@@ -58,6 +58,7 @@ CHAPTERS: Final = (
         "m.",
     ),
     Chapter("Initial values", "", ("one_of",)),
+    Chapter("Pictures", "See [the example](notebooks.md#draw-a-spec-as-a-cluster).", ("picture",), Machine, "m."),
     Chapter(
         "Actions",
         "A function whose parameters are sorts. Reads see the state before the step, and all writes happen at once.",

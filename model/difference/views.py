@@ -1,0 +1,44 @@
+"""The notebook view of a difference, which draws a run of one spec next to the same steps in the other."""
+
+from __future__ import annotations
+
+import contextlib
+from typing import TYPE_CHECKING
+
+from model.display import environment
+from model.display.strips import side_by_side
+from model.errors import QueryError
+from model.explain.scenes import illustrated
+from model.explain.stepping import Run
+from model.trace import Trace
+
+if TYPE_CHECKING:
+    from model.difference.result import Difference
+
+
+def html(found: Difference) -> str:
+    """Return an HTML fragment with its styles."""
+    return environment("model.explain").get_template("difference.html.j2").render(it=found, both_sides=both_sides)
+
+
+def both_sides(found: Difference, trace: Trace, side: str) -> str | None:
+    """Return the SVG of ``trace``, a run of the "old" or "new" ``side``, or None if the other has nothing to show."""
+    other = found.machines[0 if side == "new" else 1]
+    if found.refines is not None or not trace.has_picture:  # a refinement does not match steps by name
+        return None
+    try:
+        run = Run.following(other, trace, 0)
+    except QueryError:
+        return None
+    with contextlib.suppress(QueryError):
+        for step in trace.steps:
+            run = run.do(step.action, *(value for _, value in step.arguments))
+    if len(run) < len(trace):
+        step = trace.steps[len(run)]
+        arities = {each.name: len(each.symbols) for each in other.actions}
+        if arities.get(step.action, len(step.arguments)) != len(step.arguments):
+            return None  # the step may be possible with other arguments
+    followed = illustrated(other, run.trace)
+    if not followed.has_picture:
+        return None
+    return side_by_side(followed, trace) if side == "new" else side_by_side(trace, followed)

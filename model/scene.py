@@ -1,0 +1,150 @@
+"""A state of a spec as a cluster. A scene has only facts about the cluster; `model.display.strips` draws it."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import TypeAlias
+
+Name: TypeAlias = str | tuple[str, ...]
+"""An element of a sort, any other text, or several of them, such as a queue and a job."""
+
+
+class PodState(enum.Enum):
+    """What a pod is doing."""
+
+    RUNNING = "running"
+    PLACEHOLDER = "placeholder"
+    TENTATIVE = "tentative"
+    VICTIM = "victim"
+    LEAVING = "leaving"
+    NOMINATED = "nominated"
+    PENDING = "pending"
+
+    @property
+    def takes_room(self) -> bool:
+        """Whether the pod counts against its node and its queues."""
+        return self not in (PodState.NOMINATED, PodState.PENDING)
+
+    @property
+    def is_member(self) -> bool:
+        """Whether the pod counts toward the minimum of its gang."""
+        return self in (PodState.RUNNING, PodState.PLACEHOLDER, PodState.TENTATIVE)
+
+
+@dataclass(frozen=True, slots=True)
+class Node:
+    """A node or a cloud instance."""
+
+    capacity: int
+    rack: str
+    status: str
+
+
+@dataclass(frozen=True, slots=True)
+class Queue:
+    """A queue. Its ``quota`` also covers the queues below it."""
+
+    quota: int | None
+    parent: Name | None
+    status: str
+
+
+@dataclass(frozen=True, slots=True)
+class Gang:
+    """Pods that need ``minimum`` members to run, or independent pods if that is None."""
+
+    minimum: int | None
+    queue: Name | None
+    status: str
+
+
+@dataclass(frozen=True, slots=True)
+class Pods:
+    """``count`` pods of ``size`` units each."""
+
+    gang: Name
+    node: Name | None
+    state: PodState
+    count: int
+    size: int
+
+
+@dataclass(slots=True)
+class Scene:
+    """The cluster in one state, which the function of `Machine.picture` fills in."""
+
+    nodes: dict[Name, Node] = field(default_factory=dict)
+    queues: dict[Name, Queue] = field(default_factory=dict)
+    gangs: dict[Name, Gang] = field(default_factory=dict)
+    all_pods: list[Pods] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+
+    def node(self, name: Name, capacity: int, *, rack: str = "", status: object = "") -> None:
+        """Add a node or an instance with room for ``capacity`` units."""
+        _check_new("node", name, self.nodes)
+        self.nodes[name] = Node(_amount("capacity", capacity), str(rack), str(status))
+
+    def queue(self, name: Name, quota: int | None = None, *, parent: Name | None = None, status: object = "") -> None:
+        """Add a queue, after its parent."""
+        _check_new("queue", name, self.queues)
+        _check_known("queue", parent, self.queues)
+        self.queues[name] = Queue(None if quota is None else _amount("quota", quota), parent, str(status))
+
+    def gang(self, name: Name, minimum: int | None = None, *, queue: Name | None = None, status: object = "") -> None:
+        """Add a gang, after its queue."""
+        _check_new("gang", name, self.gangs)
+        _check_known("queue", queue, self.queues)
+        self.gangs[name] = Gang(None if minimum is None else _amount("minimum", minimum), queue, str(status))
+
+    def pods(self, gang: Name, node: Name | None = None, *, size: int = 1, **counts: int) -> None:
+        """Add pods of ``size`` units by their state, as in ``pods(a, n, running=1, placeholder=2)``."""
+        _check_known("gang", gang, self.gangs, is_optional=False)
+        _check_known("node", node, self.nodes)
+        states = [each.value for each in PodState]
+        for state, count in counts.items():
+            if state not in states:
+                raise ValueError(f"{state} is no state of a pod; use {', '.join(states)}")
+            if number := _amount(state, count):
+                self.all_pods.append(Pods(gang, node, PodState(state), number, _amount("size", size)))
+
+    def note(self, text: object) -> None:
+        """Add a line of text."""
+        self.notes.append(str(text))
+
+    def path(self, queue: Name | None) -> list[Name]:
+        """Return a queue and those above it."""
+        return [] if queue is None else [queue, *self.path(self.queues[queue].parent)]
+
+
+@dataclass(frozen=True, slots=True)
+class Illustration:
+    """A scene for each state of a run, or the ``error`` in the spec's picture. ``violated`` names a property."""
+
+    scenes: tuple[Scene, ...]
+    violated: str = ""
+    error: str = ""
+
+
+def elements(name: Name) -> tuple[str, ...]:
+    """Return the parts of a name."""
+    return name if isinstance(name, tuple) else (name,)
+
+
+def _amount(what: str, value: object) -> int:
+    if not isinstance(value, int) or value < 0:
+        raise ValueError(f"{what} must be an integer of at least 0, not {value!r}")
+    return int(value)
+
+
+def _check_new(kind: str, name: Name, known: Mapping[Name, object]) -> None:
+    if not all(isinstance(each, str) for each in elements(name)):
+        raise ValueError(f"the name of a {kind} must be a string or a tuple of strings, not {name!r}")
+    if name in known:
+        raise ValueError(f"two {kind}s are named {name}")
+
+
+def _check_known(kind: str, name: Name | None, known: Mapping[Name, object], is_optional: bool = True) -> None:
+    if name not in known and not (is_optional and name is None):
+        raise ValueError(f"there is no {kind} {name}; add it first, with {kind}(...)")
