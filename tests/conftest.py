@@ -15,6 +15,7 @@ from typing import Any
 import coverage
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 from profiles import PROFILE
 
 pytest_plugins = ["tiers"]
@@ -28,6 +29,9 @@ settings.register_profile(
 )
 settings.register_profile("thorough", settings.get_profile("default"), derandomize=False, max_examples=1000)
 settings.load_profile(PROFILE)
+if settings().derandomize:
+    # Hypothesis also draws the literals of all imported modules, so examples would depend on the order of the tests.
+    providers._get_local_constants = lambda: providers._local_constants
 # Idle BLAS threads would spin in every process that imports numpy.
 os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
 # A shell ignores Ctrl-C for what it runs in the background, and the processes that tests interrupt would inherit that.

@@ -198,7 +198,7 @@ def test_long_walks_reach_every_event_and_transition() -> None:
     seen: set[object] = set()
     lively = Environment(extra_reals=1, early_reals=True, cordons=1, resubmit=True)
 
-    @settings(max_examples=example_count(100))
+    @settings(max_examples=example_count(400))
     @given(clusters(max_groups=1), st.sampled_from(Gate), st.randoms(use_true_random=True))
     def walk(cluster: Cluster, gate: Gate, random: Random) -> None:
         core = Core(cluster, Options(gate=gate))
