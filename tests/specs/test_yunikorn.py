@@ -121,7 +121,7 @@ def test_the_default_kills_completes_and_cleans_up() -> None:
 
 
 @pytest.mark.parametrize("strict", [False, True])
-@pytest.mark.parametrize("sizes", itertools.permutations((1, 2, 3)))
+@pytest.mark.parametrize("sizes", list(itertools.permutations((1, 2, 3))))
 def test_the_spec_admits_the_gangs_that_the_reference_scheduler_does(sizes: tuple[int, ...], strict: bool) -> None:
     names, pod, whole = ("app1", "app2", "app3"), cluster.Resources(vcore=1), cluster.Resources(vcore=4)
     run = gangproof.run(yunikorn_seed(apps=3, size=sizes, nodes=1, capacity=9, strict_order=strict))

@@ -29,6 +29,7 @@ def check_symmetric_agreement(machine: Machine) -> Explored:
     assert {a for a, n in coverage.actions.items() if n} == {a for a, n in golden.fired.items() if n}
     assert (coverage.transitions == 0) == (golden.transitions == 0)
     semantics = Semantics(machine)
+    excused = {each.name for each in machine.properties if not each.must_apply}
     for p in found.verdict.properties:
         if p.kind in ("eventually", "leads_to"):
             assert p.outcome is Outcome.UNKNOWN
@@ -40,7 +41,7 @@ def check_symmetric_agreement(machine: Machine) -> Explored:
             assert len(p.trace) == steps, p.name
             assert semantics.replay(p.trace) is None, p.name
         else:
-            vacuous = p.kind == "sometimes" or p.name in golden.unreached_premises
+            vacuous = p.kind == "sometimes" or (p.name in golden.unreached_premises and p.name not in excused)
             assert p.outcome is (Outcome.VACUOUS if vacuous else Outcome.HOLDS), p.name
     return golden
 
