@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from gangproof.analysis.verification.inventory import needs_peers
 from gangproof.analysis.verification.runs import DefaultRuns, cause_of
 from reference.cluster import GangStyle, ReasonCode
 from reference.cluster.status import Lifetime
-from reference.dynamics import Model, State, variants
+from reference.dynamics import Event, Model, State, variants
 
 
 def holders(model: Model, state: State) -> list[str]:
@@ -44,7 +45,14 @@ def _gets_further(runs: DefaultRuns, state: State, name: str, *rivals: str) -> b
         return len(state.pods_of(name)), -uncreated
 
     reserving = (each for each in holders(runs.model, state) if any(p.is_placeholder for p in state.pods_of(each)))
-    return pods(runs.alone(variants.without(state, {*reserving, *rivals} - {name}), name)) > pods(state)
+    alone = runs.beside_services(variants.without(state, {*reserving, *rivals} - {name}), name)
+    if pods(runs.past_stages(alone, name)) > pods(state):
+        return True
+    # In the likeliest order, a request that cannot be met may reserve the node that another of its requests needs.
+    scheduler = runs.model.scheduler
+    alone = replace(alone, memory=scheduler.no_memory)
+    requests = scheduler.actions(runs.model, alone) if scheduler.requests_race else ()
+    return any(pods(runs.step(alone, each)) > pods(state) for each in requests if each.event is Event.BIND)
 
 
 def reservation_waits(state: State) -> Iterator[tuple[str, str]]:

@@ -76,7 +76,9 @@ class Victims:
         for name in state.members.keys() - state.running if self.workloads else ():
             workload, controllers = workloads[name], (gang.status.controller for gang in state.members[name][0])
             if workload.kind == SPARK or any(each and each.may_abort for each in controllers):
-                is_partial = state.pods_of(name) or (self._is_divisible(name) and not self._is_rigid(name))
+                is_bound_singly = not self._rules.is_atomic and self._may_be_evicted(name)
+                is_gradual = is_bound_singly or not self._is_rigid(name)
+                is_partial = state.pods_of(name) or (self._is_divisible(name) and is_gradual)
                 if (is_partial and name in self.workloads) or (workload.job in hit and jobs[workload.job] > 1):
                     found.add(name)
         return found

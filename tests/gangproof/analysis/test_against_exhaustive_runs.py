@@ -139,11 +139,17 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("kubernetes", "evictions", 6253, id="a preemptor finishes during the back-off of a group"),
         pytest.param("volcano", "plain", 6255, id="an eviction loop of new pods is no state at rest"),
         pytest.param("volcano", "plain", 926, id="other nodes fit a gang above a maximum that is not enforced"),
+        pytest.param("yunikorn", "plain", 137007, id="a gang gets further alone only with another request first"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
     (found,) = checked(system, [seed], family)
     assert found.verdicts
+    assert not found.unchecked
+
+
+def test_a_gang_that_is_bound_pod_by_pod_can_fail_before_it_starts() -> None:
+    (found,) = checked("yunikorn", [137081], "controllers", time_limit=0.2)
     assert not found.unchecked
 
 
