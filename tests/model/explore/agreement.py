@@ -21,6 +21,7 @@ def assert_agrees(machine: Machine) -> Exploration:
     assert verdict.coverage.transitions == golden.transitions
     assert verdict.coverage.depth == golden.depth
     assert verdict.coverage.actions == golden.fired
+    excused = {each.name for each in machine.properties if not each.must_apply}
     replay = Semantics(machine)
     for p in verdict.properties:
         goal = p.kind == PropertyKind.SOMETIMES.value
@@ -30,7 +31,7 @@ def assert_agrees(machine: Machine) -> Exploration:
             assert p.trace is not None
             assert len(p.trace) == reached[p.name], p
             assert replay.replay(p.trace) is None, p
-        elif not golden.distance or goal or p.name in golden.unreached_premises:
+        elif not golden.distance or goal or (p.name in golden.unreached_premises and p.name not in excused):
             assert p.outcome is Outcome.VACUOUS, p
         else:
             assert p.outcome is Outcome.HOLDS, p

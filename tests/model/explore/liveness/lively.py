@@ -21,7 +21,7 @@ def check_liveness(machine: Machine) -> tuple[Explored, dict[str, PropertyVerdic
         stem = expected.violated.get(p.name)
         assert answer.kind == p.kind.value
         if stem is None:
-            vacuous = p.name in expected.unreached_premises
+            vacuous = p.must_apply and p.name in expected.unreached_premises
             assert answer.outcome is (Outcome.VACUOUS if vacuous else Outcome.HOLDS), answer
             assert answer.trace is None
         else:
