@@ -14,6 +14,7 @@ from dataclasses import dataclass, field, replace
 from types import FrameType
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol
 
+from gangproof._aliases import moved_names
 from model.language.bytecode import line_at
 from model.language.discarded import check_statements
 from model.language.errors import ERRORS, Location, SpecError, explained, raised_at, where
@@ -326,3 +327,7 @@ def recording(use: str, *kinds: Kind) -> Recording:
     if current.kind is Kind.ACTION and (site := current_site()) is not None and not site.has_effect:
         site.has_effect, site.loops, site.conditions = True, tuple(current.loops), tuple(current.conditions)
     return current
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

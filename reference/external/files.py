@@ -17,7 +17,7 @@ from typing import Any, Final, Generic, TypeVar
 from gangproof.errors import require_posix
 from reference.errors import InputError
 from reference.external.errors import PolicyError, PolicyTimeout
-from reference.external.imports import LOAD_HINT, load_seconds
+from reference.external.imports import LOAD_HINT, LocalFile, load_seconds
 from reference.external.processes import Ended, MainWorker, Worker
 
 T = TypeVar("T")
@@ -55,6 +55,10 @@ class UserFile:
         other = copy.copy(self)
         other.original = self.original or self
         return other
+
+    def run(self) -> ModuleType:
+        """Import the file in this process, and return the new module."""
+        return LocalFile(self.name, self.kind, self._path).module
 
     def worker(self, preload: object) -> Worker:
         """Return the process. A new one first imports the modules of ``preload``. Raises InputError."""

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from model.export.promela import terms
 from model.export.promela.ground import Environment, Grounder
 from model.export.promela.terms import Term
@@ -135,3 +137,7 @@ class Steps:
 
 
 __all__ = ["Flags", "Steps"]
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)
