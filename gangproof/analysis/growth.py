@@ -77,6 +77,8 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
         why = f"{listed(sorted(bad.state.members.keys() & part.workloads - {gang.workload}))}, which will not finish"
         if name in fates.good:
             return Answer(Outlook.UNKNOWN, f"Only if it gets the room before {why}.")
+        if _may_finish_before_eviction(model, gang):
+            return Answer(Outlook.UNKNOWN, "It gets its pods now, but loses some for good unless it finishes first.")
         return _answer(fates, name, limit, Outlook.STUCK, f"Its remaining pods would start without {why}.")
     if doubtful := fates.doubtful.get(name):
         is_own = one_by_one and may_stay(model, gang.workload)
@@ -85,6 +87,13 @@ def grows(analysis: Analysis, name: str, cause: Reason, budget: Budget) -> Answe
         )
         return Answer(Outlook.UNKNOWN, f"Only if {needed}.")
     return _answer(fates, name, limit, Outlook.WAIT, text, is_one_by_one=one_by_one)
+
+
+def _may_finish_before_eviction(model: Model, gang: Gang) -> bool:
+    """Return whether batch work has all its pods while a preemptor waits for its delay."""
+    state = model.before_evictions(model.initial)
+    is_batch = model.workloads[gang.workload].lifetime is not Lifetime.SERVICE
+    return is_batch and state is not None and _has_all_pods(state, gang.name)
 
 
 def _has_all_pods(state: State, name: str) -> bool:

@@ -122,7 +122,14 @@ class YuniKornScheduler(Scheduler):
             dropped += _delay_caveats(timer, too_late)
         else:
             run.keep(kept)
-        return self._result(run, cluster, kept, memory, dropped)
+        whole = self._result(run, cluster, kept, memory, dropped)
+        # One placement cannot show that a gang completes its placeholders, and is preempted after the delay.
+        holding = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
+        if victims := {name for name, gang in run.gangs.items() if gang.preempted} & holding:
+            first = self.before_evictions(cluster, memory)
+            if not victims.isdisjoint(first.placement.admitted):
+                return replace(whole, first_part=first)
+        return whole
 
     def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle:
         """An ask preempts only after ``preemption.delay``, and then tries at intervals."""

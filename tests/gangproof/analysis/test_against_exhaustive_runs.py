@@ -140,6 +140,7 @@ def test_a_rare_situation_is_decided_correctly(system: str, seed: int) -> None:
         pytest.param("volcano", "plain", 6255, id="an eviction loop of new pods is no state at rest"),
         pytest.param("volcano", "plain", 926, id="other nodes fit a gang above a maximum that is not enforced"),
         pytest.param("yunikorn", "plain", 137007, id="a gang gets further alone only with another request first"),
+        pytest.param("yunikorn", "controllers", 137241, id="a gang starts and is preempted in one cycle"),
     ],
 )
 def test_a_rare_race_gives_no_false_answer(system: str, family: str, seed: int) -> None:
