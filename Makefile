@@ -123,7 +123,7 @@ test-slow: $(READY) $(TLC_JAR)
 
 PARTS := 40
 
-test-part: PART ?= $(shell echo $$((0x0$$(git rev-parse --short=7 'HEAD^{tree}' 2>/dev/null) % $(PARTS))))/$(PARTS)
+test-part: PART ?= $(shell echo $$(($$(git rev-list --count HEAD 2>/dev/null || echo 0) % $(PARTS))))/$(PARTS)
 test-part: $(READY) $(TLC_JAR)
 	@echo "To repeat this part of the slow tests: make test-part PART=$(PART)"
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=present $(PYTEST) --suite slow --part $(PART) --timeout=1800

@@ -13,6 +13,8 @@ jobs:
       PYTHON: python3.11
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the number of commits selects a part of the slow tests
       - uses: actions/setup-python@v5
         with:
           python-version: |
