@@ -108,7 +108,7 @@ def _draw(cluster: Cluster, gpu: str, demand: int, chance: random.Random) -> Clu
         drawn.append(copy)
         asked += copy[1]
     apps = (
-        replace(app, name=app.name + f"#{i}" * (i >= len(own)), weight=gpus, submitted=i, created=0)
+        replace(app, name=app.name if i < len(own) else f"{app.name}#{i}", weight=gpus, submitted=i, created=0)
         for i, (app, gpus) in enumerate(drawn)
     )
     return replace(cluster, nodes=tuple(chance.sample(cluster.nodes, len(cluster.nodes))), applications=tuple(apps))

@@ -109,7 +109,9 @@ def _tla(built: Machine, output: Path | None) -> Exported:
 
 def _promela(built: Machine, output: Path | None) -> Exported:
     made = promela(built)
-    notes = [f"{made.starts} initial states: Spin stores one more state, in which it chooses one"] * (made.starts > 1)
+    notes = []
+    if made.starts > 1:
+        notes.append(f"{made.starts} initial states: Spin stores one more state, in which it chooses one")
     result = Exported(made.name, made.text, notes=(*notes, *_omitted(made.left_out)))
     return _written(result, output / f"{made.name}.pml" if output and output.is_dir() else output)
 

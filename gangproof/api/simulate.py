@@ -311,7 +311,7 @@ def _with_flags(
     flags = {name for name, is_given in (("order", order != "fifo"), ("strict", strict)) if is_given}
     if not flags:
         return policy.name, options
-    name = policy.name + f"-by-{order}" * ("order" in flags)
+    name = f"{policy.name}-by-{order}" if "order" in flags else policy.name
     if is_external(policy.name) or not flags <= policy.simulator_flags or name not in policy_names():
         return None
     return name, {"strict": strict, **(options or {})}

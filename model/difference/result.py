@@ -63,9 +63,12 @@ class PropertyChange:
     def description(self) -> str:
         """The change in a few words."""
         if self.change is not Change.UNCHANGED or self.new is None:
-            return self.change.value + ", redefined" * self.is_redefined
-        words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
-        return ", ".join(words + ["redefined"] * self.is_redefined) or self.change.value
+            words = [self.change.value]
+        else:
+            words = [] if self.new.outcome is Outcome.HOLDS else [f"still {self.new.outcome.value}"]
+        if self.is_redefined:
+            words.append("redefined")
+        return ", ".join(words) or self.change.value
 
 
 @dataclass(frozen=True, slots=True)

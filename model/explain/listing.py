@@ -74,7 +74,8 @@ class Listing(Displayed):
         )
         before = ""
         for part in self.parts:
-            lines += [""] * (part.kind != before or bool(part.lines))
+            if part.kind != before or part.lines:
+                lines.append("")
             lines += wrapped(part.head, width)
             lines += textwrap.wrap(part.doc, width, initial_indent=f"{_INDENT}# ", subsequent_indent=f"{_INDENT}# ")
             lines += [line for each in part.lines for line in wrapped(_INDENT + each, width)]

@@ -90,12 +90,12 @@ class Reasoner:
                 inner = expr.environment(env)
                 if (state := self._semantics.state_of(definition, self._state, inner)) is not None:
                     later = Reasoner(self._semantics, self._wording, state).reasons(definition.body, inner, depth)
-                    yield from (Reason(r.depth, "afterwards, " * (r.depth == depth) + r.text) for r in later)
+                    yield from _afterwards(later, depth)
             case Let():
                 yield from self.reasons(expr.body, env, depth)
             case After(body=body) if self._after is not None:
                 later = Reasoner(self._semantics, self._wording, self._after, self._after).reasons(body, env, depth)
-                yield from (Reason(r.depth, "afterwards, " * (r.depth == depth) + r.text) for r in later)
+                yield from _afterwards(later, depth)
             case _:
                 yield Reason(depth, f"{self._text(expr, env)} is {show(value)}")
 
@@ -125,7 +125,9 @@ class Reasoner:
         a, b = (show(self._wording.value(each, self._raw(each, env))) for each in expr.args)
         name = f"{self._text(expr, env)} is {show(value)}: " if self._wording.is_named(expr) else ""
         if isinstance(right, Const) and relation in ("==", "!="):
-            fact = f"{self._text(left, env)} = {a}" + f", not {b}" * (relation == "!=")
+            fact = f"{self._text(left, env)} = {a}"
+            if relation == "!=":
+                fact += f", not {b}"
         else:
             fact = _compared(self._text(left, env), a, relation, b, self._text(right, env))
         yield Reason(depth, name + fact)
@@ -133,7 +135,7 @@ class Reasoner:
             self.comparisons.append(Comparison(left, relation, right, env))
             for side in expr.args if depth < _MAX_DEPTH else ():
                 if terms := list(dict.fromkeys(self._terms(side, env))):
-                    more = f", and {len(terms) - _MAX_TERMS} more" * (len(terms) > _MAX_TERMS)
+                    more = f", and {len(terms) - _MAX_TERMS} more" if len(terms) > _MAX_TERMS else ""
                     yield Reason(depth + 1, ", ".join(terms[:_MAX_TERMS]) + more)
 
     def _terms(self, expr: Expr, env: Environment, is_top: bool = True) -> Iterator[str]:
@@ -205,6 +207,11 @@ class Reasoner:
     def _text(self, expr: Expr, env: Environment) -> str:
         text = self._wording.text(expr, env)
         return text if len(text) <= _MAX_CHARACTERS else f"{text[:_MAX_CHARACTERS]}..."
+
+
+def _afterwards(reasons: Iterator[Reason], depth: int) -> Iterator[Reason]:
+    for each in reasons:
+        yield Reason(depth, f"afterwards, {each.text}") if each.depth == depth else each
 
 
 def _compared(left: str, a: str, relation: str, b: str, right: str) -> str:

@@ -129,7 +129,9 @@ class Run(Displayed):
         if not enabled:
             raise QueryError(f"step {len(self) + 1}: {self.why_not(action, *arguments)!r}")
         if len(enabled) > 1:
-            listed = ", ".join(map(interpreter.call, enabled[:_MAX_LISTED])) + ", ..." * (len(enabled) > _MAX_LISTED)
+            listed = ", ".join(map(interpreter.call, enabled[:_MAX_LISTED]))
+            if len(enabled) > _MAX_LISTED:
+                listed += ", ..."
             raise QueryError(f"step {len(self) + 1}: give more arguments, to choose one of {listed}")
         after = interpreter.fire(enabled[0], state)
         if isinstance(after, Fault):
@@ -263,7 +265,7 @@ class Run(Displayed):
 
     def __repr__(self) -> str:
         enabled = self.enabled()
-        more = f" and {len(enabled) - _MAX_LISTED} more" * (len(enabled) > _MAX_LISTED)
+        more = f" and {len(enabled) - _MAX_LISTED} more" if len(enabled) > _MAX_LISTED else ""
         violated = wrapped(f"Violated: {', '.join(self.violated)}") if self.violated else []
         listed = wrapped(f"Enabled: {', '.join(enabled[:_MAX_LISTED]) or 'nothing'}{more}")
         return "\n".join([self.counterexample.explained(), "", *violated, *listed])

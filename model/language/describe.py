@@ -50,7 +50,7 @@ def describe_expression(machine: Machine, expr: Expr) -> str:
 class _Writer:
     def __init__(self, machine: Machine, docs: Mapping[str, str] | None = None) -> None:
         self.machine, self.docs = machine, docs
-        self.words = _WORDS + ("in_order",) * any(each.is_staged for each in machine.actions)
+        self.words = (*_WORDS, "in_order") if any(each.is_staged for each in machine.actions) else _WORDS
         taken = {*self.words, "Enum", "Machine", "m", *keyword.kwlist}
         taken |= {a.name for a in machine.actions} | {p.name for p in self._properties()}
         taken |= {s.name for e in self._expressions() for s in _symbols(e)}

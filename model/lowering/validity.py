@@ -42,7 +42,9 @@ def _evaluate(nodes: list[Node], leaf: Callable[[Node], Any], operators: Mapping
     """Return the value of the last of ``nodes``, in which operands come first."""
     values: dict[int, Any] = {}
     for node in nodes:
-        operands = [values[each.number] for each in node.args] + [node.value] * (node.op in ("//", "%"))
+        operands = [values[each.number] for each in node.args]
+        if node.op in ("//", "%"):
+            operands.append(node.value)
         values[node.number] = (_SHARED.get(node.op) or operators[node.op])(*operands) if node.args else leaf(node)
     return values[nodes[-1].number]
 

@@ -361,7 +361,7 @@ class _Prover:
 
 
 def _count(number: int, what: str) -> str:
-    return f"{number:,} {what}" + "s" * (number != 1)
+    return f"1 {what}" if number == 1 else f"{number:,} {what}s"
 
 
 __all__ = ["prove"]

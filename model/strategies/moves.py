@@ -102,7 +102,7 @@ def _draw_choice(draft: Draft) -> None:
     kinds: list[str] = ["bool"] if scope.readable(bool) else []
     ranges = [v.domain for v in scope.variables if is_kind(v.domain, range)]
     enums = [v.domain for v in scope.variables if is_kind(v.domain, enum.Enum)]
-    kinds += ["range"] * bool(ranges) + ["enum"] * bool(enums) + ["sort"] * bool(scope.sorts)
+    kinds += [kind for kind, domains in (("range", ranges), ("enum", enums), ("sort", scope.sorts)) if domains]
     kind = scope.pick(kinds or ["range"])
     if kind == "sort":
         sort = scope.pick(scope.sorts)

@@ -65,7 +65,7 @@ def check_options(name: str, target: Target, options: Mapping[str, object], rese
     except ValueError:
         return
     arguments = () if method_of(target) else ("cluster",)
-    supplied = dict.fromkeys(["context"] * bool(arguments and _takes_context(signature.parameters, options)))
+    supplied = {"context": None} if arguments and _takes_context(signature.parameters, options) else {}
     parameters = list(signature.parameters.values())
     if not any(each.kind is each.VAR_KEYWORD for each in parameters):
         own = (each.name for each in parameters[len(arguments) :] if each.name not in supplied)

@@ -61,5 +61,5 @@ def as_caveats(findings: Collection[Finding]) -> Iterator[Caveat]:
     for rule in Check:
         if found := [each for each in findings if each.rule is rule]:
             more = f" (and {len(found) - 1:,} more)" if found[1:] else ""
-            accepted = "; the policy accepts this" * found[0].is_accepted
+            accepted = "; the policy accepts this" if found[0].is_accepted else ""
             yield Caveat(rule.value, f"{found[0]}{more}{accepted}", effects=Effect.NONE)

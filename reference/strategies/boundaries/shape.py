@@ -57,7 +57,8 @@ class Shape:
         self.seed, self.kinds = seed, kinds
         self.random = random.Random(f"{seed} {sorted(each.name for each in kinds)}")
         large = [self.pick(["members", "members", "nodes", *_SIZES]) for _ in range(self.pick([0, 0, 0, 1, 1, 2]))]
-        large += ["nodes"] * ("members" in large and self.chance(0.25))  # for gangs that span many nodes
+        if "members" in large and self.chance(0.25):
+            large.append("nodes")  # for gangs that span many nodes
         self.sizes = {
             name: self.pick(sizes) if name in large else max(self.upto(usual), self.upto(usual))
             for name, (usual, sizes) in _SIZES.items()
