@@ -5,7 +5,6 @@ Each is flushed when it arrives, so a killed sweep loses only the running points
 
 from __future__ import annotations
 
-import fcntl
 import json
 import os
 from collections.abc import Iterator
@@ -15,8 +14,12 @@ from io import FileIO
 from pathlib import Path
 from typing import Final
 
+from gangproof.errors import explain_platform
 from gangproof.sweeps.points import EXIT_STATUS, Point
 from model.errors import FileError
+
+with explain_platform("a sweep"):
+    import fcntl
 
 _HEADER: Final = b'{"gangproof": "sweep/v1"}\n'
 _TYPES: Final = {name: type(value) for name, value in asdict(Point({}, "", "")).items()}

@@ -232,17 +232,24 @@ def test_modules_on_the_python_path_do_not_hide_our_packages():
         )
 
 
+def on_windows(statement, *arguments):
+    script = f"""
+import sys, types, psutil, gangproof.cli, gangproof.errors
+gangproof.errors.sys = types.SimpleNamespace(platform="win32", stdlib_module_names=sys.stdlib_module_names)
+sys.modules.update(fcntl=None, resource=None)
+{statement}
+"""
+    return subprocess.run([sys.executable, "-c", script, *arguments], capture_output=True, text=True, check=False)
+
+
+@pytest.mark.parametrize("module", ["model.explore", "gangproof.testing", "gangproof.sweeps.journal"])
+def test_on_windows_an_import_points_to_wsl(module):
+    assert "WSL" in on_windows(f"import {module}").stderr.splitlines()[-1]
+
+
 @pytest.mark.parametrize(
     "arguments", ["check gang", *(f"schedule cluster.json --policy {p}" for p in ("m.py", "exec:x"))]
 )
 def test_on_windows_what_needs_posix_points_to_wsl(arguments):
-    script = """
-import sys, types, psutil, gangproof.cli, gangproof.errors
-gangproof.errors.sys = types.SimpleNamespace(platform="win32", stdlib_module_names=sys.stdlib_module_names)
-sys.modules.update(fcntl=None, resource=None)
-gangproof.cli.main()
-"""
-    done = subprocess.run(
-        [sys.executable, "-c", script, *arguments.split()], capture_output=True, text=True, check=False
-    )
+    done = on_windows("gangproof.cli.main()", *arguments.split())
     assert (done.returncode, "WSL" in done.stderr, "Traceback" in done.stderr) == (2, True, False)

@@ -15,7 +15,6 @@ Writing is atomic (temporary file, fsync, rename), and only replaces a checkpoin
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import glob
 import hashlib
 import json
@@ -31,6 +30,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from gangproof._aliases import ignores_released_argument
+from gangproof.errors import explain_platform
 from model.errors import FileError
 from model.explore.kernels import context as c
 from model.explore.packing import PackedProgram
@@ -39,6 +39,9 @@ from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
 from model.language import digest as digests
+
+with explain_platform("the model checker"):
+    import fcntl
 
 _MAGIC: Final = b"gangproof checkpoint "
 _VERSION: Final = 1

@@ -12,13 +12,17 @@ import functools
 import mmap
 import os
 import re
-import resource
 import sys
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 from numpy.typing import NDArray
+
+from gangproof.errors import explain_platform
+
+with explain_platform("the model checker"):
+    import resource
 
 _HUGE = 2 << 20
 LARGE = 2 << 20
