@@ -108,12 +108,16 @@ test-extended: $(READY)
 
 test-all: test test-extended test-verdicts test-newest test-peers test-page
 
-test-newest: NEWEST_VENV = $(VENV)/$(shell $(NEWEST) -c 'import sys; print(sys.implementation.cache_tag)')
-test-newest:
+version_of = $(shell $(1) -c 'import sys; print(sys.implementation.cache_tag)')
+
+# The review has only the run-time dependencies. With the version of $(VENV), the other suites have these tests.
+test-newest: NEWEST_VENV = $(VENV)/$(call version_of,$(NEWEST))
+test-newest: $(READY)
 	$(MAKE) --no-print-directory VENV=$(NEWEST_VENV) PYTHON=$(NEWEST) review
-	@$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov
-	$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py \
-		tests/specs/binding/test_yunikorn_faults.py
+	@[ $(call version_of,$(NEWEST)) = $(call version_of,$(BIN)/python) ] || { \
+		$(NEWEST_VENV)/bin/python -m pip install $(PIP_OPTS) --no-compile --constraint requirements.lock pytest pytest-timeout pytest-cov && \
+		$(NEWEST_VENV)/bin/python -m pytest -q -m "not slow" tests/model/language --ignore tests/model/language/test_typing.py \
+			tests/specs/binding/test_yunikorn_faults.py; }
 
 test-verdicts: $(READY)
 	$(PYTEST) --suite verdicts

@@ -7,7 +7,6 @@ import re
 import shutil
 import subprocess
 import sys
-import zipfile
 from pathlib import Path
 
 import pytest
@@ -58,18 +57,32 @@ def test_a_users_model_py_is_named_and_does_not_stop_the_command(tmp_path: Path)
     assert python(tmp_path, "-m", "gangproof", "check", "gang").returncode == 0
 
 
-def test_the_commands_of_the_readme_run_from_a_wheel(tmp_path: Path) -> None:
-    source, site = tmp_path / "source", tmp_path / "site"
-    shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".*", "build", "__pycache__", "*.egg-info"))
+def wheel(source: Path) -> str:
     python(source, "-c", "from setuptools.build_meta import build_wheel; build_wheel('..')").check_returncode()
-    with zipfile.ZipFile(next(tmp_path.glob("*.whl"))) as wheel:
-        wheel.extractall(site)
+    return str(next(source.parent.glob("*.whl")))
+
+
+def git_url(source: Path) -> str:
+    shutil.copy(ROOT / ".gitignore", source)
+    git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgsign=false"]
+    for command in ("init -q", "add .", "commit -q -m copy"):
+        subprocess.run([*git, *command.split()], cwd=source, check=True)
+    return f"git+{source.as_uri()}"
+
+
+@pytest.mark.parametrize("requirement", [wheel, git_url])
+def test_the_commands_of_the_readme_run_after_an_installation(tmp_path: Path, requirement) -> None:
+    source, site = tmp_path / "source", tmp_path / "site"
+    shutil.copytree(ROOT, source, ignore=shutil.ignore_patterns(".*", "build", "__pycache__", "*.egg-info", "tests"))
+    offline = ("--no-index", "--no-deps", "--no-build-isolation", "--no-compile", "--no-cache-dir")
+    installed = python(tmp_path, "-m", "pip", "install", *offline, "--target", str(site), requirement(source))
+    assert installed.returncode == 0, installed.stderr
     (empty := tmp_path / "empty").mkdir()
     assert str(site) in python(empty, "-c", "import gangproof; print(gangproof.__file__)", packages=site).stdout
     commands = re.findall(r"^\$ gangproof ([^|>\n]+)", (ROOT / "README.md").read_text(encoding="utf-8"), re.MULTILINE)
     assert {"check", "compare", "review"} <= {each.split()[0] for each in commands}
     for command in (*commands, "example spark-gangs", "review spark-gangs -o report.html"):
-        done = python(empty, "-m", "gangproof", *command.split(), packages=site)
+        done = python(empty, str(site / "bin" / "gangproof"), *command.split(), packages=site)
         assert done.returncode == (1 if command.startswith("check") else 0), done.stderr
         assert done.stdout
     assert "spark" in (empty / "report.html").read_text(encoding="utf-8")
