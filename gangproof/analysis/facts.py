@@ -29,6 +29,7 @@ from gangproof.systems import installation_caveats, profile_of, scheduler_of, st
 from reference.cluster import Caveat, Cluster, Effect, Placement, ReasonCode
 from reference.cluster.cards import has_shares
 from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions, variants
 from reference.dynamics.pods import is_held
@@ -54,8 +55,8 @@ COVERED_RACES: Final = frozenset(
 """The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
 _SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
-_UNSETTLED: Final = Caveat(
-    "preemption loop",
+_UNSETTLED: Final = Caveat.of(
+    CaveatCode.PREEMPTION_LOOP,
     "evicted pods were still returning and evicting others when the search stopped following them",
     effects=Effect.NONE,
 )

@@ -4,16 +4,13 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
-from typing import Final
 
 from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model, Scheduler, State
 from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 from reference.framework import PolicyRun
-
-POD_LOSS: Final = "pod loss"
-"""The subject of a caveat about a gang that starts, but may then fail."""
 
 
 def quota_races(cluster: Cluster, run: PolicyRun) -> Iterator[Caveat]:
@@ -57,7 +54,7 @@ def failing_starts(model: Model, state: State, admitted: Collection[str]) -> Ite
     for timer in model.timers(state):
         if timer.name == DEADLINE and timer.gang in admitted:
             text = f"{timer.gang} starts, but fails at its deadline unless its other pods start too ({timer.seconds} s)"
-            yield Caveat(POD_LOSS, text, timer.gang, effects=Effect.NONE)
+            yield Caveat.of(CaveatCode.POD_LOSS, text, timer.gang, effects=Effect.NONE)
 
 
 def pending_timeouts(cluster: Cluster, run: PolicyRun, scheduler: Scheduler) -> Iterator[Caveat]:
@@ -89,4 +86,4 @@ def early_deadlines(
         seconds = max(n if each == name else min(n, deadlines.get(each, n)) for each, n in timeouts)
         if deadlines[name] < seconds:
             text = f"{name} fails at its deadline ({deadlines[name]} s), before the timeout shown here ({seconds} s)"
-            yield Caveat(DEADLINE, text, name)
+            yield Caveat.of(CaveatCode.DEADLINE, text, name)

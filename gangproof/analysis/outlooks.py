@@ -17,7 +17,7 @@ from gangproof.analysis.doubts import StartDoubts
 from gangproof.analysis.holders import MAX_HOLDERS, Holders
 from gangproof.analysis.inquiry import Attempt, investigate
 from gangproof.analysis.node_pools import NodePools
-from gangproof.analysis.one_order import POD_LOSS, failing_starts
+from gangproof.analysis.one_order import failing_starts
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.outlook_results import Answer, Diagnosis, Outlook, Prospects
 from gangproof.analysis.samples import PoolSamples, by_pool
@@ -25,10 +25,10 @@ from gangproof.analysis.support import exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import prefixed
-from gangproof.analysis.verification.leaks import LEAKED_GROUP
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, State, Timer
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.pods import is_held
@@ -72,8 +72,8 @@ class Outlooks:
         owners = analysis.cluster.owners()
         pending = [replace(each, owner=owners.get(each.gang)) for each in pending]
         doomed = (
-            Caveat(
-                POD_LOSS,
+            Caveat.of(
+                CaveatCode.POD_LOSS,
                 f"{name} starts, but is evicted soon after, and its controller then gives it up",
                 name,
                 effects=Effect.NONE,
@@ -137,7 +137,7 @@ class Outlooks:
             for attempt in (Attempt.FIRST_RUN, Attempt.LIKELY_RUNS, Attempt.BRIEF_SEARCH):
                 starts.attempt(attempt, self._budget, lambda: False)
         if names := [name for region in starts.regions for name in starts.open_gangs(region) if name not in starts.bad]:
-            unsure = StartDoubts(analysis, analysis.support.without(LEAKED_GROUP), self._budget).unsure
+            unsure = StartDoubts(analysis, analysis.support.without(CaveatCode.LEAKED_GROUP), self._budget).unsure
             self._conditional = analysis.starts_provided(self._budget, names, unsure)
 
     def _racing(self, names: Sequence[str]) -> set[str]:
@@ -310,7 +310,7 @@ class Outlooks:
 
     @cached_property
     def _doubts_without_leaks(self) -> StartDoubts:
-        return StartDoubts(self._analysis, self._support.without(LEAKED_GROUP), self._budget)
+        return StartDoubts(self._analysis, self._support.without(CaveatCode.LEAKED_GROUP), self._budget)
 
     def _start(self, name: str, cause: Reason) -> Answer:
         if name in self._sure and not self._timers:

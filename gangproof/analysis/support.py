@@ -13,6 +13,7 @@ from typing import Final
 from gangproof._aliases import renamed_attribute
 from reference.cluster import Caveat, Cluster, Effect, GangStatus, Reason, ReasonCode, RunningPod, TaintEffect
 from reference.cluster.node import NODE_LOSS
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.framework.neighbourhood import selects
 
@@ -21,8 +22,6 @@ PATIENCE_MINUTES: Final = 5
 
 EXPECTED_RIVAL: Final = "expected rival"
 """The subject of a caveat about a gang that may lose its room to ``Cluster.expected``, unless it starts at once."""
-WAITING_RIVAL: Final = "waiting rival"
-"""The subject of a caveat about a gang that a waiting pod of another scheduler may delay."""
 EXPECTED_PREEMPTOR: Final = "expected preemptor"
 OVERDUE_EVICTION: Final = "overdue eviction"
 
@@ -58,11 +57,9 @@ class Support:
         for each in caveats:
             self._caveats.setdefault(each.gang, []).append(each)
 
-    def without(self, subject: str) -> Support:
-        """Return the doubts that remain if the caveats with this subject do not apply."""
-        return Support(
-            self._cluster, (each for own in self._caveats.values() for each in own if each.subject != subject)
-        )
+    def without(self, code: CaveatCode) -> Support:
+        """Return the doubts that remain if the caveats with this code do not apply."""
+        return Support(self._cluster, (each for own in self._caveats.values() for each in own if each.code is not code))
 
     def _caveats_of(self, gang: str) -> list[Caveat]:
         return [*self._caveats.get(gang, ()), *self._caveats.get("", ())]
@@ -119,7 +116,7 @@ class Support:
 
     def against_starting_now(self, name: str) -> str:
         """Return why we cannot say that the gang starts at once, although it does in the model."""
-        delays = (each.text for each in self._caveats_of(name) if each.subject == WAITING_RIVAL)
+        delays = (each.text for each in self._caveats_of(name) if each.code is CaveatCode.WAITING_RIVAL)
         return self.against_start(name, at_once=True) or self._contradiction(name) or next(delays, "")
 
     def against_waiting_now(self, name: str, reason: Reason) -> str:

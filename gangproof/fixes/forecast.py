@@ -29,11 +29,10 @@ from gangproof.remedies.base import Remedies
 from gangproof.remedies.scope import Scope, is_small
 from gangproof.remedies.workloads import leaks
 from gangproof.systems import PROFILES, default_policy
-from gangproof.systems.releases import Effect
 from reference.cluster import Cluster, Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Event, Gang, Model, State
 from reference.manifests.core.objects import is_stored
-from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 
 _ROLLOUT_EFFORTS: Final = 4
 """The search through the steps of a fix gets this multiple of ``Analysis.effort`` in cycles."""
@@ -281,8 +280,8 @@ class Forecast:
 
     def doubted(self) -> dict[str, Reason]:
         """Return the pending gangs that a known fault of the scheduler's release may block, with their causes."""
-        faults = (Effect.BLOCKS.value, DELETED_PLACEHOLDERS)
-        names = (each.gang for each in self.analysis.caveats if each.subject in faults)
+        faults = (CaveatCode.RELEASE_BLOCKS, CaveatCode.DELETED_PLACEHOLDERS)
+        names = (each.gang for each in self.analysis.caveats if each.code in faults)
         return {name: found.reason for name in names if (found := self.diagnosis(name))}
 
     def with_doubts(self, changed: Source) -> Source:

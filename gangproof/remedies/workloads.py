@@ -16,12 +16,12 @@ from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import Change, Risk, Setting, number, one_of, switch
 from reference.cluster import GangState, GangStatus, ReasonCode, total
 from reference.cluster.amounts import exact
+from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.objects import CORE, Object, whole_number
 from reference.manifests.core.pods import LASTING, SCHEDULER_NAMES
 from reference.manifests.core.templates import at, section, text_at
-from reference.manifests.kueue import ABANDONED
 from reference.manifests.kueue.management import QUEUE_NAME
 from reference.manifests.quantity import base_name
 from reference.manifests.workloads import ADAPTERS
@@ -236,7 +236,7 @@ def whole_gangs(scope: Scope) -> Iterator[Setting]:
 
 def leaks(scope: Scope) -> Iterator[GangStatus]:
     """Yield the PodGroups and Workloads that hold quota, and have no workload that is going to create pods."""
-    doubted = {each.gang for each in scope.cluster.caveats if each.subject == ABANDONED}
+    doubted = {each.gang for each in scope.cluster.caveats if each.code is CaveatCode.ABANDONED_WORKLOAD}
     for gang in (each for each in scope.statuses.values() if each.holds_quota or each.is_left_over):
         is_empty = gang.state is GangState.SHORT_OF_PODS and not gang.definition.task_groups
         is_empty = is_empty and not _may_get_pods(scope, gang)

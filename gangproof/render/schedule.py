@@ -10,6 +10,7 @@ from gangproof.render.owners import showing_owners
 from gangproof.render.placement import cut, placement_text, release_text, snapshot_text
 from gangproof.render.text import counted, paragraph
 from gangproof.render.usage import usage_text
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics.model import DEADLINE
 from reference.errors import sample
 
@@ -31,7 +32,7 @@ def _text(result: Scheduled, edition: object) -> str:
     text = paragraph(f"{policy}: {summary} ({result.seconds:.2f} s)") + "\n\n" + placement_text(cluster, placement)
     if not result.refusals and (rows := list(_left_over(result))):
         text += "\n\n" + cut(["left pending", "because"], rows)
-    failing = {each.gang for each in result.caveats if each.subject == DEADLINE}
+    failing = {each.gang for each in result.caveats if each.code is CaveatCode.DEADLINE}
     for gang, earlier in result.after_timeouts.items():
         kinds = " or ".join(sorted({DEADLINE if each in failing else "placeholder timeout" for each in earlier}))
         text += "\n\n" + paragraph(f"{gang} starts only after the {kinds} of {sample(list(earlier))}.")

@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING
 from gangproof._aliases import ignores_released_argument, moved_names
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook, Prospects, prospects
 from gangproof.analysis.lasting import lasting
-from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
@@ -27,6 +26,7 @@ from model.notebook import Displayed
 from model.verdict import Outcome
 from reference.cluster import Application, Caveat, Cluster
 from reference.cluster.features import RULES, features
+from reference.cluster.reasons import CaveatCode
 from reference.manifests import System
 
 if TYPE_CHECKING:
@@ -143,7 +143,7 @@ def build(
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
     is_same_policy = not options and placed.policy == verified.policy
     caveats = (each for check in checks for each in check.result.caveats)
-    losses = [each for each in found.caveats if each.subject == POD_LOSS] if found else []
+    losses = [each for each in found.caveats if each.code is CaveatCode.POD_LOSS] if found else []
     return Review(
         subject,
         checks,

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING
 
 from gangproof import __version__
 from gangproof._aliases import moved_names
-from gangproof.analysis.one_order import POD_LOSS
 from gangproof.fixes.report import describe
 from gangproof.linting import SOURCES
 from gangproof.render.amounts import show_resources
@@ -35,6 +34,7 @@ from model.display import environment
 from reference.cluster import Cluster, Placement
 from reference.cluster.amounts import resource_name
 from reference.cluster.progress import below_minimum, partly_placed
+from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 
 ROWS = 60
@@ -74,7 +74,7 @@ def render(review: Review, changed: Changes | None = None) -> str:
         remedies=remedies(found, review.fixes),
         problem_count=problem_count(review, len(found)),
         placement_summary=placement_summary(review),
-        caveats=[each for each in review.caveats if each.subject != POD_LOSS],
+        caveats=[each for each in review.caveats if each.code is not CaveatCode.POD_LOSS],
         inventory=inventory,
         queue_resource=queue_resource(snapshot),
         queue_bars=queue_bars(snapshot),

@@ -7,7 +7,6 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from gangproof.analysis.diagnosis import BLOCKED, Diagnosis, Outlook
-from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.support import ON_PURPOSE
 from gangproof.analysis.verification import Question, Verdict, Violation
 from gangproof.fixes import Fix, Fixes
@@ -16,6 +15,7 @@ from gangproof.render.causes import about, by_outlook, cause_key, cause_sentence
 from gangproof.review.build import Review
 from gangproof.review.deadlock import Deadlock, deadlock_of
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics.events import Step, listed
 from reference.errors import series
 
@@ -220,7 +220,7 @@ def _blocked(diagnoses: Sequence[Diagnosis]) -> Iterator[Problem]:
 
 
 def _failing(review: Review) -> Iterator[Problem]:
-    if texts := {each.gang: each.text for each in review.caveats if each.subject == POD_LOSS}:
+    if texts := {each.gang: each.text for each in review.caveats if each.code is CaveatCode.POD_LOSS}:
         opening = "For example, " if len(texts) > 1 else ""
         title = f"{listed(texts, 'starts', 'start')}, but can then fail"
         yield Problem(title, [f"{opening}{next(iter(texts.values()))}."], tuple(texts))

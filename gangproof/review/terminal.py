@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Result, Verdict
 from gangproof.fixes.report import describe, fixes_text
 from gangproof.render.causes import by_outlook, outlook_in_words, samples_in_words
@@ -17,6 +16,7 @@ from gangproof.review.problems import Problem, open_questions, remedies
 from gangproof.review.problems import problems as problems_of
 from gangproof.review.summary import details_text, headline, placement_summary
 from reference.cluster import Cluster
+from reference.cluster.reasons import CaveatCode
 from reference.errors import one_line, series
 
 _MAX_LINES: Final = 45
@@ -143,7 +143,9 @@ def _reported(review: Review, pending: Sequence[Diagnosis]) -> Iterator[str]:
 
 def _notes(review: Review, count: int) -> Iterator[str]:
     """With a ``count`` of 0, the details follow and have them all."""
-    caveats = [each for each in review.caveats if each.subject != POD_LOSS and each.text not in review.cautions]
+    caveats = [
+        each for each in review.caveats if each.code is not CaveatCode.POD_LOSS and each.text not in review.cautions
+    ]
     notes = [f"caution: {each}" for each in review.cautions] + caveat_lines(doubts_first(caveats))
     notes += [f"advisory for {each}" for each in review.advisories]
     yield from map(_wrapped, notes[:count])

@@ -6,14 +6,15 @@ from collections.abc import Iterator
 
 from gangproof.systems.releases import Prediction
 from reference.cluster import Caveat, Effect, Reason
+from reference.cluster.reasons import CaveatCode
 
 
 def autoscaler_caveats(now: Prediction) -> Iterator[Caveat]:
     """Yield a caveat for each pending gang that has no such pods, if the cluster has an autoscaler."""
-    if any(each.subject == "node autoscaler" for each in now.cluster.caveats):
+    if any(each.code is CaveatCode.NODE_AUTOSCALER for each in now.cluster.caveats):
         for gang, step in (*_not_enqueued(now), *_not_admitted(now)):
             text = f"the node autoscaler will add no node for {gang}: it has no pods to schedule until {step}"
-            yield Caveat("node autoscaler", text, gang, effects=Effect.NONE)
+            yield Caveat.of(CaveatCode.NODE_AUTOSCALER, text, gang, effects=Effect.NONE)
 
 
 def _not_enqueued(now: Prediction) -> Iterator[tuple[str, str]]:

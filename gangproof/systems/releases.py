@@ -9,13 +9,14 @@ from functools import cached_property
 
 from reference.cluster import Application, Caveat, Cluster, EvictionRule, Placement
 from reference.cluster import Effect as CaveatEffect
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.core.releases import Version, version_of
 
 
 class Effect(enum.Enum):
     """How a release can differ from the model for a gang. The value is the subject of the caveat."""
 
-    BLOCKS = "release blocks"
+    BLOCKS = CaveatCode.RELEASE_BLOCKS.value
     """The gang may stay pending although it starts in the model."""
     ADMITS = "release admits"
     """The gang may start although it stays pending in the model."""

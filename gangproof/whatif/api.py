@@ -26,7 +26,7 @@ from gangproof.whatif.losses import lost_in, uncertain_losses
 from gangproof.whatif.missed_losses import with_missed_losses
 from gangproof.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from reference.cluster import Cluster
-from reference.cluster.controller import EVICTION_OUTCOME
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model
 from reference.errors import InputError, sample
 from reference.manifests import System
@@ -138,7 +138,7 @@ def _consequences(
     lost, may_be_lost = _lost_in_any_order(forecast, lost) if is_changed else (lost, ())
     hit = {*found.requeued, *(victim.name for each in answers for victim in each.evicts)}.difference(lost)
     met = dict.fromkeys((*found.cluster.caveats, *(forecast.analysis.model.caveats if hit and names else ())))
-    doubts = [each for each in met if each.subject == EVICTION_OUTCOME and each.gang in hit]
+    doubts = [each for each in met if each.code is CaveatCode.EVICTION_OUTCOME and each.gang in hit]
     racing = uncertain_losses(forecast.analysis.model, lost) if lost else ()
     unsure = {*found.may_be_lost, *racing}.difference(found.lost)
     may_be_lost = tuple(sorted({*may_be_lost, *unsure, *(each.gang for each in doubts)}))

@@ -10,6 +10,7 @@ from gangproof.editing.source import Source
 from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.losses import racing_jobs
 from reference.cluster import Cluster, RunningPod
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Action, Event, Model, State
 
 
@@ -52,7 +53,7 @@ def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cl
     """A driver that is drained creates none of the pods that were expected of it."""
     names = {pod.name for pod in gone}
     expected = tuple(each for each in model.cluster.expected if each.application_id not in names)
-    caveats = tuple(each for each in model.cluster.caveats if expected or each.subject != "expected pods")
+    caveats = tuple(each for each in model.cluster.caveats if expected or each.code is not CaveatCode.EXPECTED_PODS)
     caveats += tuple(each for each in model.caveats if each not in caveats)
     return replace(model.cluster_of(state), caveats=caveats, expected=expected)
 

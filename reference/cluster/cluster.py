@@ -16,7 +16,7 @@ from reference.cluster.node_pool import NodePool
 from reference.cluster.node_type import NodeType
 from reference.cluster.owners import Ownership
 from reference.cluster.queue import QueueTree
-from reference.cluster.reasons import Caveat, Reason
+from reference.cluster.reasons import Caveat, CaveatCode, Reason
 from reference.cluster.resources import Resources, total
 from reference.cluster.settings import Settings
 from reference.cluster.status import GangState, GangStatus, Lifetime, required_pods
@@ -24,8 +24,8 @@ from reference.cluster.topology import Topology
 
 MAX_LEVELS: Final = 50
 """The maximum nesting depth of composite groups."""
-FOREIGN_SERVICE: Final = "foreign service"
-FOREIGN_PREEMPTOR: Final = "foreign preemptor"
+FOREIGN_SERVICE: Final = CaveatCode.FOREIGN_SERVICE.value
+FOREIGN_PREEMPTOR: Final = CaveatCode.FOREIGN_PREEMPTOR.value
 
 
 @dataclass(frozen=True, slots=True)

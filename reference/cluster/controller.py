@@ -22,8 +22,6 @@ COPY_LABEL: Final = "gangproof.dev/copy"
 """Tells apart the imagined copies of a job, whose other labels are equal."""
 DRIVER_LABEL: Final = "gangproof.dev/spark-driver"
 """Added to a waiting Spark executor in client mode: the pod that owns it."""
-EVICTION_OUTCOME: Final = "eviction outcome"
-"""The subject of a caveat about work that may or may not get its evicted pods back."""
 
 
 class Needs(enum.Enum):

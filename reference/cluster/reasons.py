@@ -5,6 +5,7 @@ from __future__ import annotations
 import enum
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import Final
 
 from yaml.representer import Representer, SafeRepresenter
 
@@ -127,6 +128,35 @@ class Effect(enum.IntFlag):
     """The scheduler may use an older value, which explains a pending gang even without a reported refusal."""
 
 
+class CaveatCode(enum.Enum):
+    """The kinds of caveat that some code looks for. Files and JSON output have the value as the ``subject``."""
+
+    OTHER = ""
+    """Only its effects matter."""
+    ABANDONED_WORKLOAD = "abandoned Workload"
+    DEADLINE = "deadline"
+    DELETED_PLACEHOLDERS = "deleted placeholders"
+    ELASTIC_JOB = "elastic job"
+    EVICTION_OUTCOME = "eviction outcome"
+    """The work may or may not get its evicted pods back."""
+    EXPECTED_PODS = "expected pods"
+    FOREIGN_PREEMPTOR = "foreign preemptor"
+    FOREIGN_SERVICE = "foreign service"
+    LEAKED_GROUP = "leaked PodGroup"
+    NODE_AUTOSCALER = "node autoscaler"
+    PARTIAL_LIST = "partial list"
+    PARTIAL_RAY_LIST = "ray list"
+    POD_LOSS = "pod loss"
+    """The gang starts, but may then fail."""
+    PREEMPTION_LOOP = "preemption loop"
+    RELEASE_BLOCKS = "release blocks"
+    WAITING_RIVAL = "waiting rival"
+    """A waiting pod of another scheduler may delay the gang."""
+
+
+_CAVEAT_CODES: Final = {code.value: code for code in CaveatCode}
+
+
 @dataclass(frozen=True, slots=True, order=True)
 class Caveat:
     """Something that is not modelled and could change the answer for ``gang``, or for every gang if that is empty.
@@ -139,3 +169,13 @@ class Caveat:
     gang: str = ""
     effects: Effect = field(default=Effect.BLOCKS, compare=False, repr=False, kw_only=True, metadata={"json": False})
     """Which answers it puts in doubt. By default, the gang cannot be said to start."""
+
+    @classmethod
+    def of(cls, code: CaveatCode, text: str, gang: str = "", *, effects: Effect = Effect.BLOCKS) -> Caveat:
+        """Return a caveat with this code."""
+        return cls(code.value, text, gang, effects=effects)
+
+    @property
+    def code(self) -> CaveatCode:
+        """The kind of caveat. It follows from the subject, so a stored caveat has it too."""
+        return _CAVEAT_CODES.get(self.subject, CaveatCode.OTHER)

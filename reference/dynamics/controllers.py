@@ -19,8 +19,9 @@ from reference.cluster import (
     TaskGroup,
     total,
 )
-from reference.cluster.controller import EVICTION_OUTCOME, RESTARTS, Controller, Needs, PodLoss, Reaction, most_severe
+from reference.cluster.controller import RESTARTS, Controller, Needs, PodLoss, Reaction, most_severe
 from reference.cluster.edits import with_foreign, without_foreign
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.resources import dominant_share
 from reference.cluster.status import Lifetime
 from reference.dynamics.admission import Admission
@@ -287,7 +288,9 @@ class Controllers:
         elif reaction is PodLoss.UNKNOWN:
             text = f"what {name} does after an eviction depends on {rule}: its pod is assumed to return"
             effects = Effect.BLOCKS | Effect.FREES_ROOM
-            self._caveats[Caveat(EVICTION_OUTCOME, text, gangs[0].name if gangs else name, effects=effects)] = None
+            self._caveats[
+                Caveat.of(CaveatCode.EVICTION_OUTCOME, text, gangs[0].name if gangs else name, effects=effects)
+            ] = None
         elif reaction is PodLoss.IGNORE and self._workloads[name].may_need is Needs.ALL_PODS:
             loss.incomplete.append(name)
         if reaction is PodLoss.ABORT:
@@ -359,7 +362,7 @@ class Controllers:
                 gang = replace(gang, status=replace(gang.status, hold=gang.status.hold or _LOST_FOR_GOOD), left=None)
         if counts and not self._scheduler.counts_succeeded_pods and _needs_succeeded_pods(gang):
             text = f"succeeded pods do not count for {gang.name}: a new pod is bound only beside a terminating one"
-            self._caveats[Caveat(EVICTION_OUTCOME, text, gang.name)] = None
+            self._caveats[Caveat.of(CaveatCode.EVICTION_OUTCOME, text, gang.name)] = None
         if self._admission.quotas_of(gang.name):
             return refreshed(replace(gang, pods=pods, uncreated=Counter(gang.uncreated) + counts), self._labels)
         return refreshed(replace(gang, pods=pods, waiting=Counter(gang.waiting) + counts), self._labels)

@@ -8,7 +8,7 @@ from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Effect
-from reference.cluster.controller import EVICTION_OUTCOME
+from reference.cluster.reasons import CaveatCode
 from reference.dynamics.state import State
 
 _MAX_REPEATS: Final = 64
@@ -38,5 +38,5 @@ class LoopDetector:
         looping = frozenset[str]().union(*self._evicted[len(self._evicted) // 2 if start is None else start :])
         for name in sorted(looping) if start is None else ():
             text = f"{name} is in an eviction loop, which a controller may end after more than {_MAX_REPEATS} turns"
-            self._caveats[Caveat(EVICTION_OUTCOME, text, name, effects=Effect.FREES_ROOM)] = None
+            self._caveats[Caveat.of(CaveatCode.EVICTION_OUTCOME, text, name, effects=Effect.FREES_ROOM)] = None
         return replace(state, is_idle=True, looping=looping)

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.autoscalers import compute_classes, karpenter
 from reference.manifests.contents import Contents
 from reference.manifests.core.admission import note_node
@@ -191,8 +192,8 @@ class Collection(Contents):
             self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
-            self.notices.caveat(root, Caveat("partial list", text))
-            self.notices.unread_work.add("partial list")
+            self.notices.caveat(root, Caveat.of(CaveatCode.PARTIAL_LIST, text))
+            self.notices.unread_work.add(CaveatCode.PARTIAL_LIST.value)
 
     def _add_kindless(self, field: Field, is_named: bool) -> None:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):

@@ -19,6 +19,7 @@ from random import Random
 from bench.peers.kueue.clusters import Object, random_cluster
 from bench.peers.kueue.driver import api_server, run_kueue
 from reference.cluster import VCORE
+from reference.cluster.reasons import CaveatCode
 from reference.framework import get_policy
 from reference.framework.policy import PolicyRun
 from reference.manifests import load
@@ -81,7 +82,7 @@ def predicted_outcome(run: PolicyRun) -> Outcome:
         "victims": list(placement.released),
     }
     outcome = {aspect: sorted(map(_short, values)) for aspect, values in outcome.items()}
-    if any(each.subject == "preemption loop" for each in run.caveats):
+    if any(each.code is CaveatCode.PREEMPTION_LOOP for each in run.caveats):
         outcome["loop"] = []
     if violations := validate(run.cluster, placement):
         outcome["violations"] = list(map(str, violations))

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cache
 from typing import Protocol
 
-from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL, WAITING_RIVAL
+from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
 from gangproof.analysis.verification.bounds import Room
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
@@ -31,6 +31,7 @@ from reference.cluster import (
 )
 from reference.cluster.cluster import FOREIGN_PREEMPTOR, FOREIGN_SERVICE
 from reference.cluster.controller import COPY_LABEL
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.framework.neighbourhood import selects
@@ -49,8 +50,10 @@ class _Facts(Protocol):
 
 def input_caveats(cluster: Cluster) -> Iterator[Caveat]:
     """Yield the caveats of the input. Those that ``expected_caveats`` replaces have no effect."""
-    replaced = {*map(_kind, cluster.expected)} & {FOREIGN_SERVICE, FOREIGN_PREEMPTOR}
-    return (replace(each, effects=Effect.NONE) if each.subject in replaced else each for each in cluster.caveats)
+    replaced = {
+        CaveatCode(kind) for kind in map(_kind, cluster.expected) if kind in (FOREIGN_SERVICE, FOREIGN_PREEMPTOR)
+    }
+    return (replace(each, effects=Effect.NONE) if each.code in replaced else each for each in cluster.caveats)
 
 
 def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
@@ -101,7 +104,7 @@ def _delays(rules: Rules, waiting: Sequence[Application]) -> Iterator[Caveat]:
     for name in sorted(room.blockable(claims, claims) - {app.name for app in waiting}):
         if rival := rivals.of(now.left[name]):
             text = f"{rival.name} may take the free room before {name} does"
-            yield Caveat(WAITING_RIVAL, text, name, effects=Effect.NONE)
+            yield Caveat.of(CaveatCode.WAITING_RIVAL, text, name, effects=Effect.NONE)
 
 
 def _rival_caveat(rival: Application, gang: str) -> Caveat:

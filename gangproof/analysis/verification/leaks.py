@@ -9,18 +9,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from fractions import Fraction
-from typing import Final
 
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import may_stay
 from reference.cluster import NOTHING, Caveat, Cluster, Effect, GangState, GangStatus, Queue, Resources, total
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.settings.volcano import DEFAULT_OVERCOMMIT_FACTOR, VolcanoSettings
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.errors import sample
-
-LEAKED_GROUP: Final = "leaked PodGroup"
 
 
 def leak_caveats(model: Model, counting: Callable[[], Prover | None]) -> Iterator[Caveat]:
@@ -37,7 +35,7 @@ def leak_caveats(model: Model, counting: Callable[[], Prover | None]) -> Iterato
         blockers = found
     for name, jobs in sorted(found.items()):
         text = f"KubeRay may leave the PodGroup of {sample(sorted(jobs))} holding quota until the RayJob is deleted"
-        yield Caveat(LEAKED_GROUP, text, name, effects=Effect.BLOCKS_LATER)
+        yield Caveat.of(CaveatCode.LEAKED_GROUP, text, name, effects=Effect.BLOCKS_LATER)
 
 
 def _blockers(

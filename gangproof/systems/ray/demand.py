@@ -16,8 +16,8 @@ from gangproof.systems.ray.capacity import copies
 from gangproof.systems.ray.causes import blocked_shares, is_behind_groups, why_infeasible
 from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
 from gangproof.systems.ray.releases import release_caveats
-from gangproof.systems.releases import Effect
 from reference.cluster import Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.framework.reasons import reworded
 from reference.schedulers.ray import SchedulingReply, SchedulingRequest, Source, schedule
@@ -49,7 +49,7 @@ class RayAnalysis:
         """The groups that hold bundles while they wait, and whose demand is not modelled."""
         self._lasting.update(self.unknown_holders)
         self.caveats = tuple(release_caveats(self.request, self.reply))
-        self._blocked = {each.gang: each.text for each in self.caveats[::-1] if each.subject == Effect.BLOCKS.value}
+        self._blocked = {each.gang: each.text for each in self.caveats[::-1] if each.code is CaveatCode.RELEASE_BLOCKS}
         self._cautious = Forecast(Dynamics(self.request, self._lasting), self._deadline) if self._lasting else None
 
     @cached_property

@@ -9,6 +9,7 @@ from gangproof.analysis.verification.results import Event, Question, Result, Ste
 from gangproof.systems.ray.demand import CONSTRAINT, RayAnalysis
 from gangproof.systems.ray.forecast import Fate, Starts, describe
 from reference.cluster import Caveat, Reason, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.schedulers.ray import TerminationCause
 from reference.schedulers.ray.dynamics import Kind
@@ -119,6 +120,10 @@ class _Verifier:
         if violations:
             summary = Result.violated(question, *violations).summary
             return Result(question, Verdict.VIOLATED, summary, violations=tuple(violations), caveats=self._caveats)
-        cut = (each.text for each in self._caveats if each.subject == "ray list" and question is not Question.QUOTA)
+        cut = (
+            each.text
+            for each in self._caveats
+            if each.code is CaveatCode.PARTIAL_RAY_LIST and question is not Question.QUOTA
+        )
         doubt = next(iter((*doubts, *cut)), "")
         return Result(question, Verdict.UNKNOWN if doubt else Verdict.HOLDS, doubt or proof, caveats=self._caveats)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof._aliases import moved_names
 from reference.cluster import NOBODY, Application, Caveat, Effect, Node, RunningPod, Taint, TaintEffect, TaskGroup
 from reference.cluster.node import NODE_LOSS
+from reference.cluster.reasons import CaveatCode
 from reference.errors import sample
 from reference.manifests.core.constraints import read_toleration
 from reference.manifests.core.pods import LASTING, Pod
@@ -66,7 +67,7 @@ def expected_gangs(
             found.append(replace(gang, application_id=pod.full_name))
     if found:
         text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
-        notices.general_caveat(Caveat("expected pods", text, effects=Effect.NONE))
+        notices.general_caveat(Caveat.of(CaveatCode.EXPECTED_PODS, text, effects=Effect.NONE))
     return tuple(found)
 
 

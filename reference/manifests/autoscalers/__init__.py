@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from reference.cluster import Caveat, Effect
 from reference.cluster.node_pool import NodePool
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.autoscalers import cluster_autoscaler, compute_classes, karpenter
 
 if TYPE_CHECKING:
@@ -21,5 +22,5 @@ def read_node_pools(builder: ClusterBuilder) -> tuple[NodePool, ...]:
     )
     if pools and builder.has_waiting_gangs():
         text = f"{pools[0].autoscaler} may add nodes, but only existing nodes count"
-        builder.notices.caveats[Caveat("node autoscaler", text, effects=Effect.NONE)] = None
+        builder.notices.caveats[Caveat.of(CaveatCode.NODE_AUTOSCALER, text, effects=Effect.NONE)] = None
     return pools

@@ -10,6 +10,7 @@ from typing import Final
 from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources, total
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.gangs import Part, pod_count
 from reference.manifests.assembly.object_counts import short_of_objects
@@ -22,8 +23,6 @@ from reference.manifests.quantity import base_name
 from reference.manifests.workloads.base import Workload
 from reference.parsing.document import Field
 
-DELETED_PLACEHOLDERS: Final = "deleted placeholders"
-"""The subject of a caveat."""
 _CONTAINERS: Final = ("containers", "initContainers")
 _SCOPES: Final = ("Terminating", "NotTerminating", "BestEffort", "NotBestEffort", "PriorityClass")
 _MANDATORY: Final = ("cpu", "memory")
@@ -234,7 +233,7 @@ def _note_refused_placeholders(
             f"ResourceQuota {source.full_name} admits only some placeholders of {gang.name}: YuniKorn deletes "
             "them, and may then never schedule the pods that would have replaced them"
         )
-        builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, gang.name))
+        builder.notices.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, gang.name))
 
 
 def note_placeholder_races(
@@ -259,7 +258,7 @@ def note_placeholder_races(
                 f"other new pods may leave ResourceQuota {quota.name} room for only some placeholders of {name}: "
                 "YuniKorn deletes them, and may then never schedule the pods that would have replaced them"
             )
-            builder.notices.caveat(source.field, Caveat(DELETED_PLACEHOLDERS, text, name))
+            builder.notices.caveat(source.field, Caveat.of(CaveatCode.DELETED_PLACEHOLDERS, text, name))
 
 
 def _starts_late(pod: Pod) -> bool:

@@ -6,8 +6,6 @@ from gangproof._aliases import moved_names
 
 # Every input is searched for these names, but only the chosen system's readers are loaded.
 GROUP: Final = "kueue.x-k8s.io"
-ABANDONED: Final = "abandoned Workload"
-"""The subject of a caveat."""
 
 
 if not TYPE_CHECKING:

@@ -21,6 +21,7 @@ from reference.cluster import (
 from reference.cluster.controller import PodLoss
 from reference.cluster.flavor_quota import QuotaNode, quota_tree
 from reference.cluster.flavors import Flavors
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.settings.kueue import (
     PreemptionPolicy,
     Workload,
@@ -35,7 +36,7 @@ from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.fields import pod_caveats
 from reference.manifests.kubernetes.resource_quotas import within_quotas
-from reference.manifests.kueue import ABANDONED, GROUP
+from reference.manifests.kueue import GROUP
 from reference.manifests.kueue.access import QueueAccess
 from reference.manifests.kueue.claims import of_pod_set
 from reference.manifests.kueue.configuration import Configuration
@@ -278,7 +279,7 @@ class WorkloadReader:
             return Reason(text, ReasonCode.SHORT_OF_PODS, orphan=1, evicted=1)
         if is_orphan or (is_deleted and not has_pods):
             text = f"Workload {each.full_name} has outlived its job, and may keep its quota"
-            self.builder.notices.caveat(each.field, Caveat(ABANDONED, text, each.full_name))
+            self.builder.notices.caveat(each.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, each.full_name))
         elif (
             is_empty
             and each.has_condition("Evicted")
@@ -286,7 +287,7 @@ class WorkloadReader:
             and not self.builder.collection.taken_at
         ):
             text = f"the input does not show how long Workload {each.full_name} has kept its quota since its eviction"
-            self.builder.notices.caveat(each.field, Caveat(ABANDONED, text, each.full_name))
+            self.builder.notices.caveat(each.field, Caveat.of(CaveatCode.ABANDONED_WORKLOAD, text, each.full_name))
         return None
 
     def _is_long_evicted(self, each: Object) -> bool:

@@ -23,6 +23,7 @@ from dataclasses import replace
 from typing import Final, cast
 
 from reference.cluster import Application, Cluster, Node, Resources
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.native.codec import codec_of
 from reference.manifests.notices import Notices, PlaceOf
 from reference.parsing.document import Field
@@ -50,7 +51,7 @@ def read_native(root: Field) -> tuple[Cluster, dict[str, Field]]:
     content = {key: value for key, value in root.mapping().items() if key != MARK}
     cluster: Cluster = codec_of(Cluster).read(Field(root.document, root.path, content))
     if "unread_work" not in content:  # older releases wrote only the caveats
-        unread = (c for c in cluster.caveats if c.subject == "partial list" or c.text.endswith(_OLD_UNREAD_WORK))
+        unread = (c for c in cluster.caveats if c.code is CaveatCode.PARTIAL_LIST or c.text.endswith(_OLD_UNREAD_WORK))
         cluster = replace(cluster, unread_work=tuple(sorted({each.subject for each in unread})))
     return cluster, dict(zip((node.name for node in cluster.nodes), root.list_of("nodes"), strict=True))
 

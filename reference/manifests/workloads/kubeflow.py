@@ -8,6 +8,7 @@ from typing import Final
 
 from reference.cluster import Caveat, Effect, Resources, total
 from reference.cluster.controller import Controller, Needs, PodLoss
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.core.amounts import kubernetes_resources
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, whole_number
@@ -138,7 +139,7 @@ def _controller(
         controller = replace(controller, keeps_failed_pods=keeps_failed)
     else:  # at a deadline, training-operator deletes the pods whatever the cleanPodPolicy
         controller = replace(controller, deletes_failed_group=keeps_failed)
-    if obj.spec.get("elasticPolicy") is not None or any(each.subject == "elastic job" for each in doubts):
+    if obj.spec.get("elasticPolicy") is not None or any(each.code is CaveatCode.ELASTIC_JOB for each in doubts):
         controller = replace(controller, needs=Needs.ANY_POD, may_need=Needs.MINIMUM, is_elastic=True)
     elif doubts:
         controller = replace(controller, needs=Needs.ANY_POD, is_elastic=True)
@@ -214,8 +215,8 @@ def _no_restart(obj: Object, role: str, policy: str) -> str:
 def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
     """Yield a caveat if the job can finish without some workers, but states no minimum."""
     if obj.spec.optional("enableDynamicWorker", Field.boolean, False):
-        yield Caveat(
-            "elastic job",
+        yield Caveat.of(
+            CaveatCode.ELASTIC_JOB,
             "enableDynamicWorker lets the job finish with fewer workers, which is not modelled",
             effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
         )
@@ -223,8 +224,8 @@ def _elasticity(obj: Object, pod_sets: tuple[PodSet, ...]) -> Iterator[Caveat]:
         containers = section(launcher.template, "spec").mappings_of("containers")
         kinds = {kind for each in containers for kind in recognised(each)}
         if Command.ELASTIC_LAUNCH in kinds:
-            yield Caveat(
-                "elastic job",
+            yield Caveat.of(
+                CaveatCode.ELASTIC_JOB,
                 "elastic Horovod can finish with fewer workers, which is not modelled",
                 effects=Effect.BLOCKS_WITHOUT_CONTROLLER,
             )

@@ -20,6 +20,7 @@ from reference.cluster import (
 )
 from reference.cluster.features import Feature, refuse
 from reference.cluster.placement import FlavorAssignment
+from reference.cluster.reasons import CaveatCode
 from reference.cluster.settings.kueue import KueueSettings, Workload
 from reference.cluster.status import submitters
 from reference.errors import sample
@@ -224,8 +225,8 @@ def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
         text = f"Kueue's Configuration is not in the input: the defaults are assumed ({assumed})"
         yield Caveat("kueue-manager-config", text, effects=Effect.ASSUMES)
     for loop in run.loops.values():
-        yield Caveat(
-            "preemption loop",
+        yield Caveat.of(
+            CaveatCode.PREEMPTION_LOOP,
             f"{sample(loop)} are in a preemption loop: none of them keeps its quota",
             effects=Effect.NONE,
         )

@@ -23,6 +23,7 @@ from pathlib import Path
 from typing import Final
 
 from reference.cluster import Caveat
+from reference.cluster.reasons import CaveatCode
 from reference.errors import InputWarning
 from reference.manifests.core.objects import texts, unread
 from reference.manifests.core.templates import at
@@ -120,7 +121,7 @@ def read_files(paths: Sequence[Path | str], arithmetic: Arithmetic = DOUBLES) ->
                 _take(each, found, arithmetic)
     for each in found.tables.full_pages:
         text = "`ray list` stops at 100 rows, so some may be missing: raise its --limit"
-        found.notices.caveat(each, Caveat("ray list", text))
+        found.notices.caveat(each, Caveat.of(CaveatCode.PARTIAL_RAY_LIST, text))
     if found.cluster is None and found.collected is not None:
         cluster = _Reader(arithmetic, found.notices).cluster_yaml(found.collected)
         found.cluster = replace(cluster, autoscales=found.autoscales)

@@ -7,7 +7,6 @@ import pytest
 from fix_objects import kueue_job, kueue_queues, node, saved, volcano_job, volcano_queue
 
 import gangproof
-from gangproof.analysis.one_order import POD_LOSS
 from gangproof.analysis.verification import Question, Verdict
 from gangproof.cli import main
 from gangproof.fixes import Fix, Fixes, Problem, describe
@@ -24,6 +23,7 @@ from gangproof.review.terminal import review_text
 from gangproof.whatif.text import what_if_text
 from reference.cluster import Caveat, Reason, ReasonCode
 from reference.cluster.amounts import exact, show
+from reference.cluster.reasons import CaveatCode
 
 STUCK = Path(__file__).resolve().parents[3] / "examples" / "stuck-gangs"
 
@@ -82,7 +82,7 @@ def test_the_first_example_fits_30_lines(tmp_path, capsys, monkeypatch):
 
 def test_gangs_that_start_and_then_fail_are_one_problem():
     found = review(STUCK)
-    failing = tuple(Caveat(POD_LOSS, f"job-{i} fails", f"job-{i}") for i in range(11))
+    failing = tuple(Caveat.of(CaveatCode.POD_LOSS, f"job-{i} fails", f"job-{i}") for i in range(11))
     found = replace(found, caveats=failing)
     assert (len(problems(found)[-1].gangs), "caveat" in review_text(found)) == (11, False)
 

@@ -19,10 +19,10 @@ from gangproof.systems.yunikorn.remedies.gangs import corrected_task_groups, har
 from gangproof.systems.yunikorn.remedies.namespaces import namespace_limits
 from gangproof.systems.yunikorn.remedies.rejections import missing_queues, queue_refusals, requested_queues
 from reference.cluster import Caveat, Cluster, Queue, ReasonCode
+from reference.cluster.reasons import CaveatCode
 from reference.manifests.core.objects import is_stored
 from reference.manifests.core.pods import LASTING
 from reference.manifests.core.templates import section, text_at
-from reference.manifests.kubernetes.resource_quotas import DELETED_PLACEHOLDERS
 from reference.manifests.quantity import is_gpu
 from reference.parsing.document import Field
 
@@ -188,7 +188,7 @@ class YuniKornRemedies(Remedies):
         own = replace(own, without_placeholders=tuple(dict.fromkeys((*own.without_placeholders, *kept))))
 
         def is_past(caveat: Caveat) -> bool:
-            return caveat.subject == DELETED_PLACEHOLDERS and caveat.gang in kept
+            return caveat.code is CaveatCode.DELETED_PLACEHOLDERS and caveat.gang in kept
 
         caveats = (*(each for each in after.caveats if not is_past(each)), *filter(is_past, source.cluster.caveats))
         return replace(after, settings=replace(after.settings, yunikorn=own), caveats=caveats)
