@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 if TYPE_CHECKING:
     from model.language import Action, Expr, Operand
     from model.language.mutation import Edit
+    from model.language.tracing import Recording, Stage
     from reference.cluster import Cluster
     from solver_placement.classes.kinds import NodeKind
 
@@ -39,6 +40,16 @@ def find_hopeless(cluster: Cluster, kinds: Sequence[NodeKind], weightless: bool 
     from solver_placement.classes.accounts import Accounts
 
     return presolve.find_hopeless(cluster, kinds, Accounts(cluster), weightless)
+
+
+def current_stage() -> tuple[Recording, Stage | None] | None:
+    from model.language.tracing import OPEN
+
+    return None if OPEN.recording is None else (OPEN.recording, OPEN.recording.stage)
+
+
+def note_use(made_in: object, variables: object) -> None:
+    """Do nothing: a value keeps its meaning across a loop, so its use needs no check."""
 
 
 def without_guard(action: str, text: str) -> Edit:

@@ -7,6 +7,7 @@ import math
 import pkgutil
 import time
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import nullcontext
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -123,7 +124,9 @@ def fuzz(
         raise UsageError("`policy` ray launches nodes and places no pods, so it cannot be fuzzed")
     if output is not None:
         check_file(Path(output), [Path(policy.rpartition(":")[0] or policy)] if isinstance(policy, str) else [])
-    with isolating():
+    # A policy in another process would change only a copy of a caller's list or object.
+    can_copy_options = all(isinstance(each, str | int | float | None) for each in (options or {}).values())
+    with isolating() if can_copy_options else nullcontext():
         subject, started = Subject(get_policy(policy), options, parse_properties(properties)), time.monotonic()
     deadline = started + (math.inf if time_limit is None else time_limit)
 

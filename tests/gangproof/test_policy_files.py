@@ -107,6 +107,14 @@ def f(cluster, context):
     assert gangproof.fuzz(mine, clusters=100).failure.kind == "never retried"
 
 
+def test_fuzz_shares_a_mutable_option_with_a_file(monkeypatch):
+    monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
+    seen = []
+    mine = policy("def f(cluster, seen):\n    seen.append(cluster)\n    return {}")
+    assert gangproof.fuzz(mine, options={"seen": seen}, clusters=3)
+    assert len(seen) >= 3
+
+
 def test_a_python_program_shares_its_objects_with_a_file(monkeypatch):
     monkeypatch.delenv("GANGPROOF_ISOLATE_FILES")
     Path("answers.py").write_text(f"PLACED = {PLACED}")
