@@ -1,6 +1,6 @@
 """Measure `review --fixes` and `what-if` against the plain review of the same busy cluster.
 
-    python bench/fixes.py --generator busy_cluster.py --nodes 60 --nodes 300
+    python bench/fixes.py --generator busy_cluster.py    four systems, 60 nodes, seeds 0 and 1
     python bench/fixes.py a.json b.json
 
 The generator is called as `GENERATOR OUT --system=SYSTEM --nodes=N --seed=SEED`, and writes a snapshot. Times are CPU
@@ -17,6 +17,7 @@ import resource
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -72,27 +73,42 @@ def measure(snapshot: Path, scratch: Path) -> bool:
     return fixing <= 5 * plain and asking < plain and fixed + explained == len(checks)
 
 
-def main() -> None:
-    """Measure each snapshot. Exit with 1 if one misses a target."""
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+def parse_options(parser: argparse.ArgumentParser) -> argparse.Namespace:
+    """Add the options that choose the snapshots, and parse the command line."""
     parser.add_argument("snapshots", type=Path, nargs="*")
     parser.add_argument("--generator", type=Path)
     parser.add_argument("--system", action="append", choices=SYSTEMS, help="default: all")
-    parser.add_argument("--nodes", action="append", type=int, help="default: 60")
-    parser.add_argument("--seed", action="append", type=int, help="default: 0 and 1")
+    parser.add_argument("--nodes", action="append", type=int)
+    parser.add_argument("--seed", action="append", type=int)
     options = parser.parse_args()
     if not (options.snapshots or options.generator):
         parser.error("give snapshots or --generator")
+    return options
+
+
+def snapshots(options: argparse.Namespace, scratch: Path, *, nodes: list[int], seeds: list[int]) -> Iterator[Path]:
+    """Yield the given snapshots, and then the generated ones. ``nodes`` and ``seeds`` are the defaults."""
+    yield from options.snapshots
+    if not options.generator:
+        return
+    for size, seed, system in itertools.product(
+        options.nodes or nodes, options.seed or seeds, options.system or SYSTEMS
+    ):
+        path = scratch / f"{system}-{size}-{seed}.json"
+        arguments = (options.generator, path, f"--system={system}", f"--nodes={size}", f"--seed={seed}")
+        subprocess.run([sys.executable, *arguments], check=True, capture_output=True)
+        yield path
+
+
+def main() -> None:
+    """Measure each snapshot. Exit with 1 if one misses a target."""
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    options = parse_options(parser)
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)  # an installed package is compiled
     print("| Cluster | Review | With fixes | What-if | Violated checks | Fixed | No fix, with a reason |")
-    cases = itertools.product(options.nodes or [60], options.seed or [0, 1], options.system or SYSTEMS)
     with tempfile.TemporaryDirectory() as scratch:
-        snapshots = list(options.snapshots)
-        for nodes, seed, system in cases if options.generator else ():
-            snapshots.append(path := Path(scratch, f"{system}-{nodes}-{seed}.json"))
-            arguments = (options.generator, path, f"--system={system}", f"--nodes={nodes}", f"--seed={seed}")
-            subprocess.run([sys.executable, *arguments], check=True, capture_output=True)
-        results = [measure(each, Path(scratch)) for each in snapshots]
+        found = snapshots(options, Path(scratch), nodes=[60], seeds=[0, 1])
+        results = [measure(each, Path(scratch)) for each in found]
     sys.exit(not all(results))
 
 

@@ -1,17 +1,16 @@
 """Check that `review --fixes` and `what-if` keep their time limits and stay below 2 GB on busy clusters.
 
-    python bench/limits.py --generator busy_cluster.py    four systems, 60 and 300 nodes, three seeds
-    python bench/limits.py a.json --time-limit 4 --check-time-limit 1
+    python bench/limits.py --generator busy_cluster.py    four systems, 60 and 300 nodes, seeds 900, 901 and 903
+    python bench/limits.py a.json --total-time-limit 20
 
-The generator is called as in bench/fixes.py. The what-if drains the first node, and gets --check-time-limit. Each
-limit applies to one search, so a command may take the sum over its searches, plus a quarter. Times are CPU seconds of
-the whole process. Its deadlines run on the CPU clock too, so that a loaded machine does not shorten the searches.
+The generator is called as in bench/fixes.py. The what-if drains the first node, and with --submit it also submits
+a copy of the last Job. A command may take its total time limit plus a quarter. Times are CPU seconds of the whole
+process. Its deadlines run on the CPU clock too, so that a loaded machine does not shorten the searches.
 """
 
 from __future__ import annotations
 
 import argparse
-import itertools
 import json
 import os
 import subprocess
@@ -19,13 +18,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from fixes import SYSTEMS
+from fixes import new_job, parse_options, snapshots
 
 MAX_MEGABYTES = 2048
-REVIEW_SEARCHES = 5
-"""Four verdicts, and the outlooks."""
-WHAT_IF_SEARCHES = 16
-"""Two reviews with their solvers, and four searches for the races of a drain."""
+DEFAULT_TOTALS = {"review": 180, "what-if": 90}
+"""As stated by --help."""
 CAPPED = """
 import resource, runpy, time
 resource.setrlimit(resource.RLIMIT_CPU, ({seconds}, {seconds}))
@@ -35,8 +32,12 @@ runpy.run_module("gangproof", run_name="__main__")
 """
 
 
-def run(snapshot: Path, limit: float, command: str, *options: object) -> bool:
+def run(snapshot: Path, limit: float | None, command: str, *options: object) -> bool:
     """Print a row of the table, and return whether the command has answered within its limits."""
+    if limit is None:
+        limit = DEFAULT_TOTALS[command]
+    else:
+        options = (*options, "--total-time-limit", limit)
     program = CAPPED.format(seconds=int(3 * limit) + 10)
     arguments = [sys.executable, "-c", program, command, str(snapshot), "--json", *map(str, options)]
     with subprocess.Popen(arguments, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
@@ -46,39 +47,29 @@ def run(snapshot: Path, limit: float, command: str, *options: object) -> bool:
     return code in (0, 1, 3) and seconds <= 1.25 * limit and megabytes < MAX_MEGABYTES
 
 
-def measure(snapshot: Path, seconds: float, check_seconds: float) -> bool:
+def measure(snapshot: Path, limit: float | None, *, submits: bool) -> bool:
     """Run both commands on one snapshot."""
-    node = next(each for each in json.loads(snapshot.read_text())["items"] if each["kind"] == "Node")["metadata"][
-        "name"
-    ]
+    node = next(each for each in json.loads(snapshot.read_text())["items"] if each["kind"] == "Node")
+    question = ["--drain", node["metadata"]["name"]]
     with tempfile.TemporaryDirectory() as scratch:
-        files = ("--fixes", Path(scratch, "fixes"), "-o", Path(scratch, "report.html"))
-        limits = ("--time-limit", seconds, "--check-time-limit", check_seconds)
-        is_kept = run(snapshot, 2 * seconds + REVIEW_SEARCHES * check_seconds, "review", *files, *limits)
-    question = ("--drain", node, "--time-limit", check_seconds)
-    return run(snapshot, WHAT_IF_SEARCHES * check_seconds, "what-if", *question) and is_kept
+        if submits:
+            manifest = Path(scratch, "job.json")
+            manifest.write_text(json.dumps(new_job(snapshot)))
+            question += ["--submit", manifest]
+        is_kept = run(snapshot, limit, "review", "--fixes", Path(scratch, "fixes"), "-o", Path(scratch, "report.html"))
+        return run(snapshot, limit, "what-if", *question) and is_kept
 
 
 def main() -> None:
     """Measure each snapshot. Exit with 1 if a command exceeds a limit."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("snapshots", type=Path, nargs="*")
-    parser.add_argument("--generator", type=Path)
-    parser.add_argument("--seed", action="append", type=int, help="default: 900, 901 and 903")
-    parser.add_argument("--time-limit", type=float, default=60)
-    parser.add_argument("--check-time-limit", type=float, default=30)
-    options = parser.parse_args()
-    if not (options.snapshots or options.generator):
-        parser.error("give snapshots or --generator")
-    print("| Cluster | Command | CPU | Sum of limits | Memory | Exit status |")
-    cases = itertools.product((60, 300), options.seed or (900, 901, 903), SYSTEMS)
+    parser.add_argument("--total-time-limit", type=float, help="default: that of each command")
+    parser.add_argument("--submit", action="store_true")
+    options = parse_options(parser)
+    print("| Cluster | Command | CPU | Total limit | Memory | Exit status |")
     with tempfile.TemporaryDirectory() as scratch:
-        snapshots = list(options.snapshots)
-        for nodes, seed, system in cases if options.generator else ():
-            snapshots.append(path := Path(scratch, f"{system}-{nodes}-{seed}.json"))
-            arguments = (options.generator, path, f"--system={system}", f"--nodes={nodes}", f"--seed={seed}")
-            subprocess.run([sys.executable, *arguments], check=True, capture_output=True)
-        results = [measure(each, options.time_limit, options.check_time_limit) for each in snapshots]
+        found = snapshots(options, Path(scratch), nodes=[60, 300], seeds=[900, 901, 903])
+        results = [measure(each, options.total_time_limit, submits=options.submit) for each in found]
     sys.exit(not all(results))
 
 

@@ -37,9 +37,11 @@ def tried(orders: int) -> str:
     return "the only order that was tried" if orders == 1 else f"all {orders} orders that were tried"
 
 
-def probably_holds(orders: int, gap: str, limit: str) -> str:
+def probably_holds(orders: int, gap: str, limit: str, *, is_probable: bool = True) -> str:
     """Return the summary of a verdict without a violation and without a proof."""
-    return f"probably: it holds in {tried(orders)}. There is no proof ({gap}), and {limit}"
+    evidence = f"it holds in {tried(orders)}"
+    evidence = f"probably: {evidence}" if is_probable else f"{evidence}, but too few end one job at a time"
+    return f"{evidence}. There is no proof ({gap}), and {limit}"
 
 
 def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:

@@ -17,7 +17,7 @@ from gangproof.analysis.conditions import Condition
 from gangproof.analysis.proofs.prover import Hint, Prover
 from gangproof.analysis.regions import effort
 from gangproof.analysis.support import OVERDUE_EVICTION, PATIENCE_MINUTES, Support
-from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.budget import Budget, Exhausted, past_deadline
 from gangproof.analysis.verification.expected import expected_caveats, input_caveats
 from gangproof.analysis.verification.inventory import Inventory, at_best, at_worst, may_stay
 from gangproof.analysis.verification.later_pods import crowded_out
@@ -309,6 +309,7 @@ class Facts:
         """How many cycles an attempt may take whose failure costs no more than a detail."""
         return effort(self.model, self.model.snapshot)
 
+    @past_deadline()
     def present(self, budget: Budget | None = None) -> State:
         """Return the likeliest state after all that happens with no timeout and no work ending.
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
-from typing import Final
 
 from gangproof.analysis.facts import Facts
 from gangproof.analysis.impasse import ImpasseProof
@@ -13,8 +12,6 @@ from gangproof.analysis.regions import Found, Region, before_timeouts
 from gangproof.analysis.search import Node
 from gangproof.analysis.verification.budget import Budget
 from reference.dynamics import Action, State
-
-_MIN_SAMPLES: Final = 3
 
 
 class Fates(Inquiry):
@@ -50,8 +47,7 @@ class Fates(Inquiry):
 
     def has_samples(self, name: str) -> bool:
         """Return whether enough of those orders end one job at a time to call their result probable."""
-        samples = [each for region in self.regions if name in region.gangs for each in region.samples]
-        return len(samples) >= _MIN_SAMPLES or any(not each.had_choice for each in samples)
+        return any(region.is_sampled for region in self.regions if name in region.gangs)
 
     def open_gangs(self, region: Region) -> list[str]:
         return [name for name in self._asked.get(region, ()) if name not in self.decided]

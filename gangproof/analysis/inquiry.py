@@ -78,6 +78,11 @@ class Inquiry(ABC):
             return suggestions.guided_runs(self.facts, region)
         return suggestions.random_runs(self.facts, region, gangs)
 
+    def has_read_samples(self, region: Region) -> bool:
+        """Return whether the region's sample runs support a "probably". Other orders of arrival have no such runs."""
+        is_read = bool(self._tried.get((region, Attempt.SAMPLE_RUNS)))
+        return is_read and (region.is_sampled or region.transitions.any_arrival)
+
     def attempt(self, attempt: Attempt, budget: Budget, is_answered: Callable[[], bool]) -> None:
         """Make one attempt in each open region. Raises Exhausted at the limits of ``budget``."""
         if attempt in (Attempt.LIKELY_RUNS, Attempt.SOLVER) and any(map(self.open_gangs, self.regions)):
@@ -132,13 +137,19 @@ def _share(region: Region, attempt: Attempt, budget: Budget) -> Budget:
     is_exhaustible, effort = region.is_small and region.has_all_runs, region.effort
     if attempt is Attempt.SAMPLE_RUNS or (is_exhaustible and attempt in (Attempt.FIRST_RUN, Attempt.SEARCH)):
         return budget
-    steps = {
-        Attempt.FIRST_RUN: max(8 * effort, region.min_steps),
-        Attempt.BRIEF_SEARCH: min(_BRIEF_STEPS, effort) * is_exhaustible,
-        Attempt.RANDOM_RUNS: (1 if region.transitions.any_arrival else 4) * effort - region.spent[attempt],
-        Attempt.SEARCH: effort * (region.is_small or not region.transitions.any_arrival) - region.spent[attempt],
-    }
-    return budget.share(steps.get(attempt, max(effort, region.min_steps // 2)))
+    any_arrival, spent = region.transitions.any_arrival, region.spent[attempt]
+    match attempt:
+        case Attempt.FIRST_RUN:
+            steps = max(8 * effort, region.min_steps)
+        case Attempt.BRIEF_SEARCH:
+            steps = min(_BRIEF_STEPS, effort) if is_exhaustible else 0
+        case Attempt.RANDOM_RUNS:
+            steps = (effort if any_arrival else 4 * effort) - spent
+        case Attempt.SEARCH:
+            steps = effort - spent if region.is_small or not any_arrival else 0
+        case _:
+            steps = max(effort, region.min_steps // 2)
+    return budget.share(steps)
 
 
 def investigate(inquiries: Collection[Inquiry], budget: Budget, is_answered: Callable[[], bool] = lambda: False) -> str:

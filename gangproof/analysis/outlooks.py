@@ -3,6 +3,7 @@
 # float: seconds only
 from __future__ import annotations
 
+import contextlib
 from collections import Counter
 from collections.abc import Collection, Sequence
 from dataclasses import replace
@@ -90,7 +91,8 @@ class Outlooks:
             return ()
         regions = [each for each in self._analysis.starts.regions if not names.isdisjoint(each.gangs)]
         for region in regions:
-            list(region.sample(self._analysis.sample_runs, self._budget))
+            with contextlib.suppress(Exhausted):
+                list(region.sample(self._analysis.sample_runs, self._budget))
         return tuple(by_pool(regions))
 
     def _pending(self, name: str, *, is_waiting: bool, starts: bool) -> Diagnosis | None:

@@ -50,13 +50,16 @@ def every_gang_can_start(analysis: Analysis, budget: Budget) -> Result:
         return Result(question, Verdict.UNKNOWN, text, doubtful=tuple(sorted(doubtful)))
     if left := [name for name in names if not all(name in each.decided for each in both)]:
         orders = min(sum(each.orders(name) for each in both) for name in left)
-        return _undecided(question, orders, f"for {listed(left)}, {unproved[left[0]]}", limit)
+        is_probable = all(name in analysis.starts.decided or analysis.starts.has_samples(name) for name in left)
+        return _undecided(question, orders, f"for {listed(left)}, {unproved[left[0]]}", limit, is_probable=is_probable)
     return holds
 
 
-def _undecided(question: Question, orders: int, gap: str, limit: str) -> Result:
-    text = probably_holds(orders, gap, limit) if orders else limit
-    return Result(question, Verdict.UNKNOWN, text, likely=Verdict.HOLDS if orders else None, orders_tried=orders)
+def _undecided(question: Question, orders: int, gap: str, limit: str, *, is_probable: bool) -> Result:
+    if not orders:
+        return Result(question, Verdict.UNKNOWN, limit)
+    text = probably_holds(orders, gap, limit, is_probable=is_probable)
+    return Result(question, Verdict.UNKNOWN, text, likely=Verdict.HOLDS, orders_tried=orders, is_probable=is_probable)
 
 
 class _Invariant(Inquiry):
@@ -87,7 +90,8 @@ class _Invariant(Inquiry):
         if self.doubt:
             return Result(self.question, Verdict.UNKNOWN, self.doubt)
         if left := [region for region in self.regions if self.open_gangs(region)]:
-            return _undecided(self.question, sum(region.orders for region in left), self.gap, limit)
+            orders, is_probable = sum(region.orders for region in left), all(map(self.has_read_samples, left))
+            return _undecided(self.question, orders, self.gap, limit, is_probable=is_probable)
         return Result(self.question, Verdict.HOLDS, EVERY_ORDER if self._is_searched else proof)
 
     def open_gangs(self, region: Region) -> list[str]:

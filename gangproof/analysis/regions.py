@@ -23,6 +23,7 @@ _MIN_STEPS: Final = 40
 _SAMPLE_EFFORT: Final = 60
 """What the sample runs of a region may cost together, in attempts."""
 _STEPS_PER_JOB: Final = 3
+_MIN_SAMPLES: Final = 3
 Relevance = Callable[[State, Action], bool]
 Found = Node[State, Action]
 
@@ -65,29 +66,33 @@ class Region:
         """How many different runs the strategies have followed."""
         return len(self._runs) + len({each.end.steps for each in self.samples})
 
+    @property
+    def is_sampled(self) -> bool:
+        """Whether enough runs have ended one job at a time to call their common result probable."""
+        return len(self.samples) >= _MIN_SAMPLES or any(not each.had_choice for each in self.samples)
+
     def sample(self, count: int, budget: Budget) -> Iterator[Sample]:
-        """Yield up to ``count`` sample runs, as far as the size of the region and half of the time allow."""
+        """Yield up to ``count`` sample runs, as far as the size of the region allows. Raises Exhausted."""
         yield from self.samples
         first = next(self._model.initial_states())
         jobs = acting(self.transitions.model, first, first.members)
-        half = Budget(budget.seconds_left / 2, 0)  # float: seconds
         while self._can_sample and len(self.samples) < count:
             costs = [each.cost for each in self.samples]
             if (left := _SAMPLE_EFFORT * self.effort - sum(costs)) < max(costs, default=_STEPS_PER_JOB * len(jobs)):
                 return
             try:
-                self.samples.append(self._sample_run(len(self.samples), budget.share(left), half))
+                self.samples.append(self._sample_run(len(self.samples), budget.share(left)))
             except Exhausted:
+                budget.check()  # after a timeout, the next question tries this run again
                 self._can_sample = False
             else:
                 self._can_sample = self.samples[-1].had_choice
                 yield self.samples[-1]
 
-    def _sample_run(self, seed: int, budget: Budget, time: Budget) -> Sample:
+    def _sample_run(self, seed: int, budget: Budget) -> Sample:
         """It has a graph of its own, because a state keeps the steps of the first run that reaches it."""
 
         def is_open(state: State, action: Action) -> bool:
-            time.check()
             return not state.is_idle or any(gang.lacks_pods for gang in state.gangs.values())
 
         alone = Region(self._model, Part(self.gangs, self.workloads), is_small=self.is_small)

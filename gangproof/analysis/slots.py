@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
-from reference.cluster import Node, TaskGroup
+from reference.cluster import Cluster, Node, TaskGroup
 
 
 def slots(node: Node, group: TaskGroup) -> int:
@@ -13,6 +13,23 @@ def slots(node: Node, group: TaskGroup) -> int:
     return min(
         (max(node.available.amount(name), 0) // n for name, n in request.items() if n > 0), default=group.max_pods
     )
+
+
+def occupants(cluster: Cluster, groups: Collection[TaskGroup]) -> tuple[str, ...]:
+    """Return the pods outside the queues that hold what a pod of the groups lacks, on a node that is large enough."""
+    found = set[str]()
+    for group in groups:
+        lacking = {}
+        for node in cluster.nodes:
+            request = node.counted(group.pod_resource)
+            if node.admits(group.constraints) and request.fits_in(node.capacity):
+                lacking[node.name] = node, [name for name in request if request[name] > node.available.amount(name)]
+        for pod in cluster.foreign:
+            if pod.node in lacking:
+                node, names = lacking[pod.node]
+                if any(map(node.counted(pod.resources).amount, names)):
+                    found.add(pod.name)
+    return tuple(sorted(found))
 
 
 def room(nodes: Collection[Node], group: TaskGroup) -> int:

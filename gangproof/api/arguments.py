@@ -16,7 +16,7 @@ P = ParamSpec("P")
 R = TypeVar("R")
 StrPath: TypeAlias = str | os.PathLike[str]
 
-_SECONDS: Final = ("time_limit", "check_time_limit", "checkpoint_every", "timeout")
+_SECONDS: Final = ("time_limit", "check_time_limit", "total_time_limit", "checkpoint_every", "timeout")
 _MINIMA: Final = {
     **dict.fromkeys(("length", "max_atoms", "step", "steps"), 0),
     **dict.fromkeys(("clusters", "compaction", "max_candidates", "max_k", "max_states", "most_k", "samples"), 1),

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
@@ -13,7 +12,7 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.support import Support
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.budget import Budget, clock
 from gangproof.api.arguments import with_checked_limits
 from gangproof.api.inputs import RAY, Input, is_ray_input, paths_of, policy_name, reading
 from gangproof.errors import UsageError
@@ -137,7 +136,7 @@ def why_pending(
         return PendingReport(
             chosen, every.pending, starting, caveats=every.caveats, last_reported=reported, samples=every.samples
         )
-    deadline = time.monotonic() + time_limit
+    deadline = clock() + time_limit
     analysis = Analysis(cluster, chosen, options)
     one = prospects(cluster, chosen, gangs={name}, time_limit=time_limit / 2, analysis=analysis)
     pending = one.pending
@@ -154,7 +153,7 @@ def why_pending(
     explanation = _refused(pending[0], chosen)
     if any(app.name == name for app in cluster.applications):
         after = settled(_with_enforced_maxima(analysis), one.first_cycle, name)
-        alone = _fit(after, name, max(deadline - time.monotonic(), time_limit / 2))
+        alone = _fit(after, name, max(deadline - clock(), time_limit / 2))
         found = alone.explanation
         assert found is not None
         if found.status is Status.BLOCKED:

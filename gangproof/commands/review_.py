@@ -73,6 +73,12 @@ UNDECIDED = 3
     show_default=True,
     help="Time limit of each verification search, in seconds.",
 )
+@click.option(
+    "--total-time-limit",
+    type=Seconds(),
+    help="Seconds for the whole command. What is undecided by then is unknown.  "
+    "[default: 180; 3 times the larger of the two limits above, and at least 60]",
+)
 @gang_seed_option
 @click.option("--verbose", is_flag=True, help="Also print the reason for each verdict, and the evidence.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")

@@ -42,6 +42,12 @@ UNKNOWN = 3
 )
 @system_option
 @click.option("--time-limit", type=Seconds(), default=30.0, show_default=True, help="Seconds for each search.")
+@click.option(
+    "--total-time-limit",
+    type=Seconds(),
+    help="Seconds for the whole command. What is undecided by then is unknown.  "
+    "[default: 90; 3 times --time-limit, and at least 60]",
+)
 @click.option("--verbose", is_flag=True, help="Give the cause for each gang, and list every effect.")
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 def command(

@@ -23,7 +23,7 @@ _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|Cluster
 
 def describe(fix: Fix, *, verbose: bool = True) -> str:
     """Return the harm that a fix does, the change, its effects, and whether it lasts. Cautions need ``verbose``."""
-    basis = f"Probably ({counted(fix.orders_tried, 'order')} tried, no proof)" if fix.orders_tried else "Verified"
+    basis = f"Not proved ({counted(fix.orders_tried, 'order')} tried)" if fix.orders_tried else "Verified"
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = [lasting_text(fix.lasting)] if fix.lasting else []
@@ -119,13 +119,14 @@ def without_fix(problem: Problem) -> str:
     if not problem.complete and problem.only_waits:
         return "A gang that only waits needs no fix. Name one with --gang to search for a way to start it now."
     if not problem.complete:
-        return "The search ran out of time; --time-limit gives it more."
+        return "The search ran out of time; --time-limit gives it more, within --total-time-limit."
     if problem.unplaceable:
         pod, where = ("placeholder", " in the task-groups annotation") if problem.has_placeholders else ("pod", "")
-        return (
-            f"No setting helps: a {pod} of {series(problem.unplaceable)} fits no node, even an empty one. "
-            f"Change its requests, selectors or tolerations{where}, or add another type of node."
-        )
+        cause = f"No setting helps: a {pod} of {series(problem.unplaceable)} fits no node that it may use"
+        advice = f"its requests, selectors or tolerations{where}, or add another type of node."
+        if problem.occupants:
+            return f"{cause}, with {series(problem.occupants, 3)} holding room there. Free that room, change {advice}"
+        return f"{cause}, even an empty one. Change {advice}"
     if not problem.rejected:
         return "No setting applies to this cause: another person or controller must act."
     change, reason = problem.rejected[0]

@@ -98,6 +98,8 @@ class Problem:
     """Further changes that resolve it in all the orders that were tried, which were not all."""
     suggestions: tuple[Fix, ...] = ()
     """Further changes that resolve it only if an autoscaler adds nodes of a kind that the input does not show."""
+    occupants: tuple[str, ...] = ()
+    """The pods outside the queues, such as services, on nodes that an ``unplaceable`` pod would fit without them."""
 
     @property
     def offered(self) -> tuple[Fix, ...]:

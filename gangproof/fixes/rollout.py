@@ -30,6 +30,8 @@ class Operator(enum.Enum):
     """What the person who applies the fix can do."""
 
     APPLY = enum.auto()
+    SUBMIT = enum.auto()
+    """Submit the arriving gangs. The replacements of deleted pods may or may not have nodes by then."""
 
 
 @dataclass(frozen=True)
@@ -60,6 +62,10 @@ class Version:
     def model(self) -> Model:
         """Its model. Raises Exhausted."""
         return self.runs.full.model
+
+    def has_deleted(self, state: State) -> bool:
+        """Return whether the pods that the step deletes are gone, and their replacements exist."""
+        return not (state.ending or any(name in self.returning for name in self.model.controllers.retrying(state)))
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,7 +145,11 @@ class Rollout:
         """Return what the scheduler and the controllers can do, and then the next step."""
         version = self._versions[moment.version]
         if moment.is_deleting:
-            return [*version.runs.actions(moment.state)]
+            own = version.runs.actions(moment.state)
+            if not version.arriving:
+                return [*own]
+            own = [each for each in own if each.event is not Event.OBSERVE]
+            return [*own, Operator.SUBMIT] if version.has_deleted(moment.state) else [*own]
         if version is self._versions[-1]:
             return []
         own = version.runs.actions(moment.state) if moment.version else []
@@ -153,6 +163,9 @@ class Rollout:
         if isinstance(action, Action):
             for each in version.runs.successors(moment.state, action):
                 yield self._after_deletion(moment, each) if moment.is_deleting else replace(moment, state=each)
+            return
+        if action is Operator.SUBMIT:
+            yield self._landed(moment, moment.state)
             return
         history = (*moment.history, moment.state.decisions or ())
         after = self._versions[len(history)]
@@ -187,20 +200,27 @@ class Rollout:
         state = with_late_pods(version.model, with_deleted_pods(old, new), version.returning)
         if state is new:
             return None
-        state = state.without_workloads({gang.workload for name, gang in new.gangs.items() if name in version.arriving})
+        if version.arriving:
+            state = state.with_absent({gang.workload for name, gang in new.gangs.items() if name in version.arriving})
         return state if any(gang.waiting or gang.uncreated for gang in state.gangs.values()) else None
 
     def _after_deletion(self, moment: Moment, state: State) -> Moment:
-        """Return the next moment of a step that deletes pods. After the last pod, the drained nodes go too."""
+        """Return the next moment of a step that deletes pods."""
         charge()
         version, state = self._versions[moment.version], replace(state, is_settling=True)
-        model = version.model
-        if state.ending or any(name in version.returning for name in model.controllers.retrying(state)):
+        if version.arriving or not version.has_deleted(state):
             return replace(moment, state=state)
+        return self._landed(moment, state)
+
+    def _landed(self, moment: Moment, state: State) -> Moment:
+        """End a step that has deleted pods: the drained nodes go, and the new gangs arrive."""
+        version = self._versions[moment.version]
+        model = version.model
         if len(state.base.nodes) > len(model.cluster.nodes):
             nodes = tuple(node for node in state.base.nodes if node.name in model.labels)
             state = replace(state, base=replace(state.base, nodes=nodes))
-        state = state.with_gangs(gang for name, gang in model.initial.gangs.items() if name in version.arriving)
+        new = [gang for name, gang in model.initial.gangs.items() if name in version.arriving]
+        state = state.without_workloads({gang.workload for gang in new}).with_gangs(new)
         return Moment(replace(state.changed(), broken=state.broken), moment.history)
 
     def _inherited(self, version: Version, old: State, history: Sequence[Sequence[Cycle]]) -> State:

@@ -5,7 +5,6 @@ A remedy that removes one cause and reveals another is continued with the remedi
 
 from __future__ import annotations
 
-import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -13,9 +12,9 @@ from pathlib import Path
 from typing import Final, NamedTuple
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
-from gangproof.analysis.slots import room
+from gangproof.analysis.slots import occupants, room
 from gangproof.analysis.verification import Question, Result, Verdict
-from gangproof.analysis.verification.budget import OutOfTime, interrupted_at
+from gangproof.analysis.verification.budget import OutOfTime, clock, interrupted_at, time_left
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
 from gangproof.fixes.candidates import MAX_CAUSES, Candidate, Candidates, Values, changes_of
@@ -70,10 +69,11 @@ def fixes_of(
     """Like ``find_fixes``, for an input that is read. The caller may have its verdicts and all its diagnoses."""
     if not source.has_settings:
         return Fixes()
-    deadline, began = time.monotonic() + time_limit, time.monotonic()
+    time_limit = min(time_limit, time_left() / (1 + _GRACE))
+    deadline, began = clock() + time_limit, clock()
     before = Forecast(source, max(time_limit / 4, _TRIAL_SECONDS), known, pending)
     goals = list(problem_goals(before, quick, gangs))
-    trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (time.monotonic() - began)))
+    trials = Trials(before, max(_TRIAL_SECONDS, time_limit / 10, 4 * (clock() - began)))
     cutoff = deadline + time_limit * _GRACE
     search, problems = _Search(trials, quick, cutoff), []
     for position, goal in enumerate(goals):
@@ -83,7 +83,7 @@ def fixes_of(
             if goal.gang
             else 1 / (1 + sum(not g.gang for g in goals[position + 1 :]))
         )
-        trials.deadline = time.monotonic() + (deadline - time.monotonic()) * share
+        trials.deadline = clock() + (deadline - clock()) * share
         problems.append(search.solve(goal))
     if not (quick or skip_waiting):
         trials.deadline = deadline
@@ -210,8 +210,8 @@ class _Search:
         remedies = self._trials.remedies(scope)
         short = remedies.short_groups if scope.is_about_starting else []
         ruled_out = () if best or not is_complete else tuple(remedies.ruled_out())
-        too_large = (gang.name for gang, own in short if own.min_member and not room(scope.cluster.nodes, own))
-        names = () if ruled_out else tuple(dict.fromkeys(too_large))
+        too_large = [(gang.name, own) for gang, own in short if own.min_member and not room(scope.cluster.nodes, own)]
+        names = () if ruled_out else tuple(dict.fromkeys(name for name, _ in too_large))
         return Problem(
             _question(goal),
             tuple(sorted(scope.causes)),
@@ -224,6 +224,7 @@ class _Search:
             goal.only_waits,
             likely=tuple(each for each in best if each.orders_tried and not each.assumptions),
             suggestions=tuple(each for each in best if each.assumptions),
+            occupants=occupants(scope.cluster, [group for name, group in too_large if name in names]),
         )
 
     def _position(self, question: Question | None, fix: Fix) -> tuple[object, ...]:
@@ -239,7 +240,7 @@ class _Search:
         is_proved = any(self._meets(goal, each, needs_proof=True) for each in reused)
         if is_proved and trials.is_small and not _is_for_named_gang(goal):  # that gets its own alternatives too
             return
-        if not trials.allowed or time.monotonic() >= self._cutoff:
+        if not trials.allowed or clock() >= self._cutoff:
             raise OutOfTime
         if local := self._found_in_part(goal, first.scope):
             yield local
@@ -306,7 +307,7 @@ class _Search:
             except (InputError, NotEditable):
                 return []
         inner, found = self._parts[part], []
-        inner._trials.deadline = (time.monotonic() + trials.deadline) / 2
+        inner._trials.deadline = (clock() + trials.deadline) / 2
         if inner._trials.obstacle(goal) is None:
             return []
         fixes = inner.solve(goal).offered

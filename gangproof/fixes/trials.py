@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import sys
-import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import cached_property, partial
@@ -15,7 +14,7 @@ from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.lasting import lasting
 from gangproof.analysis.support import exceeds_limit
 from gangproof.analysis.verification import Question, Result, Verdict
-from gangproof.analysis.verification.budget import OutOfTime
+from gangproof.analysis.verification.budget import OutOfTime, clock
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.editing.source import Source
 from gangproof.editing.text import NotEditable
@@ -157,7 +156,7 @@ class Trials:
         key = tuple(sorted(each.text for each in changes))
         if (known := self._tried.get(key)) is not None:
             return known
-        if time.monotonic() >= self.deadline or not self.allowed:
+        if clock() >= self.deadline or not self.allowed:
             raise OutOfTime
         self.allowed -= 1
         found = self._run(changes)
@@ -237,7 +236,7 @@ class Trials:
                 and trial.after.result(question).verdict is Verdict.UNKNOWN
                 and question in trial.after.timed_out
             ):
-                trial.after.search(question, max(self.deadline - time.monotonic(), 0) / 2)
+                trial.after.search(question, max(self.deadline - clock(), 0) / 2)
 
     def obstacle(self, goal: Goal, trial: Trial | None = None) -> Obstacle | None:
         """Return why the cluster after ``trial``, or the unchanged one, is not proved to meet the goal."""

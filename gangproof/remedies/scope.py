@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, field
-from functools import cached_property
+from dataclasses import dataclass, field, replace
+from functools import cached_property, partial
 from typing import Final
 
 from gangproof.analysis.verification.results import Question
 from gangproof.editing.edits import Edit
 from gangproof.editing.source import Source
 from gangproof.editing.work import Work, work_of
-from gangproof.remedies.setting import Change, Risk, Setting, number, priced, quantity
+from gangproof.remedies.setting import Change, Risk, Setting, guarantee_price, number, quantity
 from reference.cluster import Application, Cluster, GangStatus, Queue, Reason, ReasonCode, Resources, total
 from reference.manifests import PlaceOf
 from reference.manifests.core.amounts import amount_of
@@ -155,9 +155,13 @@ class Scope:
         for key, each in mapping.members():
             name = base_name(key)
             if not self.resources or name in map(base_name, self.resources):
-                write = quantity(mapping, key, name, Risk.GUARANTEE)
-                for setting in number(f"{key} in {what}", amount_of(each, key), 0, 0, write, name):
-                    yield priced(setting, "a queue with a lower guarantee can count on less when the cluster is full")
+                write = partial(_lower_guarantee, mapping, key)
+                yield from number(f"{key} in {what}", amount_of(each, key), 0, 0, write, name)
+
+
+def _lower_guarantee(mapping: Field, key: str, text: str, amount: int) -> Change:
+    change = quantity(mapping, key, base_name(key), Risk.GUARANTEE)(text, amount)
+    return replace(change, price=guarantee_price(key, amount))
 
 
 def _request(gang: Application) -> Resources:

@@ -112,6 +112,13 @@ def priced(setting: Setting, price: str) -> Setting:
     return replace(setting, at=lambda step: replace(setting.at(step), price=price))
 
 
+def guarantee_price(resource: str, amount: int) -> str:
+    """Say what it costs to lower a queue's guarantee to this amount."""
+    if amount:
+        return "a queue with a lower guarantee can count on less when the cluster is full"
+    return f"a queue whose guarantee is lowered to 0 can count on no {resource} at all when the cluster is full"
+
+
 def unit_of(resource: str) -> int:
     """Return the amount of one core, GPU, Gi or unit."""
     return 1000 if resource == VCORE or is_gpu(resource) else 2**30 if resource in (MEMORY, "ephemeral-storage") else 1

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
+from gangproof.analysis.verification.budget import time_share, total_limit
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import RAY, check_system, paths_of, policy_name
 from gangproof.api.place import objectives_of
 from gangproof.errors import FileError, UsageError
 from gangproof.files import check_file, make_directory, write_text
 from gangproof.fixes.report import write_fixes
-from gangproof.review import Budget, Changes, Review, changes, render, with_fixes
+from gangproof.review import Budget, Changes, Review, render, with_fixes
 from gangproof.review.build import build
+from gangproof.review.difference import compare_reviews
 from gangproof.review.subject import Subject, read, read_one_or_two
 from reference.framework import PolicyLike
 from reference.manifests import System
@@ -50,6 +53,7 @@ def review_cluster(
     require_pair: bool = False,
     time_limit: float = 60.0,
     check_time_limit: float = 30.0,
+    total_time_limit: float | None = None,
     system: str | None = None,
     gang_seed: int = 1,
     gangs: Sequence[str] = (),
@@ -59,6 +63,7 @@ def review_cluster(
 
     Two paths that are each a whole input are compared as BEFORE and AFTER; ``require_pair`` rejects anything else.
     With ``fixes``, the ``gangs`` come first, and ``skip_waiting`` leaves out other gangs that only have to wait.
+    ``total_time_limit`` is for the whole call. By default it is 3 times the larger other limit, and at least 60 s.
     """
     check_system(system)
     policy = policy_name(policy, RAY)
@@ -67,14 +72,20 @@ def review_cluster(
         _check_output(output, [*inputs, *shared])
     gangs = [gangs] if isinstance(gangs, str) else gangs
     _prepare_fixes(fixes, gangs)
-    subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)
     budget = Budget(check_seconds=check_time_limit, place_seconds=time_limit)
-    *before, review = (build(each, policy, budget, options=options, objectives=chosen) for each in subjects)
-    if fixes is not None or (output is not None and not before):
-        review = with_fixes(review, time_limit=time_limit, quick=fixes is None, gangs=gangs, skip_waiting=skip_waiting)
+    reviewed = partial(build, policy=policy, budget=budget, options=options, objectives=chosen)
+    with total_limit(total_time_limit, max(time_limit, check_time_limit)):
+        subjects = _subjects(inputs, shared, System(system) if system else None, gang_seed, require_pair=require_pair)
+        with time_share(1 if fixes is None else 2 / 3):
+            changed = compare_reviews(*(partial(reviewed, each) for each in subjects)) if len(subjects) == 2 else None
+            review = changed.after if changed else reviewed(subjects[0])
+        if fixes is not None or (output is not None and changed is None):
+            review = with_fixes(
+                review, time_limit=time_limit, quick=fixes is None, gangs=gangs, skip_waiting=skip_waiting
+            )
+            changed = replace(changed, after=review) if changed else None
     if fixes is not None and review.fixes is not None:
         write_fixes(review.fixes, Path(fixes))
-    changed = changes(before[0], review) if len(before) == 1 else None
     if output is not None:
         write_text(Path(output), render(review, changed))
     return Reviewed(review, changed)

@@ -14,6 +14,7 @@ from gangproof.analysis.lasting import lasting
 from gangproof.analysis.samples import PoolSamples
 from gangproof.analysis.verification import Question, Result, Verdict, Verification, verify
 from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import time_left, time_share
 from gangproof.editing.source import Source
 from gangproof.fixes import Fixes
 from gangproof.remedies.scope import is_small
@@ -80,10 +81,14 @@ class Review(Displayed):
     """Whether the gangs are diagnosed under the cluster's own scheduler."""
     samples: tuple[PoolSamples, ...] = ()
     """For the pools with undecided gangs, who was left waiting or evicted in sample runs."""
+    timeout: str = ""
+    """In a comparison: why a search ran out of time. That may hide a regression."""
 
     @property
     def decided(self) -> bool:
         """Whether every check has an answer and the optimum is proved."""
+        if self.timeout:
+            return False
         return self.placed.proven and all(check.outcome is not Outcome.UNKNOWN for check in self.checks)
 
     @property
@@ -128,7 +133,7 @@ def build(
     budget, system, question = budget or Budget(), subject.system.value, subject.question
     if isinstance(question, Cluster):
         question = replace(question, system=system)
-    placed = place(question, policy, budget.place_seconds, options, objectives)
+    placed = place(question, policy, min(budget.place_seconds, time_left() / 2), options, objectives)
     cluster = question if isinstance(question, Cluster) else placed.cluster
     if isinstance(question, Cluster):
         verified, diagnoses, found = _analysed(question, placed, budget, options, analysis)
@@ -137,7 +142,7 @@ def build(
         from gangproof.systems.ray.demand import RayAnalysis
         from gangproof.systems.ray.verdicts import verify_ray
 
-        ray, found = RayAnalysis(question, budget.check_seconds), None
+        ray, found = RayAnalysis(question, min(budget.check_seconds, time_left())), None
         verified, waiting = verify_ray(ray, subject.caveats), tuple(_waiting_in_ray(ray, placed, budget))
     results = verified.results
     checks = tuple(Check(each, cluster, system) for each in results if each.verdict is not Verdict.NOT_CHECKED)
@@ -219,7 +224,10 @@ def _analysed(
     """Return the verdicts under the cluster's own scheduler, and the diagnoses under the policy that was placed."""
     analysis, seconds = known or Analysis(cluster, placed.policy, options, placed.run), budget.check_seconds
     is_own = not options and placed.policy == default_policy(cluster)
-    verified = verify(cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None)
+    with time_share(3 / 4):
+        verified = verify(
+            cluster, time_limit=seconds, max_states=budget.max_states, analysis=analysis if is_own else None
+        )
     found = None if placed.refusals else prospects(cluster, placed.policy, time_limit=seconds, analysis=analysis)
     diagnoses = {each.gang: each for each in found.pending} if found else {}
     if is_own:
@@ -278,6 +286,8 @@ def _can_explain(cluster: Cluster) -> bool:
 def _corrections(placed: Placed, gang: str, seconds: float) -> tuple[str, ...]:
     from solver_placement import explain
 
+    if not (seconds := min(seconds, time_left())):
+        return ()
     found = explain.explain_pending(explain.settled(placed.cluster, placed.greedy, gang), gang, time_limit=seconds)
     if found.status is explain.Status.FITS:
         return ("there is room within all limits: only the scheduler's rules block it",)

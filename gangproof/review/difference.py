@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import enum
 import itertools
-from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass, fields
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
 from gangproof.analysis.verification import Question, Verdict, Violation, verify
+from gangproof.analysis.verification.budget import current_deadline, time_share
 from gangproof.analysis.verification.inventory import Inventory
 from gangproof.render.amounts import show_limit
 from gangproof.render.change import Change as Change
@@ -56,6 +57,18 @@ def changes(before: Review, after: Review) -> Changes:
     effects += [Change("launches", *each) for each in _differing(*launches, missing="0")]
     effects.sort(key=lambda each: not each.regression)
     return Changes(before, after, tuple(_settings(before, after)), tuple(effects))
+
+
+def compare_reviews(build_before: Callable[[], Review], build_after: Callable[[], Review]) -> Changes:
+    """Build and compare two reviews. If any search of the command has run out of time, the second is undecided."""
+    with time_share(1 / 2):
+        before = build_before()
+    found = changes(before, build_after())
+    if (total := current_deadline().total) and total.timeout:
+        caution = f"a regression may be missing, because {total.timeout}"
+        after = replace(found.after, timeout=total.timeout, cautions=(*found.after.cautions, caution))
+        return replace(found, after=after)
+    return found
 
 
 def _differing(old: Mapping[str, str], new: Mapping[str, str], *, missing: str = ABSENT) -> list[tuple[str, str, str]]:
@@ -110,7 +123,8 @@ def _properties(before: Review, after: Review) -> Iterator[Change]:
         was, now = (side[question].outcome.value if question in side else ABSENT for side in (old, new))
         check = new.get(question)
         if check is None or check.outcome is Outcome.HOLDS:
-            yield from [Change("property", question.value, was, now)] * (was != now)
+            if was != now:
+                yield Change("property", question.value, was, now)
         elif was != now:
             gangs = check.result.gangs
             harms = question is Question.NEVER_STARTS or not (gangs and blocked.issuperset(gangs))

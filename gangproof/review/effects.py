@@ -62,7 +62,7 @@ def doubts_text(changed: Changes, caveat_limit: int | None = None) -> str:
     """Return what may hide other effects."""
     sides: dict[str, list[str]] = {}
     for side, review in (("before", changed.before), ("after", changed.after)):
-        undecided = [] if review.decided else ["a check or the optimum is undecided"]
+        undecided = [] if review.decided or review.timeout else ["a check or the optimum is undecided"]
         for caution in dict.fromkeys((*undecided, *review.cautions)):
             sides.setdefault(caution, []).append(side)
     lines = [f"caution, {' and '.join(own)}: {caution}" for caution, own in sides.items()]

@@ -109,7 +109,10 @@ def _remark(result: Result, found: Sequence[Problem]) -> str:
     if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
         return f"problem{'s' * (len(numbers) > 1)} {', '.join(numbers[:9])}{', ...' * bool(numbers[9:])}"
     if result.likely:
-        return f"probably holds: {counted(result.orders_tried, 'order')} tried, no proof"
+        orders = counted(result.orders_tried, "order")
+        if result.is_probable:
+            return f"probably holds: {orders} tried, no proof"
+        return f"no violation in {orders}, too few to judge"
     if result.verdict is Verdict.HOLDS:
         return "by design" if result.by_design else ""
     return result.summary

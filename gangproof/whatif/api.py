@@ -9,6 +9,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from gangproof.analysis.verification.budget import time_share, total_limit
 from gangproof.api.arguments import StrPath, with_checked_limits
 from gangproof.api.inputs import check_system, paths_of, recognising_ray
 from gangproof.editing.source import Documents
@@ -54,6 +55,7 @@ def what_if(
     no_evictions: bool = False,
     output: StrPath | None = None,
     time_limit: float = 30.0,
+    total_time_limit: float | None = None,
     system: str | None = None,
 ) -> WhatIf:
     """Say what happens to a snapshot if manifests are submitted, objects are patched, or nodes are added or drained.
@@ -64,6 +66,8 @@ def what_if(
     ``durations`` or the snapshot tell it. With ``moves``, a gang that does not start gets the fewest pods to move.
     The result's ``is_acceptable()`` allows a gang that only has to wait with ``may_wait``, and no gang that evicts
     another with ``no_evictions``.
+    ``time_limit`` is for each search, and ``total_time_limit`` for the whole call: by default 3 times as much, and at
+    least 60 s.
     """
     check_system(system)
     inputs, manifests, files, drained, asked = paths_of(paths), *map(_texts, (submit, patches, drain, gangs))
@@ -71,24 +75,25 @@ def what_if(
     _check_question(is_changed=is_changed, has_gangs=bool(manifests or asked), needs_gangs=bool(moves or durations))
     if output is not None:
         check_file(Path(output), [Path(path) for path in (*inputs, *manifests, *files)])
-    source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
-    found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
-    found = with_cordon_caveats(with_missed_losses(found, time_limit), time_limit)
-    known = Durations(found.after, None if durations is None else os.fspath(durations))
-    named = _gangs_named(found.cluster, asked)
-    rollout = partial(_in_one_step, found) if is_changed else None
-    forecast = Forecast(replace(found.after, cluster=found.cluster), time_limit, rollout=rollout)
-    names = list(dict.fromkeys([*found.submitted, *named]))
-    result = _consequences(found, forecast, names, time_limit, is_changed=is_changed)
-    answers = [
-        with_timing(each, forecast.analysis, known, time_limit) if each.gang in named or durations else each
-        for each in result.gangs
-    ]
-    if found.racing:
-        why = f"it depends on whether the drain fails {sample(list(found.may_be_lost))}"
-        answers = [replace(each, start_time=None, why_no_time=why) if each.start_time else each for each in answers]
-    answers = [with_moves(each, forecast.analysis, time_limit) if moves else each for each in answers]
-    comparison = _compared(found, forecast, time_limit) if output or is_changed else None
+    with total_limit(total_time_limit, time_limit):
+        source = _snapshot(inputs, system, only_submits=bool(manifests) and not (is_changed or output))
+        found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
+        known = Durations(found.after, None if durations is None else os.fspath(durations))
+        named = _gangs_named(found.cluster, asked)
+        with time_share(1 / 3):
+            found = with_cordon_caveats(with_missed_losses(found, time_limit), time_limit)
+        rollout = partial(_in_one_step, found) if is_changed else None
+        forecast = Forecast(replace(found.after, cluster=found.cluster), time_limit, rollout=rollout)
+        names = list(dict.fromkeys([*found.submitted, *named]))
+        with time_share(1 / 2 if output or is_changed else 1):
+            result = _consequences(found, forecast, names, time_limit, is_changed=is_changed)
+            answers = [
+                _timed(each, found, forecast, known, time_limit) if each.gang in named or durations else each
+                for each in result.gangs
+            ]
+            if moves:
+                answers = [with_moves(each, forecast.analysis, time_limit) for each in answers]
+        comparison = _compared(found, forecast, time_limit) if output or is_changed else None
     if comparison is not None and output is not None:
         from gangproof.review import render
 
@@ -132,7 +137,9 @@ def _consequences(
     """Return what happens at once: which of the gangs start, and which other work is delayed or lost."""
     answers, caveats, delays, lost = list[GangAnswer](), found.cluster.caveats, tuple[str, ...](), found.lost
     if names:
-        answers, caveats = answers_now(forecast, names, seconds, is_changed=is_changed)
+        answers, caveats = answers_now(
+            forecast, names, seconds, is_changed=is_changed, pods_return=bool(found.requeued)
+        )
         delays = delayed_gangs(found, forecast.analysis, seconds)
         lost += tuple(each for each in lost_victims(forecast.analysis, answers) if each not in lost)
     lost, may_be_lost = _lost_in_any_order(forecast, lost) if is_changed else (lost, ())
@@ -158,6 +165,14 @@ def _consequences(
         changes_cluster=is_changed,
         may_be_lost=may_be_lost,
     )
+
+
+def _timed(answer: GangAnswer, found: Changed, forecast: Forecast, known: Durations, seconds: float) -> GangAnswer:
+    answer = with_timing(answer, forecast.analysis, known, seconds)
+    if found.racing and answer.start_time:
+        why = f"it depends on whether the drain fails {sample(list(found.may_be_lost))}"
+        return replace(answer, start_time=None, why_no_time=why)
+    return answer
 
 
 def _in_one_step(found: Changed, after: Model) -> Rollout:
@@ -196,8 +211,8 @@ def _one_gang(cluster: Cluster, name: str) -> str:
 
 def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
     from gangproof.review import Budget as ReviewBudget
-    from gangproof.review import changes
     from gangproof.review.build import build
+    from gangproof.review.difference import compare_reviews
     from gangproof.review.subject import subject_of
 
     before = subject_of(found.before)
@@ -205,7 +220,12 @@ def _compared(found: Changed, forecast: Forecast, seconds: float) -> Changes:
         subject_of(found.after), question=found.cluster, title=f"if you {' and '.join(found.texts) or 'wait'}"
     )
     budget = ReviewBudget(check_seconds=seconds, place_seconds=seconds)
-    compared = changes(build(before, budget=budget), build(after, budget=budget, analysis=forecast.analysis))
+    if found.cluster.applications:
+        with time_share(1 / 3):  # the reviews may leave no time for the races
+            forecast.openings()
+    compared = compare_reviews(
+        partial(build, before, budget=budget), partial(build, after, budget=budget, analysis=forecast.analysis)
+    )
     lost = (Change("gang", name, "running", "lost", "nothing creates its pods again", True) for name in found.lost)
     why = "it depends on whether an operator sees a drained pod before it is gone"
     at_risk = (Change("gang", name, "running", "may be lost", why, True) for name in found.may_be_lost)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
+from gangproof.analysis.verification.budget import time_share
 from gangproof.whatif.changes import Changed
-from gangproof.whatif.missed_losses import outcomes
+from gangproof.whatif.missed_losses import TIMED_OUT, outcomes
 from reference.cluster import Caveat, Cluster, Effect
 from reference.cluster.node import CORDON
 from reference.errors import sample
@@ -22,16 +23,19 @@ def with_cordon_caveats(found: Changed, seconds: float) -> Changed:
     drained = (node for node in found.after.cluster.nodes if node.name in found.drained)
     cordoned = (replace(node, schedulable=False, taints=(*node.taints, CORDON)) for node in drained)
     waiting = sorted(app.name for app in cluster.applications)
-    removed, _ = outcomes(cluster, waiting, seconds / 2)
+    with time_share(1 / 2):
+        removed, _ = outcomes(cluster, waiting, seconds / 2)
     kept, _ = outcomes(replace(cluster, nodes=(*cluster.nodes, *cordoned)), waiting, seconds / 2)
     caveats = []
     for name in waiting:
-        if name in kept and name in removed and kept[name] != removed[name]:
-            text = (
-                f"kubectl drain leaves {sample(list(found.drained))} cordoned, which changes the answer for {name} "
-                f"from '{removed[name]}' to '{kept[name]}'"
-            )
-            caveats.append(Caveat(CORDONED_NODE, text, name, effects=Effect.BLOCKS | Effect.ADMITS))
+        if TIMED_OUT in (kept.get(name), removed.get(name)):
+            effect = "and the time ran out before the effect of that was known"
+        elif name in kept and name in removed and kept[name] != removed[name]:
+            effect = f"which changes the answer for {name} from '{removed[name]}' to '{kept[name]}'"
+        else:
+            continue
+        text = f"kubectl drain leaves {sample(list(found.drained))} cordoned, {effect}"
+        caveats.append(Caveat(CORDONED_NODE, text, name, effects=Effect.BLOCKS | Effect.ADMITS))
     return replace(found, cluster=replace(cluster, caveats=(*cluster.caveats, *caveats)))
 
 

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import math
 import sys
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
+from gangproof.analysis.reductions import Immediate
+from gangproof.analysis.regions import effort
+from gangproof.analysis.search import Search
+from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.editing.source import Source
+from gangproof.fixes.deletions import with_deleted_pods, with_late_pods
 from gangproof.systems import default_policy, scheduler_of
 from gangproof.whatif.losses import racing_jobs
 from reference.cluster import Cluster, RunningPod
 from reference.cluster.reasons import CaveatCode
-from reference.dynamics import Action, Event, Model, State
+from reference.dynamics import Action, Event, Model, State, Transitions
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,9 +66,38 @@ def _cluster_after(model: Model, state: State, gone: Sequence[RunningPod]) -> Cl
 
 
 def _before_submission(model: Model, state: State, submitted: Sequence[str]) -> State:
-    """The drain comes first: its replacement pods take the room that they find, and the new gangs are the youngest."""
-    hit = (gang for gang in state.gangs.values() if gang.losses and gang.left and model.scheduler.places_singly(gang))
+    """The drain comes first, so the new gangs are the youngest.
+
+    Replacement pods are bound here if they get the same nodes in every order. Otherwise the analysis orders them.
+    """
+    hit = [gang for gang in state.gangs.values() if gang.losses and gang.left and model.scheduler.places_singly(gang)]
     if workloads := tuple(dict.fromkeys(gang.workload for gang in hit)):
-        state = model.controllers.create(model.next_state(state, Action(Event.BIND, workloads, sys.maxsize)))
+        bound = model.controllers.create(model.next_state(state, Action(Event.BIND, workloads, sys.maxsize)))
+        absent = {state.gangs[name].workload for name in submitted if name in state.gangs}
+        if _is_only_placement(model, state.with_absent(absent), bound, {gang.name for gang in hit}):
+            state = bound
     new = sorted((state.gangs[name] for name in submitted if name in state.gangs), key=lambda g: g.definition.submitted)
     return state.with_gangs(gang.submitted_as(number) for number, gang in enumerate(new, state.next_submitted))
+
+
+def _is_only_placement(model: Model, start: State, bound: State, gangs: Collection[str]) -> bool:
+    """Return whether every run from ``start`` gives the gangs the nodes that they have in ``bound``."""
+
+    def placement(state: State) -> Counter[tuple[str, str, str]]:
+        pods = (pod for pod in state.pods.values() if pod.application in gangs)
+        return Counter((pod.application, pod.task_group, pod.node) for pod in pods)
+
+    def is_before_submission(state: State, action: Action) -> bool:
+        return action.event is not Event.OBSERVE
+
+    returning = [name for name, gang in start.gangs.items() if gang.losses]
+    start = with_late_pods(model, with_deleted_pods(model.snapshot, start), returning)
+    runs, expected = Immediate(Transitions(model, replace(start, is_settling=True))), placement(bound)
+    try:
+        for found in Search(runs).explore(is_before_submission, Budget(math.inf, 4 * effort(model, start)).step):
+            has_ended = not any(is_before_submission(found.state, each) for each in runs.actions(found.state))
+            if placement(found.state) - expected or (has_ended and placement(found.state) != expected):
+                return False
+    except Exhausted:
+        return False
+    return True

@@ -10,7 +10,7 @@ from dataclasses import replace
 from gangproof.analysis.diagnosis import Diagnosis, Outlook, prospects
 from gangproof.analysis.opening import starts_in
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.budget import Budget, time_left
 from gangproof.fixes.forecast import Forecast
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed
@@ -24,12 +24,14 @@ from reference.errors import sample
 
 
 def answers_now(
-    forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool
+    forecast: Forecast, names: Sequence[str], seconds: float, *, is_changed: bool, pods_return: bool = False
 ) -> tuple[list[GangAnswer], tuple[Caveat, ...]]:
     """Say whether each gang starts now. A change of the cluster opens further races."""
     cluster, analysis = forecast.cluster, forecast.analysis
     now = prospects(cluster, default_policy(cluster), gangs=names, time_limit=seconds, analysis=analysis)
-    pending = {each.gang: _overtaking(forecast, each) if is_changed else each for each in now.pending}
+    pending = {
+        each.gang: _overtaking(forecast, each, pods_return=pods_return) if is_changed else each for each in now.pending
+    }
     pending = {name: _with_doubt(analysis, each) for name, each in pending.items()}
     pending |= {name: race for name in now.placement.admitted if is_changed and (race := _raced(forecast, name))}
     bound = {pod.name for pod in cluster.running}
@@ -56,14 +58,20 @@ def _raced(after: Forecast, gang: str) -> Diagnosis | None:
     return Diagnosis(gang, Reason(text, ReasonCode.UNSUPPORTED), Outlook.WAIT, advice)
 
 
-def _overtaking(after: Forecast, found: Diagnosis) -> Diagnosis:
+def _overtaking(after: Forecast, found: Diagnosis, *, pods_return: bool) -> Diagnosis:
     """A gang that waits in the likeliest order may start at once in another."""
     if found.outlook not in (Outlook.WAIT, Outlook.UNKNOWN) or found.reason.code is ReasonCode.UNSUPPORTED:
         return found
-    (likeliest, *others), model = after.openings()[0], after.analysis.model
-    if starts_in(model, likeliest, found.gang) or not any(starts_in(model, each, found.gang) for each in others):
+    (likeliest, *others), is_complete = after.openings()
+    model = after.analysis.model
+    if starts_in(model, likeliest, found.gang):
         return found
-    text = f"it can get the room before other gangs, and otherwise {found.reason}"
+    if any(starts_in(model, each, found.gang) for each in others):
+        text = f"it can get the room before other gangs, and otherwise {found.reason}"
+    elif pods_return and not is_complete:
+        text = f"not every order in which the drained pods return could be tried. In the likeliest one: {found.reason}"
+    else:
+        return found
     return replace(found, reason=Reason(text, ReasonCode.UNSUPPORTED))
 
 
@@ -138,7 +146,7 @@ def _moves(model: Model, gang: str, seconds: float) -> Moves:
     from gangproof.api.place import place
 
     def plan(cluster: Cluster) -> tuple[Moves, int]:
-        found = place(cluster, seconds, objectives=("admission", "moves"), gangs=[gang])
+        found = place(cluster, min(seconds, time_left()), objectives=("admission", "moves"), gangs=[gang])
         moves, is_proved = found.placement.moves, all(each.proven for each in found.phases)
         cost = losses(model, {each.pod for each in moves}, is_drain=True)
         racing = uncertain_losses(model, cost.lost)
@@ -147,6 +155,8 @@ def _moves(model: Model, gang: str, seconds: float) -> Moves:
 
     if all(app.name != gang for app in model.cluster.applications):
         return Moves(False, (), True)  # on hold, wherever the other pods are
+    if not time_left():
+        return Moves(False, (), False)
     first, cost = plan(model.cluster)
     if cost == len(first.moves):
         return first

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-import time
+import sys
 from collections.abc import Collection
 from dataclasses import replace
 from itertools import combinations
 from typing import Final
 
-from gangproof.analysis.diagnosis import prospects
+from gangproof.analysis.diagnosis import Outlook, prospects
 from gangproof.analysis.verification.analysis import Analysis
+from gangproof.analysis.verification.budget import Budget, Exhausted, time_share
 from gangproof.systems import default_policy
 from gangproof.whatif.changes import Changed
 from gangproof.whatif.drains import drain_nodes
@@ -18,29 +19,36 @@ from reference.cluster import Caveat, Cluster, Effect, RunningPod
 from reference.errors import sample
 
 MISSED_LOSS: Final = "missed pod loss"
+TIMED_OUT: Final = "timed out"
+"""An outcome that agrees with no other, because a later search may get further."""
 _MAX_JOBS: Final = 5
 """Each job doubles the number of outcomes."""
 
 
 def with_missed_losses(found: Changed, seconds: float) -> Changed:
     """Add a caveat for each gang whose answer differs if some of the ``racing`` jobs do not fail."""
-    jobs, cluster, deadline = found.racing, found.cluster, time.monotonic() + seconds
+    jobs, cluster, budget = found.racing, found.cluster, Budget(seconds, sys.maxsize)
     if not jobs:
         return found
     racing = frozenset[str]().union(*jobs)
     is_complete = len(jobs) <= _MAX_JOBS
     sizes = range(len(jobs), 0, -1) if is_complete else [len(jobs)]
     waiting = {*(app.name for app in cluster.applications), *cluster.on_hold()} - racing
-    expected, victims = outcomes(cluster, waiting, seconds / 2)
+    with time_share(1 / 2):
+        expected, victims = outcomes(cluster, waiting, seconds / 2)
     doubted, may_be_lost = set() if is_complete else set(waiting), set(racing.intersection(found.lost))
     for missed in (each for size in sizes for each in combinations(jobs, size)):
-        if (left := deadline - time.monotonic()) <= 0:
+        try:
+            budget.check()
+        except Exhausted:
             doubted = waiting
             break
         before = _replacing_pods(found.after.cluster, frozenset[str]().union(*missed))
         after = drain_nodes(replace(found.after, cluster=before), found.drained, found.submitted).cluster
-        answers, lost = outcomes(after, waiting - doubted, left)
-        doubted |= {name for name in waiting if answers.get(name) != expected.get(name)}
+        answers, lost = outcomes(after, waiting - doubted, budget.seconds_left)
+        doubted |= {
+            name for name in waiting if answers.get(name) != expected.get(name) or answers.get(name) == TIMED_OUT
+        }
         may_be_lost |= lost ^ victims
     text = f"the operator may replace the drained pods of {sample(sorted(racing & may_be_lost))} and not fail the job"
     doubts = (Caveat(MISSED_LOSS, text, name, effects=Effect.BLOCKS | Effect.ADMITS) for name in sorted(doubted))
@@ -60,7 +68,8 @@ def outcomes(cluster: Cluster, gangs: Collection[str], seconds: float) -> tuple[
     evictions = [each for each in now.placement.evictions if each.preemptor]
     preemptors = {each.preemptor for each in evictions}
     answers = {name: "starts by evicting" if name in preemptors else "starts now" for name in now.placement.admitted}
-    answers |= {each.gang: each.outlook.value for each in now.pending}
+    for each in now.pending:
+        answers[each.gang] = TIMED_OUT if now.timed_out and each.outlook is Outlook.UNKNOWN else each.outlook.value
     return answers, set(losses(analysis.model, {each.victim for each in evictions}, is_drain=False).lost)
 
 

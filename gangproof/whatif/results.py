@@ -93,13 +93,24 @@ class WhatIf(AboutCluster):
         pending = [each.diagnosis for each in self.gangs if each.diagnosis]
         outlooks = {Outlook.UNKNOWN if may_start_now(each) and not self.may_wait else each.outlook for each in pending}
         is_worse = self.comparison and self.comparison.regressions and self.changes_cluster
-        if outlooks - {Outlook.UNKNOWN, *[Outlook.WAIT] * self.may_wait} or is_worse:
+        if self.may_wait:
+            outlooks.discard(Outlook.WAIT)
+        if outlooks - {Outlook.UNKNOWN} or is_worse:
             return False
         if self.no_evictions and any(each.evicts for each in self.gangs):
             return False
-        checks = self.comparison.after.checks if self.comparison and self.changes_cluster else ()
-        is_open = any(each.result.verdict is Verdict.UNKNOWN for each in checks)
+        is_open = self.comparison and self.changes_cluster and _may_hide_regression(self.comparison)
         return None if Outlook.UNKNOWN in outlooks or is_open or self.unanswered else True
+
+
+def _may_hide_regression(comparison: Changes) -> bool:
+    before, after = (
+        {each.result.question: each.result.verdict for each in side.checks}
+        for side in (comparison.before, comparison.after)
+    )
+    if comparison.after.timeout or Verdict.UNKNOWN in after.values():
+        return True
+    return any(before.get(question) is Verdict.UNKNOWN for question in after if after[question] is Verdict.VIOLATED)
 
 
 def may_start_now(gang: Diagnosis) -> bool:

@@ -1,4 +1,4 @@
-"""The time and state limits of one search, and a deadline for many."""
+"""The time and state limits of one search, and the deadline that all searches of a command share."""
 
 # float: seconds only
 from __future__ import annotations
@@ -8,10 +8,13 @@ import time
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
+from dataclasses import dataclass, replace
+from typing import Final
 
 from reference.dynamics.meter import metered
 
-_shared_deadline: ContextVar[float] = ContextVar("shared_deadline", default=math.inf)
+_TOTAL_FACTOR: Final = 3
+_MIN_TOTAL_SECONDS: Final = 60.0
 
 
 class Exhausted(Exception):
@@ -22,22 +25,86 @@ class OutOfTime(Exception):
     """A task of many searches has used up its time. Unlike Exhausted, no search turns this into UNKNOWN."""
 
 
+@dataclass(slots=True)
+class TotalLimit:
+    """The time limit of a whole command."""
+
+    seconds: float
+    timeout: str = ""
+    """Why a search of the command ran out of time, at this limit or at its own. Empty if none did."""
+
+
+@dataclass(frozen=True, slots=True)
+class Deadline:
+    """``at`` is a value of ``clock``."""
+
+    at: float = math.inf
+    total: TotalLimit | None = None
+    interrupts: bool = False
+    """Whether a search raises OutOfTime at the deadline, instead of answering UNKNOWN."""
+
+
+_NO_DEADLINE: Final = Deadline()
+_current: ContextVar[Deadline] = ContextVar("deadline", default=_NO_DEADLINE)
+
+
+def clock() -> float:
+    """Return the time in seconds. Every deadline of a cluster's analysis reads it here."""
+    return time.monotonic()
+
+
+def current_deadline() -> Deadline:
+    """Return the deadline of the innermost block."""
+    return _current.get()
+
+
+def time_left() -> float:
+    """Return the seconds until the deadline."""
+    return max(_current.get().at - clock(), 0.0)
+
+
 @contextmanager
-def interrupted_at(deadline: float) -> Iterator[None]:
-    """Make every budget raise OutOfTime in this block once ``time.monotonic`` reaches the deadline."""
-    token = _shared_deadline.set(min(deadline, _shared_deadline.get()))
+def total_limit(seconds: float | None, longest_search: float) -> Iterator[TotalLimit]:
+    """End all searches in this block after ``seconds``. The default grows with the limit of the longest search."""
+    if seconds is None:
+        seconds = max(_TOTAL_FACTOR * longest_search, _MIN_TOTAL_SECONDS)
+    total = TotalLimit(seconds)
+    with _using(Deadline(clock() + min(seconds, time_left()), total)):
+        yield total
+
+
+def time_share(fraction: float) -> AbstractContextManager[None]:
+    """Give this block at most a fraction of the remaining time, so that later searches get some too."""
+    return _using(replace(_current.get(), at=clock() + fraction * time_left()))
+
+
+def interrupted_at(deadline: float) -> AbstractContextManager[None]:
+    """Make every budget in this block raise OutOfTime at this deadline, or at the current one if that is earlier."""
+    return _using(Deadline(min(deadline, _current.get().at), interrupts=True))
+
+
+@contextmanager
+def past_deadline() -> Iterator[None]:
+    """Let work finish that even an UNKNOWN answer needs. Only ``interrupted_at`` stops it."""
+    with _using(_current.get() if _current.get().interrupts else _NO_DEADLINE):
+        yield
+
+
+@contextmanager
+def _using(deadline: Deadline) -> Iterator[None]:
+    token = _current.set(deadline)
     try:
         yield
     finally:
-        _shared_deadline.reset(token)
+        _current.reset(token)
 
 
 class Budget:
-    """Counts from its creation."""
+    """Counts from its creation, and ends at the current deadline at the latest."""
 
     def __init__(self, seconds: float, states: int) -> None:
         self._seconds, self._states = seconds, states
-        self._deadline, self._spent = time.monotonic() + seconds, 0
+        self._deadline, self._spent = clock() + seconds, 0
         self._origin, self._is_share = self, False
         self.timed_out = False
         """Whether the time limit has stopped a search with this budget, or with one that was derived from it."""
@@ -45,7 +112,7 @@ class Budget:
     @property
     def seconds_left(self) -> float:
         """The time until the deadline."""
-        return max(min(self._deadline, _shared_deadline.get()) - time.monotonic(), 0.0)
+        return max(min(self._deadline, current_deadline().at) - clock(), 0.0)
 
     @property
     def is_share_spent(self) -> bool:
@@ -75,11 +142,18 @@ class Budget:
 
     def check(self) -> None:
         """Raise Exhausted if the time is up."""
-        if not self.seconds_left:
-            if time.monotonic() >= _shared_deadline.get():
-                raise OutOfTime
-            self.timed_out = self._origin.timed_out = True
-            raise Exhausted(f"the time limit of {self._seconds:g} s was reached")
+        if self.seconds_left:
+            return
+        shared = current_deadline()
+        if shared.interrupts and clock() >= shared.at:
+            raise OutOfTime
+        self.timed_out = self._origin.timed_out = True
+        reason = f"the time limit of {self._seconds:g} s was reached"
+        if shared.total:
+            if shared.at < self._deadline:
+                reason = f"the total time limit of {shared.total.seconds:g} s left too little time"
+            shared.total.timeout = reason
+        raise Exhausted(reason)
 
     def renewed(self) -> Budget:
         """Return a budget with the same limits that counts from now."""

@@ -95,6 +95,8 @@ class Result:
     """If the verdict is UNKNOWN only because not every order was tried: the verdict of those that were."""
     orders_tried: int = 0
     """How many orders ``likely`` rests on."""
+    is_probable: bool = False
+    """Whether enough of those orders are sample runs, which end one job at a time."""
 
     @classmethod
     def violated(cls, question: Question, *violations: Violation) -> Result:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from gangproof.analysis import questions as answers
 from gangproof.analysis.verification.analysis import Analysis
-from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.analysis.verification.budget import Budget, Exhausted, time_share
 from gangproof.analysis.verification.qualification import qualified
 from gangproof.analysis.verification.results import Question, Result, Verdict, Verification
 from gangproof.systems import PROFILES
@@ -39,9 +39,11 @@ def verify(
     policy = PROFILES[system].policy
     analysis = analysis or Analysis(replace(cluster, system=system), policy)
     results, timed_out = list[Result](), list[Question]()
-    for question in questions:
+    asked = list(questions)
+    for question in asked:
         budget, completed = Budget(time_limit, max_states), analysis.completed_searches
-        result = _answer(analysis, question, budget)
+        with time_share(1 if question is asked[-1] else 1 / 2):
+            result = _answer(analysis, question, budget)
         # The questions share their searches, so this one may have completed the search of an earlier one.
         for earlier in tuple(timed_out) if analysis.completed_searches > completed else ():
             rest = Budget(budget.seconds_left, max_states)

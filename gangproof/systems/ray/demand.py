@@ -3,7 +3,6 @@
 # float: seconds only
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import replace
@@ -12,6 +11,7 @@ from typing import Final
 
 from gangproof.analysis.conditions import PLACEMENT_GROUPS_END, provided_that
 from gangproof.analysis.diagnosis import Diagnosis, Outlook
+from gangproof.analysis.verification.budget import clock
 from gangproof.systems.ray.capacity import copies
 from gangproof.systems.ray.causes import blocked_shares, is_behind_groups, why_infeasible
 from gangproof.systems.ray.forecast import Fate, Forecast, Starts, describe
@@ -35,7 +35,7 @@ class RayAnalysis:
     """One cluster. The searches behind all answers share ``time_limit``, in seconds."""
 
     def __init__(self, request: SchedulingRequest, time_limit: float = 10.0) -> None:
-        self.export, self._declared, self._deadline = request.export, request, time.monotonic() + time_limit
+        self.export, self._declared, self._deadline = request.export, request, clock() + time_limit
         unknown = self.export.unknown.keys() | self.export.topologies.keys()
         known = tuple(each for each in request.gangs if each.name not in unknown)
         self.request = replace(request if self.export.autoscales else _frozen(request), gangs=known)

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 import enum
 import itertools
-import time
 from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Final
 
 from gangproof.analysis.search import Search
+from gangproof.analysis.verification.budget import clock
 from gangproof.systems.ray.capacity import may_fit
 from reference.schedulers.ray import schedule
 from reference.schedulers.ray.dynamics import Dynamics, Event, Kind, State, without
@@ -66,7 +66,7 @@ class _Runs:
 
 
 class Forecast:
-    """The fates of the demand of one cluster. A search stops at ``deadline``, a value of ``time.monotonic``."""
+    """The fates of the demand of one cluster. A search stops at ``deadline``, a value of ``clock``."""
 
     def __init__(self, dynamics: Dynamics, deadline: float, start: State | None = None) -> None:  # float: seconds
         self.dynamics, self._deadline, self._start = dynamics, deadline, start or dynamics.initial
@@ -183,7 +183,7 @@ class Forecast:
         """The complete graph, unless a limit is reached."""
         search = Search(_Runs(self.dynamics, self._start))
         for _ in search.explore(lambda state, step: True):
-            if len(search.nodes) > _MAX_STATES or time.monotonic() > self._deadline:
+            if len(search.nodes) > _MAX_STATES or clock() > self._deadline:
                 return None
         return search
 

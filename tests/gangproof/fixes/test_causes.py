@@ -324,3 +324,11 @@ def test_a_pod_that_starts_only_ahead_of_its_peer_gets_the_fix_for_both(tmp_path
     problems = find_fixes(saved(tmp_path, [node(4), conf, *pods])).problems
     assert len(problems) == 3
     assert all(each.fixes and "from 1 to 3" in each.fixes[0].changes[0] for each in problems)
+
+
+@pytest.mark.parametrize(("cpu", "expected"), [(3, ("default/web",)), (5, ())])
+def test_a_pod_that_fits_an_empty_node_names_what_holds_the_room(tmp_path, cpu, expected):
+    owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "DaemonSet", "name": "web", "controller": True}]}
+    web = stored(pod("web", "default-scheduler", owner, cpu=2, nodeName="n1"))
+    problem = find_fixes(saved(tmp_path, [node(4), web, volcano_job("x", 1, cpu=cpu)])).problems[0]
+    assert (problem.unplaceable, problem.occupants) == (("default/x",), expected)

@@ -274,3 +274,23 @@ def test_a_duration_that_matches_nothing_gets_a_warning(tmp_path):
     path = saved(tmp_path, [*NODES, *running("old", ["n1", "n1", "n2"]), volcano_job("x", 2)])
     found = gangproof.what_if(path, gangs=["x"], durations=tmp_path / "durations.json").warnings
     assert [each.rpartition(" ")[2] for each in found if "durations" in each] == ["odl"]
+
+
+@pytest.mark.parametrize("sizes", [(2, 3), (3, 2)])
+def test_no_answer_rests_on_one_order_of_the_replacements(ask, sizes):
+    """Only one of the two services finds room again. The new gang fits beside the smaller one."""
+    objects = [node(5), node(4, "n2")]
+    for name, cpu in zip("ab", sizes, strict=True):
+        owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "controller": True}]}
+        objects.append(stored(pod(f"{name}-0", "default-scheduler", owner, cpu=cpu, nodeName="n1")))
+    _, answer = ask(objects, "--drain", "n1", "--submit", "@new.json", new=job("x", 1, cpu=2))
+    (gang,) = answer["gangs"]
+    assert not gang["starts"]
+    assert (gang["pending"]["outlook"], gang["pending"]["depends_on_order"]) == ("unknown", True)
+
+
+def test_a_drained_gang_may_return_before_an_urgent_gang_is_submitted(ask):
+    urgent = obj("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=10)
+    new = volcano_job("x", 2, job_spec={"priorityClassName": "urgent"})
+    _, answer = ask([*NODES, urgent, *running("old", ["n1", "n1"])], "--drain", "n1", "--submit", "@new.json", new=new)
+    assert not answer["gangs"][0]["starts"]

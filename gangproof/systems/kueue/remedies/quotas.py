@@ -14,6 +14,7 @@ from gangproof.remedies.setting import (
     Change,
     Risk,
     Setting,
+    guarantee_price,
     number,
     one_of,
     priced,
@@ -107,7 +108,9 @@ def _lowered(flavor: str, key: str, quotas: Sequence[_Quota], offered: int) -> S
     parts = " and ".join(f"of ClusterQueue {each.queue} to {amount}" for each, amount in new)
     text = f"lower the nominalQuota for {key} in flavor {flavor} {parts}, which its nodes offer"
     edits = (assign(each.entry, "nominalQuota", amount) for each, amount in new)
-    return switch(text, Risk.GUARANTEE if is_shared else Risk.LIMIT, *edits)
+    if is_shared:
+        return switch(text, Risk.GUARANTEE, *edits, price=guarantee_price(key, min(shares)))
+    return switch(text, Risk.LIMIT, *edits)
 
 
 def _apportioned(whole: int, weights: Sequence[int]) -> list[int]:
