@@ -81,7 +81,8 @@ def condition(model: Model, state: State, subject: str = "") -> str:
 
 def after_harmless(timers: Sequence[Timer]) -> str:
     """Name the harmless timeouts that a gang waits for."""
-    return f"after {timeouts(timers)}." + " No pod uses those placeholders." * (timers[0].name == _PLACEHOLDER_TIMEOUT)
+    text = f"after {timeouts(timers)}."
+    return f"{text} No pod uses those placeholders." if timers[0].name == _PLACEHOLDER_TIMEOUT else text
 
 
 def before_timeout(timer: Timer) -> Condition:
@@ -172,9 +173,8 @@ def _events(state: State, moves: Collection[Event] = ()) -> list[str]:
     for (event, mover), steps in itertools.groupby(kept, lambda s: (s.event, s.gangs[0] if s.event in moves else "")):
         if mover:
             count = sum(len(step.nodes) or step.count for step in steps)
-            texts.append(
-                f"{mover} gets {count} pod{'s' * (count > 1)} {'placed' if event is Event.BIND else 'created'}"
-            )
+            pods = f"{count} pods" if count > 1 else f"{count} pod"
+            texts.append(f"{mover} gets {pods} {'placed' if event is Event.BIND else 'created'}")
             continue
         names = list(dict.fromkeys(name for step in steps for name in step.gangs))
         if event is Event.FINISH:

@@ -199,8 +199,9 @@ def gangs_keep_minimum(analysis: Analysis, budget: Budget) -> Result:
         return Result(
             question, Verdict.HOLDS, "each Soft gang completes if the running work finishes before its timeout"
         )
-    has_placeholders = analysis.model.scheduler.requests_race
-    text = "this configuration never evicts a part of a gang" + "; no Soft gang can hold a part" * has_placeholders
+    text = "this configuration never evicts a part of a gang"
+    if analysis.model.scheduler.requests_race:  # it has placeholders
+        text += "; no Soft gang can hold a part"
     return Result(question, Verdict.HOLDS, text, by_design=rules.is_atomic)
 
 

@@ -133,9 +133,9 @@ def effort(model: Model, state: State, *, with_victims: bool = True) -> int:
     """Return how many steps and cycles one attempt may take."""
     cluster, waiting = model.cluster, len(model.cluster.applications)
     pods = len(state.pods) + len(cluster.foreign) // 4  # a cycle does little with pods outside the queues
-    victims = max(waiting * pods // 12 - 100, 0) * (
-        with_victims and model.may_evict
-    )  # each waiting gang looks for victims
+    victims = 0
+    if with_victims and model.may_evict:  # each waiting gang looks for victims
+        victims = max(waiting * pods // 12 - 100, 0)
     return _WORK // (50 + pods + len(cluster.nodes) + 2 * waiting + victims)
 
 

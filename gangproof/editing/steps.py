@@ -94,7 +94,8 @@ def retries(objects: Iterable[Object], about: str) -> list[Step]:
 def target(obj: Object) -> tuple[str, ...]:
     """Return the arguments that name an object for kubectl."""
     namespace = [f"--namespace={obj.namespace}"] if obj.display_name != obj.name else []
-    return (f"{obj.kind.lower()}{'.' * bool(obj.group)}{obj.group}/{obj.name}", *namespace)
+    kind = f"{obj.kind.lower()}.{obj.group}" if obj.group else obj.kind.lower()
+    return (f"{kind}/{obj.name}", *namespace)
 
 
 def operations(old: Any, new: Any, pointer: str = "") -> Iterator[dict[str, object]]:

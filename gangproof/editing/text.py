@@ -116,7 +116,8 @@ class _Writer:
             end = self._end(start, more, in_flow)
             if in_flow:
                 end = len(self._text[: end - 1].rstrip())
-                yield end, end, ", " * (self._text[end - 1] != ",") + as_json(more)[1:-1]
+                separator = "" if self._text[end - 1] == "," else ", "
+                yield end, end, separator + as_json(more)[1:-1]
             else:
                 yield end, end, "\n" + " " * self._column(start) + self._block(more, start)
 

@@ -183,7 +183,8 @@ def submitter(obj: Object) -> tuple[list[str], list[Edit]]:
         groups = [each.string() for each in user.list_of("groups")] if user and name else []
     except ManifestError:
         name, groups = "", []
-    return [*[f"--as={name}"] * bool(name), *(f"--as-group={each}" for each in groups)], removals
+    as_user = [f"--as={name}"] if name else []
+    return [*as_user, *(f"--as-group={each}" for each in groups)], removals
 
 
 def mappings(field: Field) -> Iterator[Field]:

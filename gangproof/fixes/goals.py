@@ -55,8 +55,8 @@ def _goal_of(result: Result) -> Goal:
     question, gangs = result.question, result.gangs
     return Goal(
         (question,),
-        to_start=gangs * (question is Question.NEVER_STARTS),
-        deadlocked=gangs * (question is Question.DEADLOCK),
+        to_start=gangs if question is Question.NEVER_STARTS else (),
+        deadlocked=gangs if question is Question.DEADLOCK else (),
     )
 
 

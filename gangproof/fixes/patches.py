@@ -60,7 +60,7 @@ def unified_diff(texts: Mapping[Path, str], base: Path) -> str:
     parts: list[str] = []
     for path, new in texts.items():
         name = path.resolve().relative_to(base).as_posix()
-        names = (f"{side}/{name}" + "\t" * (" " in name) for side in "ab")
+        names = (f"{side}/{name}\t" if " " in name else f"{side}/{name}" for side in "ab")
         for line in difflib.unified_diff(_lines(path.read_bytes().decode()), _lines(new), next(names), next(names)):
             parts.append(line if line.endswith("\n") else line + "\n\\ No newline at end of file\n")
     return "".join(parts)
@@ -77,7 +77,8 @@ def _rewritten(path: Path, documents: Sequence[tuple[Field, object]], added: Seq
     expected = without_deleted([*(new for _, new in documents), *added])
     if [root.value for root in read_documents(path, text.encode())] != expected:
         raise NotEditable
-    return "\ufeff" * old.startswith("\ufeff") + (text.replace("\n", "\r\n") if "\r\n" in old else text)
+    mark = "\ufeff" if old.startswith("\ufeff") else ""
+    return mark + (text.replace("\n", "\r\n") if "\r\n" in old else text)
 
 
 def _lines(text: str) -> list[str]:

@@ -72,7 +72,8 @@ def _effects(fix: Fix) -> Iterator[str]:
         yield f"{series(fix.may_time_out)} may still time out before other work ends"
     if fix.orders_tried:
         yield from (f"'{question.title}' holds" for question in fix.likely_holds)
-        yield from [f"{series(fix.likely_starts)} can start"] if fix.likely_starts else []
+        if fix.likely_starts:
+            yield f"{series(fix.likely_starts)} can start"
     if unknown := [name for name in fix.undecided if not (fix.orders_tried and name in fix.likely_starts)]:
         yield f"the effect on {series(unknown, 3)} is unknown"
     if not (fix.loses or fix.worsens or fix.at_risk or fix.undecided or fix.orders_tried):
@@ -95,8 +96,10 @@ def _in_short(changes: Sequence[str]) -> Sequence[str]:
     for own in alike.values():
         is_many = len(own) > _SHOWN // 2 and len(changes) > _SHOWN
         parts += [(f"{own[0]} (likewise for {len(own) - 1} more)", len(own))] if is_many else [(e, 1) for e in own]
-    more = sum(count for _, count in parts[_SHOWN:])
-    return [*(text for text, _ in parts[:_SHOWN]), *[f"make {counted(more, 'more change')}"] * (more > 0)]
+    shown = [text for text, _ in parts[:_SHOWN]]
+    if more := sum(count for _, count in parts[_SHOWN:]):
+        shown.append(f"make {counted(more, 'more change')}")
+    return shown
 
 
 def lasting_text(result: Result) -> str:

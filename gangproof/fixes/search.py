@@ -97,7 +97,7 @@ def fixes_of(
 
 def _in_words(values: Values) -> str:
     first, *others = changes_of(values)
-    return first.text + ", with related changes" * bool(others)
+    return f"{first.text}, with related changes" if others else first.text
 
 
 def _question(goal: Goal) -> Question | None:

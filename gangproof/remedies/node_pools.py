@@ -160,10 +160,12 @@ def _launched(
         else:
             steps.append(Step(Phase.PATCH, by_hand=texts[-1]))
     size = ", ".join(f"{resource_name(n)} {show(n, amount)}" for n, amount in nodes[0].group.min_resource.items())
-    what = f"{count} node{'s' * (count > 1)}"
+    what = f"{count} {'nodes' if count > 1 else 'node'}"
     if pool.kind:
         what += f" of {pool.title}"
-    launch = f"wait until {pool.autoscaler} has launched {what}" + f" with at least {size}" * bool(size)
+    launch = f"wait until {pool.autoscaler} has launched {what}"
+    if size:
+        launch += f" with at least {size}"
     names = new_names(scope, pool.name or "node", count)
     additions = (scope.source.addition(_node(pool, name, each)) for name, each in zip(names, nodes, strict=True))
     steps.append(Step(Phase.GROW, by_hand=launch))

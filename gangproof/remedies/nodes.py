@@ -82,7 +82,9 @@ def back_in_service(scope: Scope) -> Iterator[Setting]:
         effects = [_without_taints(field, lambda key: key.startswith(_STATE))]
         change = Change(f"uncordon node {node.name}", Risk.CAUSE, effects=tuple(effects), only_relaxes=True)
         if faults:
-            text = f"repair node {node.name} ({', '.join(faults)})" + " and uncordon it" * (not node.schedulable)
+            text = f"repair node {node.name} ({', '.join(faults)})"
+            if not node.schedulable:
+                text += " and uncordon it"
             effects.append(remove(field, "status", "conditions"))
             change = Change(text, Risk.CAUSE, steps=(Step(Phase.GROW, by_hand=text),), effects=tuple(effects))
         yield one_of(
@@ -140,7 +142,7 @@ def _without_taints(node: Field, goes: Callable[[str], bool]) -> Edit:
 
 
 def _nodes(names: list[str]) -> str:
-    return f"node{'s' * (len(names) > 1)} {sample(names)}"
+    return f"{'nodes' if len(names) > 1 else 'node'} {sample(names)}"
 
 
 def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterator[Setting]:
@@ -157,7 +159,7 @@ def more_nodes(scope: Scope, groups: Sequence[TaskGroup], join: Join) -> Iterato
         if largest := max((n for n in nodes if n.schedulable), key=lambda n: n.capacity.amount(name), default=None):
             models[largest.name], needed[largest.name] = largest, len(nodes)
     pods = sum(group.max_pods for each in scope.statuses.values() for group in each.definition.task_groups)
-    most = min(max(pods, 4 * len(nodes) * (not groups)), _MAX_NEW_NODES)
+    most = min(pods if groups else max(pods, 4 * len(nodes)), _MAX_NEW_NODES)
     if models and not is_small(cluster):
         most = min(most, max(len(nodes) // 4 // min(len(models), _MAX_NODE_TYPES), 1))
     for node in itertools.islice(models.values(), _MAX_NODE_TYPES):
@@ -221,6 +223,6 @@ def added_nodes(scope: Scope, node: Node, join: Join, count: int, manifest: Fiel
     size = ", ".join(f"{resource_name(name)} {show(name, node.capacity[name])}" for name in shown)
     names = [each.value["metadata"]["name"] for each in additions]
     joining, edits = join(node, names)
-    text = f"add {count} node{'s' * (count > 1)} like {node.name} ({size})"
-    step = Step(Phase.GROW, by_hand=text + f", named {sample(names)}" * bool(joining))
+    text = f"add {count} {'nodes' if count > 1 else 'node'} like {node.name} ({size})"
+    step = Step(Phase.GROW, by_hand=f"{text}, named {sample(names)}" if joining else text)
     return Change(text + joining, Risk.NODES, tuple(edits), tuple(additions), (step,))

@@ -135,7 +135,7 @@ class Scope:
             Risk.EVICTION if is_useful else Risk.WORKLOAD if work.running else risk,
             tuple(edits),
             resubmits=(work,),
-            evicts=(work.gang,) * bool(work.running),
+            evicts=(work.gang,) if work.running else (),
             price=price,
         )
 

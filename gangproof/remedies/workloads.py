@@ -75,7 +75,9 @@ def releases(scope: Scope) -> Iterator[Setting]:
         stated = (m for each in work.owners for m in mappings(each.spec) if m.mapping().get("suspend") is True)
         if edits := [assign(each, "suspend", False) for each in stated]:
             is_queued = any(QUEUE_NAME in each.labels() for each in work.owners)
-            text = f"resume {work.title}" + ", which bypasses its queue" * is_queued
+            text = f"resume {work.title}"
+            if is_queued:
+                text += ", which bypasses its queue"
             yield switch(text, Risk.WORKLOAD if is_queued else Risk.CAUSE, *edits)
     for gang, why in scope.with_cause(ReasonCode.GATED):
         work, gate = scope.work(gang.name), why.details.get("gate")
@@ -289,7 +291,7 @@ def fillers(scope: Scope, is_retried: bool) -> Iterator[Setting]:
 
     def deletion(count: int) -> Change:
         own = pods[:count]
-        text = f"delete Pod{'s' * (count > 1)} {sample([each.full_name for each in own])}, which "
+        text = f"delete {'Pods' if count > 1 else 'Pod'} {sample([each.full_name for each in own])}, which "
         text += f"{'have' if count > 1 else 'has'} a negative priority and another scheduler"
         return Change(
             text + "".join(f", and submit {work.title} again" for work in again),

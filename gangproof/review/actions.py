@@ -47,9 +47,9 @@ class Action:
     @property
     def cost(self) -> str:
         """``idle`` in words, or the empty string."""
-        return f"{'leaves' if self.is_present else 'would leave'} {with_unit(self.resource, self.idle)} idle" * bool(
-            self.idle
-        )
+        if not self.idle:
+            return ""
+        return f"{'leaves' if self.is_present else 'would leave'} {with_unit(self.resource, self.idle)} idle"
 
 
 def actions(review: Review) -> Iterator[Action]:
@@ -81,7 +81,7 @@ def _violated(review: Review, costs: _Costs, problems: Mapping[Question | str, P
                 else costs.after(first)
             )
             title, problem = _TITLES[result.question][first.in_snapshot], problems.get(result.question)
-            anchor, idle = f"check-{number}", idle * (result.question is not Question.QUOTA)
+            anchor, idle = f"check-{number}", 0 if result.question is Question.QUOTA else idle
             cost = costs.resource, idle, is_present
             yield Action(title, check.summary, evidence, anchor, problem, result.gangs, *cost, result.question)
 
@@ -95,12 +95,13 @@ def _blocked(
             groups.setdefault(each.reason.code, []).append(each)
     for code, own in groups.items():
         shown = next((each for each in own if each.gang in problems and problems[each.gang].offered), own[0])
-        evidence = [
-            f"Will waiting help? {shown.advice}",
-            *[f"The real scheduler says: {shown.message}"] * bool(shown.message),
-        ]
+        evidence = [f"Will waiting help? {shown.advice}"]
+        if shown.message:
+            evidence.append(f"The real scheduler says: {shown.message}")
         title, names = f"{len(own):,} blocked: {code.value.replace('_', ' ')}", tuple(each.gang for each in own)
-        cause = f"{'for example, ' * (len(own) > 1)}{shown.gang}: {shown.reason}"
+        cause = f"{shown.gang}: {shown.reason}"
+        if len(own) > 1:
+            cause = f"for example, {cause}"
         yield Action(title, cause, evidence, "gangs", problems.get(shown.gang), names, costs.resource, costs.now(names))
 
 

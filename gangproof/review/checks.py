@@ -122,7 +122,9 @@ def trace_of(cluster: Cluster, violation: Violation) -> Trace:
                 counts.subtract({key: count for key, count in counts.items() if key[0] == gang})
             for node in step.nodes:
                 _count_pod(counts, step, cell(gang, node, True), cell(gang, node, False))
-        named = list(dict.fromkeys(step.nodes)) if len(nodes) <= MAX_CHARTED else ["all nodes"] * bool(step.nodes)
+        named = list(dict.fromkeys(step.nodes))
+        if named and len(nodes) > MAX_CHARTED:
+            named = ["all nodes"]
         arguments = [("gang", sample(list(step.gangs), 3)), *((f"node{i}", node) for i, node in enumerate(named, 1))]
         steps.append(Step(step.event.value, tuple(arguments), current()))
     return Trace(initial, tuple(steps))

@@ -48,9 +48,12 @@ def _key(change: Change) -> Hashable:
 def _effect(alike: Sequence[Change]) -> str:
     first = alike[0]
     if first.kind in ("property", "future"):
-        name = f"'{Question(first.name).title}'{' with more gangs' * (first.kind == 'future')}"
+        name = f"'{Question(first.name).title}'"
+        if first.kind == "future":
+            name += " with more gangs"
     else:
-        name = f"{first.kind}{'s' * (len(alike) > 1)} {series([each.name for each in alike], 3)}"
+        kind = f"{first.kind}s" if len(alike) > 1 else first.kind
+        name = f"{kind} {series([each.name for each in alike], 3)}"
     before, after = (_STATES.get(each, each) for each in (first.before, first.after))
     text = f"{'!' if first.regression else '-'} {name}: {before} -> {after}"
     if not first.why:

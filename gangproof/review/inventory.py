@@ -91,7 +91,7 @@ def node_table(cluster: Cluster, greedy: Placement, resources: Sequence[str]) ->
         [
             Cell(node.name),
             *(_share(name, free[node.name], node.capacity) for name in resources),
-            Cell(", ".join(["cordoned"] * (not node.schedulable) + [taint.key for taint in node.taints])),
+            Cell(", ".join(([] if node.schedulable else ["cordoned"]) + [taint.key for taint in node.taints])),
             Cell(", ".join(f"{name} × {count}" for name, count in gangs[node.name].items())),
         ]
         for node in cluster.nodes

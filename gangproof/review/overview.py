@@ -70,7 +70,8 @@ def with_unit(resource: str, amount: int) -> str:
     """Return an amount such as ``1 GPU`` or ``2.5 CPUs``."""
     number = show(resource, amount)
     if resource == VCORE or is_gpu(resource):
-        return f"{number} {'CPU' if resource == VCORE else 'GPU'}{'s' * (number != '1')}"
+        unit = "CPU" if resource == VCORE else "GPU"
+        return f"1 {unit}" if number == "1" else f"{number} {unit}s"
     return f"{number} {resource_name(resource)}"
 
 
@@ -96,8 +97,11 @@ def queue_bars(cluster: Cluster) -> list[QueueBar]:
 
     bars = []
     for name in (queue.name for queue in queues if queue.name in busiest):
-        text = f"{show(resource, used[name])} used" + f" of {show(resource, limits.get(name, 0))}" * (name in limits)
-        text += f"; {gangs[name]:,} waiting for {show(resource, waiting[name])}" * bool(gangs[name])
+        text = f"{show(resource, used[name])} used"
+        if name in limits:
+            text += f" of {show(resource, limits[name])}"
+        if gangs[name]:
+            text += f"; {gangs[name]:,} waiting for {show(resource, waiting[name])}"
         maximum = share(limits[name]) if limits.get(name, scale + 1) <= scale else None
         more = round(share(used[name] + waiting[name]) - share(used[name]), 1)
         guaranteed = share(promised[name]) if promised[name] else None
@@ -133,7 +137,8 @@ def _pool(label: str, resource: str, size: int, nodes: list[Node], free: dict[st
     usable = [left[node.name] for node in nodes if not _is_cordoned(node)]
     text = f"{with_unit(resource, sum(usable))} free"
     text += f", at most {show(resource, max(usable))} on one node" if any(usable) else ""
-    text += f"; {len(nodes) - len(usable)} cordoned" * (len(usable) < len(nodes))
+    if len(usable) < len(nodes):
+        text += f"; {len(nodes) - len(usable)} cordoned"
     name = f"{len(nodes):,} × {with_unit(resource, size * 1000)}"
     ordered = sorted(nodes, key=lambda node: (_is_cordoned(node), left[node.name], node.name))
     return Pool(f"{label}: {name}" if label else name, text, tuple(_cells(ordered, resource, left)))

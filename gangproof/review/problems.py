@@ -58,7 +58,7 @@ class Remedy:
         kind = "No fix"
         if self.fixes:
             kind = "Suggestion" if self.fixes[0].assumptions else "Fix"
-        return f"{kind} for problem{'s' * (len(self.numbers) > 1)} {numbers}"
+        return f"{kind} for {'problems' if len(self.numbers) > 1 else 'problem'} {numbers}"
 
 
 def problems(review: Review) -> list[Problem]:

@@ -62,12 +62,15 @@ def answers(review: Review) -> Iterator[Answer]:
     is_weighted = any(app.weight != 1 for app in placed.cluster.applications)
 
     def detail(text: str, weight: int, launched: Mapping[str, int]) -> str:
-        return text + f"; these gangs have a total weight of {weight}" * is_weighted + _launches(launched)
+        if is_weighted:
+            text += f"; these gangs have a total weight of {weight}"
+        return text + _launches(launched)
 
     text = f"{'' if placed.proven else 'up to '}{percent(placed.gap)} short of the best possible{where}"
     if not placed.gap:
         text = "a placement with fewer nodes exists" if placed.falls_short else "no placement does better"
-    text += f"; not counted: {counted(on_hold, 'gang')} on hold" * bool(on_hold)
+    if on_hold:
+        text += f"; not counted: {counted(on_hold, 'gang')} on hold"
     more = detail("its placement failed validation" if placed.refusals else text, placed.weight, placed.launched)
     tone = (
         Outcome.VIOLATED if placed.falls_short or placed.refusals else Outcome.UNKNOWN if placed.gap else Outcome.HOLDS
@@ -129,7 +132,9 @@ def headline(review: Review, problems: int) -> str:
     cluster = review.placed.cluster
     size = f"{counted(len(cluster.nodes), 'node')}, " if review.subject.system is not System.RAY else ""
     on_hold = len(cluster.on_hold())
-    gangs = counted(len(cluster.applications) + on_hold, "waiting gang") + f" ({on_hold:,} on hold)" * bool(on_hold)
+    gangs = counted(len(cluster.applications) + on_hold, "waiting gang")
+    if on_hold:
+        gangs += f" ({on_hold:,} on hold)"
     return f"{system_name(review)}, {size}{gangs}: {problem_count(review, problems)}"
 
 
@@ -142,7 +147,8 @@ def placement_summary(review: Review) -> str:
         return "The scheduler has nothing to place."
     who = "The scheduler" if review.is_own else placed.policy
     text = f"{who} admits {len(placed.greedy.admitted):,} of {counted(len(placed.cluster.applications), 'gang')}"
-    text += " not on hold" * bool(placed.cluster.on_hold())
+    if placed.cluster.on_hold():
+        text += " not on hold"
     if any(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placed.greedy.evictions):
         text += " after placeholder timeouts"
     if placed.launched:

@@ -107,7 +107,8 @@ def _verdicts(review: Review, found: Sequence[Problem]) -> Iterator[str]:
 
 def _remark(result: Result, found: Sequence[Problem]) -> str:
     if numbers := [str(i) for i, each in enumerate(found, 1) if result.question in each.questions]:
-        return f"problem{'s' * (len(numbers) > 1)} {', '.join(numbers[:9])}{', ...' * bool(numbers[9:])}"
+        shown = [*numbers[:9], "..."] if len(numbers) > 9 else numbers
+        return f"{'problems' if len(numbers) > 1 else 'problem'} {', '.join(shown)}"
     if result.likely:
         orders = counted(result.orders_tried, "order")
         if result.is_probable:

@@ -99,7 +99,9 @@ def objects_like(source: Documents, manifest: Field, namespace: str | None) -> l
     if not isinstance(manifest.value, dict) or "kind" not in manifest.value:
         return []
     group = text_at(manifest, "apiVersion").rpartition("/")[0]
-    kind = text_at(manifest, "kind") + f".{group}" * bool(group)
+    kind = text_at(manifest, "kind")
+    if group:
+        kind += f".{group}"
     return objects_named(
         source, kind, text_at(manifest, "metadata", "name"), text_at(manifest, "metadata", "namespace") or namespace
     )

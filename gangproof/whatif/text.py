@@ -123,9 +123,9 @@ def _starting(alike: Sequence[GangAnswer], may_starve: Collection[str]) -> str:
     if not alike[0].nodes:
         return f"{name} {'is' if s else 'are'} running."
     nodes, (placed, size) = dict.fromkeys(node for each in alike for node in each.nodes), alike[0].pods
-    part = f" with {placed} of its {size} pods" * (placed < size)
+    part = f" with {placed} of its {size} pods" if placed < size else ""
     is_lucky = any(each.gang in may_starve for each in alike)
-    doubt = " That relies on the order in which the waiting workloads are submitted." * is_lucky
+    doubt = " That relies on the order in which the waiting workloads are submitted." if is_lucky else ""
     return f"{name} start{s} now{part}, on {series(nodes)}.{doubt}"
 
 
