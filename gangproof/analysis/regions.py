@@ -21,8 +21,10 @@ _WORK: Final = 20_000
 """The pods and nodes, summed over all cycles, that one attempt may cost if the search cannot be completed."""
 _MIN_STEPS: Final = 40
 _SAMPLE_EFFORT: Final = 60
-"""What the sample runs of a region may cost together, in attempts."""
+"""What the sample runs of a region may cost together, in attempts. Each of the first few may cost that much."""
 _STEPS_PER_JOB: Final = 3
+_COST_PER_STATE: Final = 2
+"""A run costs more only if evicted pods keep evicting others. Such cycles are too slow for samples."""
 _MIN_SAMPLES: Final = 3
 Relevance = Callable[[State, Action], bool]
 Found = Node[State, Action]
@@ -76,9 +78,11 @@ class Region:
         yield from self.samples
         first = next(self._model.initial_states())
         jobs = acting(self.transitions.model, first, first.members)
+        allowed, expected = _SAMPLE_EFFORT * self.effort, _STEPS_PER_JOB * len(jobs)
         while self._can_sample and len(self.samples) < count:
             costs = [each.cost for each in self.samples]
-            if (left := _SAMPLE_EFFORT * self.effort - sum(costs)) < max(costs, default=_STEPS_PER_JOB * len(jobs)):
+            left = allowed - sum(costs) if self.is_sampled else allowed  # fewer runs than the minimum say little
+            if left < max(costs, default=expected):
                 return
             try:
                 self.samples.append(self._sample_run(len(self.samples), budget.share(left)))
@@ -96,7 +100,11 @@ class Region:
             return not state.is_idle or any(gang.lacks_pods for gang in state.gangs.values())
 
         alone = Region(self._model, Part(self.gangs, self.workloads), is_small=self.is_small)
-        nodes = list(alone.follow(self, finish(one_at_a_time(seed), until_rest=True), is_open, budget))
+        nodes = []
+        for node in alone.follow(self, finish(one_at_a_time(seed), until_rest=True), is_open, budget):
+            nodes.append(node)
+            if not self.is_small and budget.spent > self.effort + _MIN_STEPS + _COST_PER_STATE * len(nodes):
+                raise Exhausted(TOO_LARGE)
         evicted = (name for step in nodes[-1].state.steps if step.event is Event.EVICT for name in step.gangs)
         return Sample(nodes, nodes[-1].state, frozenset(evicted), budget.spent)
 
