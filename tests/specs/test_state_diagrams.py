@@ -24,6 +24,9 @@ DIAGRAMS = {
     "volcano/reclaim": ("volcano_reclaim", "preempt=true queues=1 jobs=2", "stage"),
     "predicate_cache": ("predicate_cache", "", "phase[job1]"),
     "ray": ("ray", "jobs=1", "loop"),
+    "yunikorn/slice": ("yunikorn:slice", "", "life[app1]"),
+    "kubernetes/slice": ("kubernetes:slice", "", "scheduled[podgroup1]"),
+    "volcano/slice": ("volcano:slice", "", "bound[queue1, job1]"),
 }
 
 
