@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from console_blocks import ROOT, Command, blocks, run, steady
 
-SLOW = {"sweep.md", "logs.md", "comparing-how-to.md"}
+SLOW = {"sweep.md"}
 OWN_TESTS = {"tour.md", "tutorial.md", "verifying.md", "simulation.md"}
 PAGES = [
     pytest.param(page, id=page.relative_to(ROOT).as_posix(), marks=[pytest.mark.slow] if page.name in SLOW else [])
