@@ -12,6 +12,7 @@ from typing import Final
 
 from model.explore import explore
 from model.language import Machine, PropertyKind
+from model.language.properties import DOES_NOT_APPLY
 from model.verdict import Outcome, PropertyVerdict, Verdict
 from specs._support.editions import editions
 from specs._support.loading import load_spec
@@ -126,7 +127,7 @@ def _answers(scope: Scope, verdicts: Mapping[str, Verdict]) -> str:
 
 
 def _answer(p: PropertyVerdict | None) -> str:
-    if p is None:
+    if p is None or p.how == DOES_NOT_APPLY:
         return ""
     if p.outcome is Outcome.VIOLATED:
         return f"violated {len(p.trace)}" if p.trace is not None else "violated"

@@ -8,6 +8,7 @@ from collections.abc import Mapping
 import pytest
 
 from model.language import Machine
+from model.language.definitions import expressions_of, uses_in
 from model.language.machine import Action
 from model.language.mutation import drop_guard, mutated
 from specs._support.editions import EDITION
@@ -24,7 +25,9 @@ def _written(action: Action) -> str:
     """An action as it is written, whatever its name and the order of its guards and writes."""
     guards = sorted(repr(g.condition) for g in action.guards)
     writes = sorted(repr((u.variable.name, u.indices, u.adds, u.value, u.binders, u.condition)) for u in action.updates)
-    return repr(([(s.name, s.type) for s in action.symbols], guards, writes))
+    used = uses_in([*(g.condition for g in action.guards), *expressions_of(action.updates)])
+    definitions = sorted(repr((each.name, each.body)) for each in used)
+    return repr(([(s.name, s.type) for s in action.symbols], guards, writes, definitions))
 
 
 def form(machine: Machine) -> tuple[str, ...]:
