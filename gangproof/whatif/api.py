@@ -25,6 +25,7 @@ from gangproof.whatif.durations import Durations
 from gangproof.whatif.gangs import answers_now, delayed_gangs, lost_victims, with_moves, with_timing
 from gangproof.whatif.losses import lost_in, uncertain_losses
 from gangproof.whatif.missed_losses import with_missed_losses
+from gangproof.whatif.moved_pods import with_order_caveats
 from gangproof.whatif.results import GangAnswer, Moves, Victim, WhatIf
 from reference.cluster import Cluster
 from reference.cluster.reasons import CaveatCode
@@ -80,11 +81,12 @@ def what_if(
         found = changed(source, manifests, files, add_nodes or {}, drained, System(system) if system else None)
         known = Durations(found.after, None if durations is None else os.fspath(durations))
         named = _gangs_named(found.cluster, asked)
+        names = list(dict.fromkeys([*found.submitted, *named]))
         with time_share(1 / 3):
             found = with_cordon_caveats(with_missed_losses(found, time_limit), time_limit)
+            found = with_order_caveats(found, names, time_limit)
         rollout = partial(_in_one_step, found) if is_changed else None
         forecast = Forecast(replace(found.after, cluster=found.cluster), time_limit, rollout=rollout)
-        names = list(dict.fromkeys([*found.submitted, *named]))
         with time_share(1 / 2 if output or is_changed else 1):
             result = _consequences(found, forecast, names, time_limit, is_changed=is_changed)
             answers = [

@@ -84,8 +84,8 @@ def _is_only_placement(model: Model, start: State, bound: State, gangs: Collecti
     """Return whether every run from ``start`` gives the gangs the nodes that they have in ``bound``."""
 
     def placement(state: State) -> Counter[tuple[str, str, str]]:
-        pods = (pod for pod in state.pods.values() if pod.application in gangs)
-        return Counter((pod.application, pod.task_group, pod.node) for pod in pods)
+        present = (state.gangs[name] for name in gangs if name in state.gangs)
+        return Counter((gang.name, pod.task_group, pod.node) for gang in present for pod in gang.pods)
 
     def is_before_submission(state: State, action: Action) -> bool:
         return action.event is not Event.OBSERVE

@@ -276,17 +276,19 @@ def test_a_duration_that_matches_nothing_gets_a_warning(tmp_path):
     assert [each.rpartition(" ")[2] for each in found if "durations" in each] == ["odl"]
 
 
-@pytest.mark.parametrize("sizes", [(2, 3), (3, 2)])
-def test_no_answer_rests_on_one_order_of_the_replacements(ask, sizes):
-    """Only one of the two services finds room again. The new gang fits beside the smaller one."""
-    objects = [node(5), node(4, "n2")]
+@pytest.mark.parametrize("scheduler", ["yunikorn", "default-scheduler"])
+@pytest.mark.parametrize(("sizes", "room"), [((2, 3), 4), ((3, 2), 4), ((2, 3), 8)])
+def test_no_answer_rests_on_one_order_of_the_replacements(ask, scheduler, sizes, room):
+    """With 4 CPUs, only one of the services finds room again, and the new gang fits only beside the smaller one."""
+    objects = [node(5), node(room, "n2"), *([node(room, "n3")] if room > 4 else [])]
     for name, cpu in zip("ab", sizes, strict=True):
         owner = {"ownerReferences": [{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "controller": True}]}
-        objects.append(stored(pod(f"{name}-0", "default-scheduler", owner, cpu=cpu, nodeName="n1")))
-    _, answer = ask(objects, "--drain", "n1", "--submit", "@new.json", new=job("x", 1, cpu=2))
+        objects.append(stored(pod(f"{name}-0", scheduler, owner, cpu=cpu, nodeName="n1")))
+    new = yunikorn_job("x", 2, "root.default") if scheduler == "yunikorn" else job("x", 1, cpu=2)
+    _, answer = ask(objects, "--drain", "n1", "--submit", "@new.json", new=new)
     (gang,) = answer["gangs"]
-    assert not gang["starts"]
-    assert (gang["pending"]["outlook"], gang["pending"]["depends_on_order"]) == ("unknown", True)
+    assert gang["starts"] == (room > 4)
+    assert gang["starts"] or gang["pending"]["outlook"] == "unknown"
 
 
 def test_a_drained_gang_may_return_before_an_urgent_gang_is_submitted(ask):
