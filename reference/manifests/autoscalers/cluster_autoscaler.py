@@ -84,7 +84,7 @@ def read_pools(builder: ClusterBuilder) -> Iterator[NodePool]:
     for group in groups:
         nodes = _nodes_of_group(group, builder.nodes.values())
         pool = _with_node_template(NodePool(CLUSTER_AUTOSCALER, "node group", group.name), nodes)
-        pool = replace(pool, remark="is backing off after a failed scale-up" * group.is_backing_off)
+        pool = replace(pool, remark="is backing off after a failed scale-up" if group.is_backing_off else "")
         if group.target > group.ready:
             yield replace(pool, limits=Resources({NODES: group.target - group.ready}), is_launching=True)
         yield replace(pool, limits=Resources({NODES: group.maximum}), used=Resources({NODES: group.target}))

@@ -117,11 +117,13 @@ def _pool_from_spec(obj: Object, spec: Field, labels: Mapping[str, str]) -> Node
     )
     provider = text_at(spec, "nodeClassRef", "group") or text_at(spec, "nodeClassRef", "apiVersion").partition("/")[0]
     keys = {f"{domain}/instance-{part}" for domain in _AWS for part in ("category", "family")}
-    keys.update(["node.kubernetes.io/instance-type"] * (provider in _AWS))
+    if provider in _AWS:
+        keys.add("node.kubernetes.io/instance-type")
     choices = (each.values for each in rules if each.key in keys and each.operator is Operator.IN)
     has_no_gpus = any(not any(map(_GPU_FAMILY.search, values)) for values in choices)
     taints = tuple(map(read_taint, spec.list_of("taints")))
-    return NodePool(KARPENTER, obj.kind, obj.name, rules, provider, taints, lacks=("nvidia.com/gpu",) * has_no_gpus)
+    lacks = ("nvidia.com/gpu",) if has_no_gpus else ()
+    return NodePool(KARPENTER, obj.kind, obj.name, rules, provider, taints, lacks=lacks)
 
 
 def _requirement(field: Field) -> Requirement:

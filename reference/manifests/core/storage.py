@@ -95,7 +95,7 @@ class Storage:
             for each in index.of(*CLAIM)
         }
         for number, (mount, count) in enumerate(mounts, 1):
-            key = mount.namespace, mount.name, number * mount.is_per_pod
+            key = mount.namespace, mount.name, number if mount.is_per_pod else 0
             claims.setdefault(key, (mount, max(count - len(mount.kept), 0) if mount.is_per_pod else 1))
         self._claims = [(mount, mount.claim, count) for mount, count in claims.values() if mount.claim and count]
         self.new_claims = [each for each in self._claims if not is_stored(each[1])]
@@ -185,9 +185,8 @@ class Storage:
             volume = self._one_of(options, claim)
             if found and provisions and is_late and volume.terms:  # other nodes get a new volume
                 new = self._provisioned(claim, found)
-                return replace(
-                    new, terms=any_of([new.terms, volume.terms]), doubt=new.doubt or volume.doubt * bool(new.terms)
-                )
+                doubt = new.doubt or (volume.doubt if new.terms else "")
+                return replace(new, terms=any_of([new.terms, volume.terms]), doubt=doubt)
             return volume
         return self._why_no_volume(claim, name, has_class=found is not None)
 

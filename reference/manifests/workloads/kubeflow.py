@@ -195,7 +195,8 @@ def _fatal_roles(obj: Object, keeps_failed: bool) -> Iterator[tuple[str, PodLoss
     for kind, replica in section(obj.spec, REPLICA_SPECS[obj.kind]).members():
         role = kind.lower()
         if _is_of_mpi_operator(obj):
-            yield from [(role, failure, "backoffLimit: 0")] * (has_no_retry and role == "launcher")
+            if has_no_retry and role == "launcher":
+                yield role, failure, "backoffLimit: 0"
         elif has_no_retry:  # training-operator then deletes all pods, whatever the cleanPodPolicy
             yield role, PodLoss.ABORT, "backoffLimit: 0"
         elif rule := _no_restart(obj, role, text_at(replica, "restartPolicy")):

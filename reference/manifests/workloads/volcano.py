@@ -119,7 +119,8 @@ def _controller(obj: Object, pod_sets: Sequence[PodSet], index: Index) -> Contro
     for task, pods in zip(spec.list_of("tasks"), pod_sets, strict=True):
         policies = [*task.list_of("policies"), *spec.list_of("policies")]
         reaction = either([_after_eviction(policies, pods, code) for code in EVICTION_CODES], "exitCode")
-        rules += [(pods.name, *reaction)] * (reaction[0] is not PodLoss.REPLACE)
+        if reaction[0] is not PodLoss.REPLACE:
+            rules.append((pods.name, *reaction))
         if any(map(_timeout, policies)) and () < version_of(running_tag(index, "volcano")) < _PENDING_NAMES_TASK:
             deadlines[pods.name] = _pending_seconds(spec.list_of("policies"), None, retries)
         else:
