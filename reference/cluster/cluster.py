@@ -26,6 +26,8 @@ MAX_LEVELS: Final = 50
 """The maximum nesting depth of composite groups."""
 FOREIGN_SERVICE: Final = CaveatCode.FOREIGN_SERVICE.value
 FOREIGN_PREEMPTOR: Final = CaveatCode.FOREIGN_PREEMPTOR.value
+TIED_PREEMPTOR: Final = "tied preemptor"
+"""A FOREIGN_PREEMPTOR that may be unable to use the nodes that have room, for example because of a claim."""
 
 
 @dataclass(frozen=True, slots=True)

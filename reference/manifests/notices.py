@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Caveat, Effect
+from reference.cluster import Application, Caveat, Effect
 from reference.errors import InputError, InputWarning
 from reference.parsing.document import Field
 
@@ -67,6 +67,7 @@ class Notices:
 
     def __init__(self) -> None:
         self.caveats: dict[Caveat, None] = {}
+        self._namespace_caveats: dict[tuple[str, Caveat], None] = {}
         self.unread_work: set[str] = set()
         """See ``Cluster.unread_work``."""
         self.errors: list[InputError] = []
@@ -105,6 +106,20 @@ class Notices:
             self.caveats[caveat] = None
             self.add(field, caveat.text, f"caveat {caveat.subject}")
 
+    def namespace_caveat(self, namespace: str, field: Field, caveat: Caveat) -> None:
+        """Attach a caveat to the gangs of one namespace, which need not be read yet. It is also a warning."""
+        if (namespace, caveat) not in self._namespace_caveats:
+            self._namespace_caveats[namespace, caveat] = None
+            self.add(field, caveat.text, f"caveat {caveat.subject}")
+
+    def caveats_for(self, gangs: Collection[Application]) -> tuple[Caveat, ...]:
+        """Return all caveats. One about a namespace without gangs is kept, but has no effect."""
+        found = dict(self.caveats)
+        for namespace, caveat in self._namespace_caveats:
+            own = [replace(caveat, gang=gang.name) for gang in gangs if gang.namespace == namespace]
+            found.update(dict.fromkeys(own or [replace(caveat, effects=Effect.NONE)]))
+        return tuple(sorted(found))
+
     def add(self, field: Field, text: str, kind: str | None = None, *, of_key: bool = False) -> None:
         """Warn about ``field``. Further warnings of the same ``kind`` are only counted."""
         key = f"{kind}" if kind is not None else f"{field.document.file}\0{field.where}\0{text}"
@@ -131,6 +146,7 @@ class Notices:
     def restore(self, saved: Notices) -> None:
         """Forget what has been reported since ``save``."""
         self.caveats, self._places = dict(saved.caveats), dict(saved._places)
+        self._namespace_caveats = dict(saved._namespace_caveats)
         self._entries = {key: replace(entry) for key, entry in saved._entries.items()}
 
     def result(self, *, findings_only: bool = False) -> tuple[InputWarning, ...]:

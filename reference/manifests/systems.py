@@ -97,6 +97,7 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     claimed_objects = Claims(builder)
     builder.finished = {(each.source.namespace, each.source.kind, each.name) for each in workloads if each.finished}
     _read_namespace_weights(builder)
+    note_executor_quota(builder)
     own = {*claims[chosen], *filter(chosen.adopts(collection), claims[None])}
     if chosen is KUEUE:
         own.update(claims[KUBERNETES])
@@ -108,6 +109,10 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
             active = [pod for pod in claimed if pod.is_active and pod not in own]
             foreign.add(active, is_kube_scheduler=other in (None, KUBERNETES))
             _note_other_scheduler(builder, chosen, other, active)
+    if later := [pod for pod in collection.daemon_pods if pod.may_come_later]:
+        is_claimed, is_adopted = chosen.claims(collection), chosen.adopts(collection)
+        for pod in later:
+            foreign.add_later(pod, may_join_queue=is_claimed(pod) or (chosen is YUNIKORN and is_adopted(pod)))
     if system is not None:
         builder.system = system.value
     return _finished(builder, claimed_objects, foreign)
@@ -132,7 +137,6 @@ def _add_held_without_pods(builder: ClusterBuilder, workloads: Sequence[Workload
 def _finished(builder: ClusterBuilder, claimed_objects: Claims, foreign: ForeignPods) -> Cluster:
     """Return the cluster once all gangs are read, with the quotas, node pools and caveats that depend on them."""
     notices = builder.notices
-    note_executor_quota(builder)
     builder.resource_quotas = tuple(refusing_quotas(builder))
     node_pools = read_node_pools(builder)
     cluster = foreign.added_to(builder.cluster(read_budgets(builder)))
@@ -142,7 +146,7 @@ def _finished(builder: ClusterBuilder, claimed_objects: Claims, foreign: Foreign
     return replace(
         cluster,
         node_pools=node_pools,
-        caveats=tuple(sorted(notices.caveats)),
+        caveats=notices.caveats_for([each.definition for each in cluster.statuses]),
         unread_work=tuple(sorted(notices.unread_work)),
         ownerships=tuple(sorted(builder.ownerships, key=lambda each: each.gang)),
     )
@@ -163,7 +167,7 @@ def _on_known_nodes(collection: Contents) -> list[Pod]:
         collection.notices.general_caveat(_ONE_NAMESPACE)
     if collection.daemon_sets:
         collection.daemon_pods = daemon_pods(collection.daemon_sets, collection.nodes, pods, collection.index)
-    return pods + collection.daemon_pods
+    return pods + [pod for pod in collection.daemon_pods if not pod.may_come_later]
 
 
 def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: Sequence[Pod]) -> None:

@@ -10,10 +10,11 @@ import pkgutil
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import cache
-from typing import Protocol
+from typing import Final, Protocol
 
 from gangproof.analysis.support import EXPECTED_PREEMPTOR, EXPECTED_RIVAL
 from gangproof.analysis.verification.bounds import Room
+from gangproof.analysis.verification.headroom import Headroom, reachable_nodes
 from gangproof.analysis.verification.inventory import at_worst
 from gangproof.analysis.verification.rules import Rules, full_size
 from gangproof.systems.profile import Profile
@@ -29,12 +30,18 @@ from reference.cluster import (
     Resources,
     TaskGroup,
 )
-from reference.cluster.cluster import FOREIGN_PREEMPTOR, FOREIGN_SERVICE
+from reference.cluster.cluster import FOREIGN_PREEMPTOR, FOREIGN_SERVICE, TIED_PREEMPTOR
 from reference.cluster.controller import COPY_LABEL
 from reference.cluster.reasons import CaveatCode
 from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.framework.neighbourhood import selects
+
+_PREEMPTORS: Final = (FOREIGN_PREEMPTOR, TIED_PREEMPTOR)
+_CAVEAT_OF_KIND: Final = {
+    FOREIGN_SERVICE: CaveatCode.FOREIGN_SERVICE,
+    **dict.fromkeys(_PREEMPTORS, CaveatCode.FOREIGN_PREEMPTOR),
+}
 
 
 class _Facts(Protocol):
@@ -50,9 +57,7 @@ class _Facts(Protocol):
 
 def input_caveats(cluster: Cluster) -> Iterator[Caveat]:
     """Yield the caveats of the input. Those that ``expected_caveats`` replaces have no effect."""
-    replaced = {
-        CaveatCode(kind) for kind in map(_kind, cluster.expected) if kind in (FOREIGN_SERVICE, FOREIGN_PREEMPTOR)
-    }
+    replaced = {_CAVEAT_OF_KIND.get(_kind(app)) for app in cluster.expected}
     return (replace(each, effects=Effect.NONE) if each.code in replaced else each for each in cluster.caveats)
 
 
@@ -60,11 +65,11 @@ def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     """Name the gangs whose room the expected pods may take, and one whose pods they may evict."""
     cluster = analysis.cluster
     expected = [_apart(app, n) for n, app in enumerate(cluster.expected) if app.queue or _fits_a_node(app, cluster)]
-    staying = [app for app in expected if _kind(app) != FOREIGN_PREEMPTOR]
+    staying = [app for app in expected if _kind(app) not in _PREEMPTORS]
     if staying:
         yield from _lost_room(analysis, staying)
     if analysis.rules is None:
-        for app in (app for app in expected if _kind(app) == FOREIGN_PREEMPTOR):
+        for app in (app for app in expected if _kind(app) in _PREEMPTORS):
             yield Caveat(EXPECTED_PREEMPTOR, f"{app.name} may evict a gang's pods", effects=Effect.EVICTS)
     elif any(app.can_preempt for app in expected):
         expected = list({app.name: app for app in expected}.values())  # a service can be a preemptor too
@@ -101,10 +106,17 @@ def _delays(rules: Rules, waiting: Sequence[Application]) -> Iterator[Caveat]:
     """A gang that is sure to start in the end can still lose the room that is free now."""
     now, room = rules.inventory, Room(rules.inventory, busy=True)
     claims, rivals = [room.claim(name) for name in now.left], _Rivals(room, waiting)
-    for name in sorted(room.blockable(claims, claims) - {app.name for app in waiting}):
+    contended = rules.contended if _has_flavors(rules) else room.blockable(claims, claims)
+    for name in sorted(contended - {app.name for app in waiting}):
         if rival := rivals.of(now.left[name]):
             text = f"{rival.name} may take the free room before {name} does"
             yield Caveat.of(CaveatCode.WAITING_RIVAL, text, name, effects=Effect.NONE)
+
+
+def _has_flavors(rules: Rules) -> bool:
+    """``Room`` does not know that a flavor can change the nodes of a pod."""
+    kueue = rules.inventory.cluster.settings.kueue
+    return kueue is not None and any(flavor.tolerations or flavor.node_labels for flavor in kueue.flavors)
 
 
 def _rival_caveat(rival: Application, gang: str) -> Caveat:
@@ -151,7 +163,7 @@ class _Rivals:
         self._coming: dict[str, Resources] = {}
         for app in map(room.inventory.left.__getitem__, room.inventory.coming):
             size = full_size(app)
-            for node in {node for group in app.task_groups for node in room.eligible(group.constraints)}:
+            for node in {node for group in app.task_groups for node in reachable_nodes(room, app, group)}:
                 self._coming[node] = self._coming.get(node, NOTHING) + size
         self._scarce = cache(self._scarce_on)
 
@@ -159,7 +171,7 @@ class _Rivals:
         """Return expected pods that can take something which the gang may lack."""
         room, size = self.room, full_size(app)
         quotas = set(room.quotas.of(app.queue, app.user))
-        nodes = frozenset().union(*(room.eligible(group.constraints) for group in app.task_groups))
+        nodes = frozenset().union(*(reachable_nodes(room, app, group) for group in app.task_groups))
         requests = frozenset(group.pod_resource for group in app.task_groups)
         for other in self._expected:
             (pods,) = other.task_groups
@@ -209,12 +221,18 @@ def _threats(rules: Rules, expected: Sequence[Application]) -> Iterator[tuple[st
     now, room = rules.inventory, Room(rules.inventory, busy=True)
     claims = {name: room.claim(name) for name in now.left}
     short = room.blockable([claims[app.name] for app in expected], list(claims.values()))
+    if _has_flavors(rules):
+        short = {app.name for app in expected}
+    headroom = Headroom(room)
+    short -= {app.name for app in expected if app.name in short and not app.queue and headroom.holds(claims[app.name])}
+    short.update(app.name for app in expected if _kind(app) == TIED_PREEMPTOR)
     gangs = [name for name, gang in now.gangs.items() if gang.definition.is_gang and rules.is_divisible(name)]
     held: Mapping[str, set[str]] = {name: {pod.node for pod in now.pods.get(name, ())} for name in gangs}
     for app in (each for each in expected if each.name in short and each.can_preempt):
         nodes = room.eligible(app.task_groups[0].constraints)
         for name in gangs:
-            wanted = (room.eligible(g.constraints) for g in (now.left[name].task_groups if name in now.left else ()))
+            left = now.left.get(name)
+            wanted = [reachable_nodes(room, left, group) for group in left.task_groups] if left else []
             if any(not nodes.isdisjoint(own) for own in (held[name], *wanted)):
                 is_lower = min(rules.priorities(name)) < app.priority
                 if (rules.evicts() and rules.threatens(app, name)) if app.queue else is_lower:

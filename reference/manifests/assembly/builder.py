@@ -42,7 +42,7 @@ from reference.manifests.assembly.gangs import WEIGHT, Part, pod_count, task_gro
 from reference.manifests.assembly.owners import ownership
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.claimed import both
-from reference.manifests.core.constraints import NODE_NAME, on_node
+from reference.manifests.core.constraints import NODE_NAME, on_node, with_name_label
 from reference.manifests.core.objects import Object, is_stored, timestamp
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
@@ -233,7 +233,7 @@ class ClusterBuilder:
         rules = [pod.constraints for pod in (*foreign, *self.running.values())] + [each.constraints for each in groups]
         by_node = (term.topology_key for pod in (*self.pods, *self.stand_ins.values()) for term in pod.claimed.affinity)
         if any(map(_selects_by_name, set(rules))) or NODE_NAME in by_node:
-            nodes = [replace(node, labels={**node.labels, NODE_NAME: node.name}) for node in nodes]
+            nodes = [with_name_label(node) for node in nodes]
         return Cluster(
             tuple(nodes),
             self.queues,

@@ -17,7 +17,7 @@ from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.amounts import largest
 from reference.manifests.core.attachments import apply_limits
 from reference.manifests.core.claimed import both, matching
-from reference.manifests.core.constraints import NODE_NAME
+from reference.manifests.core.constraints import with_name_label
 from reference.manifests.core.device_claims import SUBJECT, DeviceClaims
 from reference.manifests.core.devices import OF_CLASS, Devices
 from reference.manifests.core.pods import Pod
@@ -40,7 +40,7 @@ class Claims:
         devices = dict(self._device_claims.apply(builder.nodes, builder.system))
         builder.nodes = {name: self._devices.added_to(node) for name, node in builder.nodes.items()}
         self._add(devices)
-        self._named = {n: replace(e, labels={**e.labels, NODE_NAME: n}) for n, e in builder.nodes.items()}
+        self._named = {name: with_name_label(node) for name, node in builder.nodes.items()}
         self._volumes = Volumes(pods, index, self._named)
         self._volumes.apply(builder.shapes, self.candidates)
         attachments = dict(apply_limits(self._volumes, index, builder.nodes, self.candidates))

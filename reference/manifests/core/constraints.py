@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Final
 
+from reference.cluster import Node
 from reference.cluster.node import Constraints, Operator, Requirement, TaintEffect, Toleration, interned
 from reference.manifests.core.objects import as_sent
 from reference.manifests.notices import Notices
@@ -30,6 +31,11 @@ def read_constraints(owner: Field, notices: Notices, get: dict[str, Field] | Non
         preferred_terms=tuple((read_weight(each), each.optional("preference", _term, ())) for each in preferred),
     )
     return interned(found)
+
+
+def with_name_label(node: Node) -> Node:
+    """Return the node with the label that stands for its name in node affinity."""
+    return replace(node, labels={**node.labels, NODE_NAME: node.name})
 
 
 def on_node(name: str) -> tuple[tuple[Requirement, ...], ...]:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from reference.cluster import Caveat, Effect, Node, Resources, total
 from reference.cluster.gang import with_one_pod
 from reference.manifests.core.admission import admitted, rejection
-from reference.manifests.core.constraints import NODE_NAME, read_constraints
+from reference.manifests.core.constraints import read_constraints, with_name_label
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import Object, owners_of
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod, read_pod
@@ -22,80 +23,76 @@ _TOLERATED: Final = {
     **dict.fromkeys(("disk-pressure", "memory-pressure", "pid-pressure", "unschedulable"), "NoSchedule"),
 }
 """The controller adds these tolerations."""
-
-
-class _Undecided(Exception):
-    """The room that a DaemonSet takes is not known."""
-
-
-class _Shrinks(_Undecided):
-    """The new pods may leave more room than those that they replace."""
+_Hosted = Mapping[str, list[tuple[Pod, Resources]]]
 
 
 def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Sequence[Pod], index: Index) -> list[Pod]:
-    """Return a pod for each DaemonSet and each node that it selects and that lacks one.
+    """Return a pod for each DaemonSet and each node that it selects and that lacks one with the same requests.
 
-    The pod is bound if the node has room. A DaemonSet whose pods would replace others is a caveat instead.
+    A pod ``may_come_later`` if it replaces another, or if the API server or the kubelet refuses it now. Any other pod
+    of kube-scheduler is bound if its node has room.
     """
-    hosted: dict[str, list[tuple[Pod, Resources]]] = {name: [] for name in nodes}
+    hosted: _Hosted = {name: [] for name in nodes}
     for pod in pods:
         if pod.is_bound and pod.node in hosted:
             hosted[pod.node].append((pod, with_one_pod(effective_request(pod.spec, pod.source.get("status")))))
-    added = []
+    added, named = list[Pod](), [with_name_label(node) for node in nodes.values()]
     for each in manifests:
         try:
-            request, own = _pods_of(each, nodes, hosted, index)
-        except (_Undecided, ManifestError) as error:
-            why = error.cause if isinstance(error, ManifestError) else error
-            text = f"the pods of DaemonSet {text_at(each.field, 'metadata', 'name')} are not counted: {why}"
-            effects = Effect.BLOCKS | Effect.ADMITS if isinstance(error, _Shrinks) else Effect.BLOCKS
-            index.notices.caveat(each.field, Caveat("DaemonSet", text, effects=effects))
+            added += _pods_of(each, named, hosted, index)
+        except ManifestError as error:
+            text = f"the pods of DaemonSet {text_at(each.field, 'metadata', 'name')} are not counted: {error.cause}"
+            index.notices.caveat(each.field, Caveat("DaemonSet", text))
             index.notices.unread_work.add("DaemonSet")
-            continue
-        for pod in (pod for pod in own if pod.is_bound):
-            hosted[pod.node].append((pod, request))
-        added += own
     return added
 
 
-def _pods_of(
-    obj: Object, nodes: Mapping[str, Node], hosted: Mapping[str, list[tuple[Pod, Resources]]], index: Index
-) -> tuple[Resources, list[Pod]]:
+def _pods_of(obj: Object, nodes: Sequence[Node], hosted: _Hosted, index: Index) -> Iterator[Pod]:
     template = admitted(obj.spec.need("template", "a pod template"), obj.namespace, index)
     spec = _with_tolerations(section(template, "spec"))
-    if text_at(spec, "schedulerName") not in ("", DEFAULT_SCHEDULER):
-        raise _Undecided("they name another scheduler")
-    if refusal := rejection(spec, obj.namespace, index):
-        raise _Undecided(str(refusal))
-    request, rules, pods = with_one_pod(effective_request(spec)), read_constraints(spec, index.notices), []
-    if any(each.key == NODE_NAME for term in rules.affinity_terms for each in term):
-        raise _Undecided("they select nodes by name")
-    for name, node in nodes.items():
-        if not node.admits(rules) or text_at(spec, "nodeName") not in ("", name):
+    request, rules = with_one_pod(effective_request(spec)), read_constraints(spec, index.notices)
+    only_node, refusal = text_at(spec, "nodeName"), rejection(spec, obj.namespace, index)
+    is_bound_at_once = bool(only_node) or text_at(spec, "schedulerName") in ("", DEFAULT_SCHEDULER)
+    for node in nodes:
+        existing = {pod: amounts for pod, amounts in hosted[node.name] if _is_of(pod, obj)}
+        is_selected = only_node in ("", node.name) and not node.why_not_selected(rules)
+        if is_selected and request in existing.values():
             continue
-        if existing := [amounts for pod, amounts in hosted[name] if _is_of(pod, obj)]:
-            if request not in existing:
-                doubt = _Undecided if all(each.fits_in(request) for each in existing) else _Shrinks
-                raise doubt("they replace pods with other requests")
+        for pod in existing:
+            pod.is_rolling_out = True
+        if not (is_selected and node.admits(rules)):
             continue
-        used = total([request, *(amounts for _, amounts in hosted[name])])
-        own = patched(spec, nodeName=name) if node.counted(used).fits_in(node.available) else _waiting_for(name, spec)
-        metadata = mapping_at(template, "metadata") | {
-            "name": f"{obj.name}-{name}",
-            "namespace": obj.namespace,
-            "ownerReferences": [{"kind": "DaemonSet", "name": obj.name, "controller": True}],
-        }
-        pods.append(read_pod(patched(template, metadata=metadata, spec=own.value), obj.number))
-    return request, pods
+        used = total([request, *(amounts for _, amounts in hosted[node.name])])
+        has_room = node.counted(used).fits_in(node.available)
+        if refusal or existing or (only_node and not has_room):
+            why = refusal or ("they replace pods with other requests" if existing else "their node has no room")
+            text = f"the pods of DaemonSet {obj.name} are not placed: {why}"
+            index.notices.caveat(obj.field, Caveat("DaemonSet", text, effects=Effect.NONE))
+            yield replace(_pod(obj, template, node, _waiting_for(node.name, spec)), may_come_later=True)
+        elif has_room and is_bound_at_once:
+            pod = _pod(obj, template, node, patched(spec, nodeName=node.name))
+            hosted[node.name].append((pod, request))
+            yield pod
+        else:
+            yield _pod(obj, template, node, _waiting_for(node.name, spec))
+
+
+def _pod(obj: Object, template: Field, node: Node, spec: Field) -> Pod:
+    metadata = mapping_at(template, "metadata") | {
+        "name": f"{obj.name}-{node.name}",
+        "namespace": obj.namespace,
+        "ownerReferences": [{"kind": "DaemonSet", "name": obj.name, "controller": True}],
+    }
+    pod = read_pod(patched(template, metadata=metadata, spec=spec.value), obj.number)
+    pod.owners = (("DaemonSet", obj.name),)
+    return pod
 
 
 def _waiting_for(node: str, spec: Field) -> Field:
     """The controller replaces the required node affinity with the name of the node."""
-    if text_at(spec, "nodeName"):
-        raise _Undecided(f"node {node} has no room for one")
     term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
     required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
-    return patched(spec, affinity=mapping_at(spec, "affinity") | {"nodeAffinity": required})
+    return patched(spec, nodeName="", affinity=mapping_at(spec, "affinity") | {"nodeAffinity": required})
 
 
 def _with_tolerations(spec: Field) -> Field:

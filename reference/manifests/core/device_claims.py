@@ -12,7 +12,7 @@ from typing import Final
 from reference.cluster import Caveat, Effect, Node, Operator, Reason, ReasonCode, Requirement, Resources
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.claimed import both
-from reference.manifests.core.constraints import NODE_NAME, read_node_selector
+from reference.manifests.core.constraints import NODE_NAME, read_node_selector, with_name_label
 from reference.manifests.core.devices import DEVICE_CLASS, MAX_PER_CLAIM, OF_CLASS, Device, Devices, Supply
 from reference.manifests.core.index import Index
 from reference.manifests.core.objects import CORE, Object, whole_number
@@ -116,7 +116,7 @@ class DeviceClaims:
             if self._is_counted(name, system)
         }
         held = self._charge(names)
-        self._note_doubts(names, held, system)
+        self._note_doubts(names, held, system, nodes)
         for name, resource in names.items():
             devices = self._devices.supply(name).devices
             free = Counter(node for device, node in devices.items() if device not in held)
@@ -236,10 +236,13 @@ class DeviceClaims:
                 held |= _allocated(claim)
         return held
 
-    def _note_doubts(self, names: Mapping[str, str], held: set[Device], system: str) -> None:
+    def _note_doubts(self, names: Mapping[str, str], held: set[Device], system: str, nodes: Mapping[str, Node]) -> None:
         """Add to each waiting pod why its devices may be counted wrongly. ``names`` has the resource of each class."""
         extended = {s.name: r for r, s in self._devices.extended.items() if r in self._requested}
-        unknown = [pod for pod, each in self._demands.items() if not each.is_counted]
+        hosts = {node for name in (*names, *extended) for node in self._devices.supply(name).devices.values()}
+        with_devices = [with_name_label(node) for name, node in nodes.items() if name in hosts]
+        uncounted = (pod for pod, demand in self._demands.items() if not demand.is_counted)
+        unknown = [pod for pod in uncounted if self._may_run_on(pod, with_devices)]
         of_classes = self._class_doubts(names, extended, held)
         self._devices.are_claimed = bool(unknown) or self._claims_take_extended(names, extended, held)
         refused = dict(self._over_quota())
@@ -251,6 +254,13 @@ class DeviceClaims:
                 found += [(text, Effect.BLOCKS) for text in quotas if text]
                 for text, effects in self._with_scheduler_doubts(found, pod, system, unknown):
                     pod.claimed = pod.claimed.with_caveat(SUBJECT, text, effects)
+
+    def _may_run_on(self, pod: Pod, nodes: Sequence[Node]) -> bool:
+        """Taints rule out no node, because Kueue may add tolerations."""
+        if pod.is_bound:
+            return any(node.name == pod.node for node in nodes)
+        shape = self._shapes.stated(pod)
+        return shape is None or any(not node.why_not_selected(shape.constraints) for node in nodes)
 
     def _class_doubts(
         self, names: Mapping[str, str], extended: Mapping[str, str], held: set[Device]

@@ -98,7 +98,7 @@ class Pod:
     rollout: str = field(default="", kw_only=True)
     """If its service has pods of several revisions, a sentence about that."""
     has_failing_peer: bool = False
-    """Whether a pod of its gang has a ``failure``, or is lost and may be needed."""
+    """Whether a pod of its gang has a ``failure``, or may be needed and is lost or may never start."""
     stated_spec: Field | None = field(default=None, kw_only=True)
     """Always None. Volumes no longer change ``spec``."""
     claimed: Claimed = field(default=NO_CLAIMS, kw_only=True)
@@ -108,6 +108,8 @@ class Pod:
     """How many more pods like it may come and stay, apart from those that wait. One pod of a pod set has this."""
     follows: Pod | None = field(default=None, kw_only=True)
     """For the missing replicas of a service, one of its pods that exist."""
+    may_come_later: bool = field(default=False, kw_only=True)
+    """Whether a DaemonSet may create it at any time, or never. No scheduler of the model places it."""
     evicting_taint: str = field(default="", kw_only=True)
     """The key of a taint of its node that it does not tolerate for ever."""
     is_on_lost_node: bool = field(default=False, kw_only=True)

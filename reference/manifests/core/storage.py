@@ -6,6 +6,7 @@ The rules are those of the PersistentVolume controller, and of kube-scheduler's 
 from __future__ import annotations
 
 import functools
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -49,6 +50,7 @@ UNATTACHED: Final = ("azureFile", "cephfs", "glusterfs", "hostPath", "local", "n
 NO_SHARED_FILES: Final = ("ebs.csi.aws.com", "disk.csi.azure.com", "pd.csi.storage.gke.io", "rancher.io/local-path")
 """These provisioners create no file system for ReadWriteMany."""
 _SHARED: Final = frozenset({"ReadWriteMany", "ReadOnlyMany"})
+PROVISIONED_BY: Final = "pv.kubernetes.io/provisioned-by"
 _NO_PROVISIONER: Final = ("", "kubernetes.io/no-provisioner")
 _ADD: Final = "add the output of `kubectl get pvc,pv,storageclass,csidriver,csinode -A -o yaml`"
 
@@ -123,6 +125,22 @@ class Storage:
             for each in node.spec.list_of("drivers"):
                 found.setdefault(text_at(each, "name"), {})[node.name] = each
         return found
+
+    def may_be_csi_driver(self, name: str) -> bool:
+        """Return whether a provisioner may need a plugin on the nodes. It may be one that is not installed yet."""
+        if not name or "/" in name:
+            return False
+        volumes = self._index.of(*VOLUME)
+        has_csi_volume = any(text_at(each.spec, "csi", "driver") == name for each in volumes)
+        if (
+            has_csi_volume
+            or name in self.drivers
+            or self._index.find(*CSI_DRIVER, name)
+            or "csi" in re.split("[-.]", name)
+        ):
+            return True
+        has_other_volume = any(each.annotations().raw.get(PROVISIONED_BY) == name for each in volumes)
+        return "." in name and not has_other_volume  # CSI drivers have domain names
 
     def domains(self, volume: Volume, nodes: Iterable[Node]) -> int:
         """Return how many of the places where a new volume can be created these nodes are in."""

@@ -111,12 +111,10 @@ class Volumes:
                 pod.claimed = pod.claimed.with_caveat(SUBJECT, text, Effect.BLOCKS | Effect.MOVES_PODS)
 
     def _nodes_without_driver(self, driver: str) -> list[str]:
-        """Return the nodes that lack a CSI driver. A provisioner with a slash in its name is no CSI driver."""
-        if not driver or "/" in driver:
-            return []
+        """Return the nodes that lack a CSI driver."""
         if driver not in self._lacking:
-            have = self.storage.drivers.get(driver, {})
-            self._lacking[driver] = [each.name for each in self._index.of(*CSI_NODE) if each.name not in have]
+            nodes = self._index.of(*CSI_NODE) if self.storage.may_be_csi_driver(driver) else ()
+            self._lacking[driver] = [n.name for n in nodes if n.name not in self.storage.drivers.get(driver, {})]
         return self._lacking[driver]
 
     def _share(

@@ -277,9 +277,13 @@ def note_executor_quota(builder: ClusterBuilder) -> None:
     namespaces = {pod.namespace for pod in drivers}
     quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
     for quota in quotas:
-        if pod := next((each for each in drivers if quota.covers(each) and quota.refusals(each)), None):
-            text = f"ResourceQuota {quota.name} may have no room for an executor of the driver {pod.full_name}"
-            builder.notices.caveat(pod.source, Caveat("executor quota", text))
+        unserved = [each for each in drivers if quota.covers(each) and quota.refusals(each)]
+        for pod in unserved:
+            pod.has_failing_peer = True  # at worst it waits for ever, and keeps its room from any gang
+        if unserved:
+            first = unserved[0]
+            text = f"ResourceQuota {quota.name} may have no room for an executor of the driver {first.full_name}"
+            builder.notices.namespace_caveat(first.namespace, first.source, Caveat("executor quota", text))
 
 
 def used_without(source: Object, pods: Sequence[Pod]) -> dict[str, str]:
@@ -337,7 +341,8 @@ class _Quota(_Limits):
         for scope in self.scopes:
             if scope.key not in _SCOPES and self.hard:
                 text = f"ResourceQuota {self.name} is not applied: its scope {scope.key} is not modelled"
-                builder.notices.caveat(source.field, Caveat("ResourceQuota", text, effects=Effect.BLOCKS_PLACEHOLDERS))
+                caveat = Caveat("ResourceQuota", text, effects=Effect.BLOCKS_PLACEHOLDERS)
+                builder.notices.namespace_caveat(source.namespace, source.field, caveat)
         self.used: Counter[str] = Counter()
         reported = _amounts(source.status.get("used"))
         for pod in builder.pods if self.hard.keys() - reported.keys() else ():

@@ -74,6 +74,6 @@ class QueueAccess:
             return False
         if known is None and any(each.key != NAMESPACE_NAME for each in selector):
             text = f"Namespace {namespace} is not given: it is assumed to match ClusterQueue {queue.name}"
-            self._builder.notices.caveats[Caveat("spec.namespaceSelector", text)] = None
+            self._builder.notices.namespace_caveat(namespace, stated, Caveat("spec.namespaceSelector", text))
             return True
         return all(each.matches(labels) for each in selector)

@@ -122,14 +122,19 @@ class WorkloadReader:
             if job is not None and not job.independent and not is_queued_singly:
                 self._implied(job.full_name, pods, True)
                 return
-            for pod in (one for each in pods for one in replicas(each)):
-                self._implied(pod.full_name, [pod], False)
-            if job is not None and not job.independent and _needs_all_pods(pods):
+            singles = [one for each in pods for one in replicas(each)]
+            is_split = job is not None and not job.independent and _needs_all_pods(pods)
+            if is_split and any(pod.is_waiting for pod in pods):
+                for pod in singles:
+                    pod.has_failing_peer = True  # at worst the admitted ones wait for the others for ever
+            gangs = [self._implied(pod.full_name, [pod], False) for pod in singles]
+            if job is not None and is_split:
                 text = (
                     f"{job.source.kind} {job.full_name} is not queued as a whole: "
                     "Kueue admits its pods one by one, although they may need each other"
                 )
-                self.builder.notices.caveat(job.source.field, Caveat("queue label", text))
+                self.builder.notices.add(job.source.field, text, "queue label")
+                self.builder.notices.caveats.update({Caveat("queue label", text, gang): None for gang in gangs})
 
     def _spare_suspended(self, units: Mapping[Pod, Unit]) -> None:
         """Kueue preempts a job by suspending it, and the pods that end then do not count as failures."""
@@ -338,8 +343,8 @@ class WorkloadReader:
                 members[pod_sets[fits.index(max(fits))][0].name].append(pod)
         return [(replace(part, pods=tuple(members[part.name])), request) for part, request in pod_sets]
 
-    def _implied(self, name: str, pods: list[Pod], is_job: bool) -> None:
-        """Add the Workload that Kueue will create for these pods."""
+    def _implied(self, name: str, pods: list[Pod], is_job: bool) -> str:
+        """Add the Workload that Kueue will create for these pods. Return the name of its gang."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
         gates = self.config.gates
         parts, minimum = self._implied_parts(pods, is_job)
@@ -365,6 +370,7 @@ class WorkloadReader:
             _add_deadline(pods, _count(seconds, 2**31 - 1, "seconds"))
         status = builder.add(source, header, parts, pods, minimum=minimum, hold=hold, holds_quota=is_running)
         self._record(implied, status)
+        return status.name
 
     def _implied_queue(self, local: str, namespace: str, *, is_labelled: bool) -> str:
         queue = self.queues.resolve(local, namespace)

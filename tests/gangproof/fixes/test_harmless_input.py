@@ -30,7 +30,7 @@ def daemon_set(cpu=1, **more):
         ([daemon_set(), AGENT], [1000, 1000], False),
         ([daemon_set(), node(4, "n3", unschedulable=True)], [1000, 1000, 1000], False),
         ([daemon_set(), node(4, "n3", taints=[{"key": "a", "effect": "NoSchedule"}])], [1000, 1000, 0], False),
-        ([daemon_set(2), AGENT], [1000, 0], True),
+        ([daemon_set(2), AGENT], [1000, 2000], True),
         ([daemon_set(5)], [0, 0], False),
         ([daemon_set(5, nodeName="n1")], [0, 0], True),
         ([daemon_set("${CPU}")], [0, 0], True),
@@ -48,8 +48,9 @@ def test_a_gang_gets_what_a_daemon_set_leaves(pods, outlooks, tmp_path):
     assert [each.outlook.value for each in report.pending] == outlooks
 
 
-@pytest.mark.parametrize(("cpu", "outlook"), [("100m", "unknown"), (2, "never")])
-def test_a_smaller_daemon_may_leave_room(cpu, outlook, tmp_path):
+@pytest.mark.parametrize(("cpu", "outlook"), [("100m", "unknown"), (1, "never"), (2, "unknown")])
+def test_a_replaced_daemon_may_leave_room(cpu, outlook, tmp_path):
+    """The controller deletes the old pod first, so the gang can get the node even before a larger one."""
     agent = stored(pod("logs-x", "default-scheduler", OWNED, nodeName="n1")) | {"status": {"phase": "Running"}}
     objects = [node(4), volcano_queue("default"), agent, daemon_set(cpu), volcano_job("x", 1, cpu="3500m")]
     assert [each.outlook.value for each in gangproof.explain_pending(saved(tmp_path, objects)).pending] == [outlook]

@@ -1,6 +1,8 @@
 """Objects that cannot affect a gang change no answer about it, and those that can put it in doubt."""
 
+import itertools
 import json
+from collections import Counter
 from dataclasses import replace
 
 import pytest
@@ -8,14 +10,15 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from profiles import example_count
 from review_objects import VOLCANO, obj, pod, queue, volcano_group, written
-from test_returning_pods import ELSEWHERE, GANGS, host
+from test_returning_pods import ELSEWHERE, GANGS, host, owned_by
 
 from gangproof.analysis.diagnosis import BLOCKED, Outlook, prospects
 from gangproof.analysis.verification import Question, Verdict, verify
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.expected import expected_caveats
+from gangproof.analysis.verification.headroom import max_usage
 from gangproof.systems import default_policy
-from reference.cluster import Effect
+from reference.cluster import Effect, Resources
 from reference.framework import get_policy
 from reference.manifests import System, load
 
@@ -81,7 +84,68 @@ def with_task_group(name, *, stays_in_pool=True):
     return [node, waiting]
 
 
+def volume(name, provisioner="example.com/disks"):
+    claim = {"storageClassName": name, "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+    return [
+        obj("storage.k8s.io/v1", "StorageClass", name, provisioner=provisioner),
+        obj("v1", "PersistentVolumeClaim", name, {"namespace": "shop"}, spec=claim),
+    ]
+
+
+def mounting(name):
+    return {"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": name}}]}
+
+
+def daemon_set_in_pool(name, *, has_pod=False, **more):
+    node, waiting = other_pool(name, **more)
+    return [node, unapplied("DaemonSet", waiting), *([daemon_pod(name, name, "2")] if has_pod else [])]
+
+
+def daemon_pod(name, node, cpu):
+    metadata = owned_by("DaemonSet", name, namespace="shop")
+    return obj("v1", "Pod", f"{name}-old", metadata, spec={"nodeName": node, **requesting(cpu=cpu)})
+
+
+def driver_without_quota(namespace, node, hard="1"):
+    metadata = {"namespace": namespace, "labels": {"spark-role": "driver", "spark-app-selector": namespace}}
+    spec = {"nodeName": node, "restartPolicy": "Never", **requesting(cpu="1")}
+    quota = obj("v1", "ResourceQuota", "q", {"namespace": namespace}, spec={"hard": {"pods": hard}})
+    return [quota, obj("v1", "Pod", "driver", metadata, spec=spec)]
+
+
+def queued_pod_by_pod(name, spec):
+    template = {"metadata": {"labels": IN_KUEUE}, "spec": spec | {"restartPolicy": "Never"}}
+    wanted = {"parallelism": 2, "completions": 2, "completionMode": "Indexed", "template": template}
+    return obj("batch/v1", "Job", name, spec=wanted)
+
+
+def split_job_in_pool(name):
+    node, waiting = other_pool(name, **requesting(cpu="100m"))
+    return [node, queued_pod_by_pod(name, waiting["spec"])]
+
+
+def tolerant_flavor(name):
+    return obj("kueue.x-k8s.io/v1beta2", "ResourceFlavor", name, spec={"tolerations": [{"operator": "Exists"}]})
+
+
+def quota_with_unknown_scope(namespace):
+    spec = {"hard": {"pods": "1"}, "scopes": ["CrossNamespacePodAffinity"]}
+    return obj("v1", "ResourceQuota", "scoped", {"namespace": namespace}, spec=spec)
+
+
+IN_KUEUE = {"kueue.x-k8s.io/queue-name": "a"}
 NOISE = {
+    "claim-urgent-in-pool": lambda name: [*devices(name, name), *other_pool(name, priority=9, **claiming(name))],
+    "missing-claim-urgent": lambda name: other_pool(name, priority=9, **claiming(name)),
+    "claim-and-volume": lambda name: [*volume(name), *other_pool(name, **claiming(name), **mounting(name))],
+    "flavor-and-scheduler": lambda name: [tolerant_flavor(name), *other_pool(name, schedulerName="acme")],
+    "daemon-set-rollout": lambda name: daemon_set_in_pool(name, has_pod=True),
+    "daemon-set-by-name": lambda name: daemon_set_in_pool(name, **on_node(name)),
+    "daemon-set-too-large": lambda name: daemon_set_in_pool(name, nodeName=name, **requesting(cpu="3")),
+    "daemon-set-scheduler": lambda name: daemon_set_in_pool(name, schedulerName="acme"),
+    "executor-quota": lambda name: [other_pool(name)[0], *driver_without_quota(name, name)],
+    "queue-label": split_job_in_pool,
+    "quota-scope": lambda name: [quota_with_unknown_scope(name), *under_quota(name, name)],
     "task-group": with_task_group,
     "other-pool-and-scheduler": lambda name: other_pool(name, schedulerName="acme"),
     "claim": lambda name: [*devices(name, name), *other_pool(name, **claiming(name))],
@@ -151,6 +215,16 @@ def test_each_kind_of_noise_changes_no_answer(system, kind, tmp_path):
         ("volcano", [*devices("card", "n0"), stray("web", **claiming("card"))]),
         ("volcano", with_task_group("web", stays_in_pool=False)),
         ("volcano", [unapplied("DaemonSet", stray("logs"))]),
+        ("volcano", [*volume("disk"), stray("web", **claiming("missing"), **mounting("disk"))]),
+        ("volcano", [unapplied("DaemonSet", stray("logs", **on_node("n0")))]),
+        ("volcano", [unapplied("DaemonSet", stray("logs", nodeName="n0"))]),
+        ("volcano", [unapplied("DaemonSet", stray("logs", schedulerName="acme"))]),
+        *(
+            (system, [daemon_pod("logs", "n0", "0"), unapplied("DaemonSet", stray("logs", **on_node("n0")))])
+            for system in GANGS
+        ),
+        ("kueue", [tolerant_flavor("any"), stray("web", "Job", schedulerName="acme")]),
+        ("kueue", [queued_pod_by_pod("split", requesting(cpu="1"))]),
     ],
 )
 def test_a_bounded_rival_puts_in_doubt_only_a_gang_that_needs_its_room(system, rival, tmp_path):
@@ -243,3 +317,159 @@ def test_a_group_that_lacks_pods_keeps_its_min_resources_from_gangs_on_other_nod
 
     groups = group("old", pods, "Inqueue", **ELSEWHERE), group("g", 8, "Pending")
     assert outlook(read(tmp_path, "volcano", host("n0", cpus), queue("a", **limit), *groups)) in BLOCKED
+
+
+@pytest.mark.parametrize("system", GANGS)
+def test_a_driver_without_quota_for_an_executor_may_keep_its_room(system, tmp_path):
+    def beside(size, hard):
+        return outlook(read(tmp_path, system, *busy(system, 2, 3, size), *driver_without_quota("etl", "n1", hard)))
+
+    assert (beside(3, "1"), beside(4, "1")) == (Outlook.WAIT, Outlook.UNKNOWN)
+
+
+@pytest.mark.parametrize("system", GANGS)
+@pytest.mark.parametrize("new", [requesting(cpu="0"), ELSEWHERE])
+def test_a_changed_daemon_set_may_free_the_room_of_its_pod(system, new, tmp_path):
+    objects = *busy(system, 1, 0, 2), daemon_pod("logs", "n0", "1")
+    assert outlook(read(tmp_path, system, *objects)) in BLOCKED
+    assert outlook(read(tmp_path, system, *objects, unapplied("DaemonSet", stray("logs", **new)))) is Outlook.UNKNOWN
+
+
+@pytest.mark.parametrize("more", [{"schedulerName": "volcano"}, claiming("card"), mounting("disk")])
+def test_a_rollout_that_may_take_more_than_room_puts_every_gang_in_doubt(more, tmp_path):
+    rollout = daemon_set_in_pool("logs", has_pod=True, **more)
+    assert outlook(read(tmp_path, "volcano", *busy("volcano", 2, 4, 2), *rollout)) is Outlook.UNKNOWN
+
+
+def test_a_quota_with_an_unknown_scope_puts_its_namespace_in_doubt(tmp_path):
+    objects = *busy("kueue", 2, 4, 2), quota_with_unknown_scope("default")
+    assert outlook(read(tmp_path, "kueue", *objects)) is Outlook.UNKNOWN
+
+
+@pytest.mark.parametrize(("labels", "expected"), [({}, Outlook.WAIT), (IN_KUEUE, Outlook.UNKNOWN)])
+def test_only_a_queued_pod_gets_the_tolerations_of_a_flavor(labels, expected, tmp_path):
+    node, *others, job = busy("kueue", 1, 2, 2)
+    node["spec"]["taints"] = [{"key": "gpu", "effect": "NoSchedule"}]
+    job["spec"]["template"]["spec"]["tolerations"] = [{"operator": "Exists"}]
+    rival = pod("web", "Job", {"labels": labels}, schedulerName="acme")
+    assert outlook(read(tmp_path, "kueue", node, *others, job, tolerant_flavor("any"), rival)) is expected
+
+
+@pytest.mark.parametrize(
+    ("rival", "expected"),
+    [
+        ([stray("web")], "starts now"),
+        (other_pool("web", **claiming("card")), "starts now"),
+        (other_pool("web", **claiming("missing")), "starts now"),
+        ([stray("web", **claiming("missing"))], Outlook.UNKNOWN),
+    ],
+)
+def test_claims_compete_only_on_the_nodes_that_have_the_devices(rival, expected, tmp_path):
+    card = *devices("card", "n0"), devices("card", "n0", "default")[-1]
+    objects = host("n0", 9), queue("a"), *card, volcano_group("g", 1, 1, **claiming("card"))
+    assert outlook(read(tmp_path, "volcano", *objects, *rival)) == expected
+
+
+def test_a_service_may_take_the_last_device_together_with_one_that_is_released(tmp_path):
+    device_class, offer, pair = devices("card", "n0")
+    offer["spec"]["devices"].append({"name": "held"})
+    pair["spec"]["spec"]["devices"]["requests"][0]["exactly"]["count"] = 2
+    allocation = {"devices": {"results": [{"driver": "example.com", "pool": "card", "device": "held"}]}}
+    held = obj("resource.k8s.io/v1", "ResourceClaim", "held", spec={}, status={"allocation": allocation})
+    cards = device_class, offer, pair, held, devices("card", "n0", "default")[-1]
+    objects = host("n0", 9), queue("a"), *cards, volcano_group("g", 1, 1, **claiming("card"))
+    assert outlook(read(tmp_path, "volcano", *objects)) == "starts now"
+    assert outlook(read(tmp_path, "volcano", *objects, stray("web", **claiming("card")))) is Outlook.UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("more", "expected"),
+    [
+        ({}, Verdict.HOLDS),
+        (claiming("card"), Verdict.UNKNOWN),
+        (claiming("missing"), Verdict.UNKNOWN),
+        (mounting("missing"), Verdict.UNKNOWN),
+        (claiming("missing") | on_node("n1"), Verdict.HOLDS),
+    ],
+)
+def test_a_claim_may_tie_a_preemptor_to_a_full_node(more, expected, tmp_path):
+    running, urgent = volcano_group("g", 2, 2, nodeName="n0"), stray("urgent", "Job", priority=9, **more)
+    objects = host("n0", 2), host("n1", 2), queue("a"), *devices("card", "n0"), running, urgent
+    assert verify(read(tmp_path, "volcano", *objects))[Question.BELOW_MINIMUM].verdict is expected
+
+
+@pytest.mark.parametrize(("cpus", "expected"), [(2, Verdict.UNKNOWN), (3, Verdict.HOLDS)])
+def test_a_preemptor_of_another_scheduler_may_evict_a_gang_that_overtakes_it(cpus, expected, tmp_path):
+    objects = host("n0", cpus), *GANGS["volcano"](2), stray("urgent", "Job", priority=9)
+    assert verify(read(tmp_path, "volcano", *objects))[Question.BELOW_MINIMUM].verdict is expected
+
+
+PROVISIONED = {"annotations": {"pv.kubernetes.io/provisioned-by": "nfs.example.com"}}
+
+
+@pytest.mark.parametrize(
+    ("provisioner", "evidence", "expected"),
+    [
+        ("nfs-client", [], "starts now"),
+        ("nfs-client", [obj("storage.k8s.io/v1", "CSIDriver", "nfs-client", spec={})], Outlook.UNKNOWN),
+        ("csi-hostpath", [], Outlook.UNKNOWN),
+        ("nfs.example.com", [], Outlook.UNKNOWN),
+        ("nfs.example.com", [obj("v1", "PersistentVolume", "old", PROVISIONED, spec={"nfs": {}})], "starts now"),
+    ],
+)
+def test_only_a_csi_driver_must_be_on_the_node(provisioner, evidence, expected, tmp_path):
+    plugins = obj("storage.k8s.io/v1", "CSINode", "n0", spec={"drivers": []})
+    objects = host("n0", 2), plugins, *volume("disk", provisioner), *evidence, stray("g", **mounting("disk"))
+    assert outlook(read(tmp_path, "kubernetes", *objects)) == expected
+
+
+@pytest.mark.parametrize(
+    ("resource", "action", "doubted"),
+    [
+        ("pods/binding", "Deny", {Question.NEVER_STARTS, Question.BELOW_MINIMUM}),
+        ("pods", "Deny", {Question.NEVER_STARTS}),
+        ("pods", "Audit", set()),
+        ("services", "Deny", set()),
+    ],
+)
+def test_an_admission_policy_matters_if_it_can_refuse_pods(resource, action, doubted, tmp_path):
+    api, kind = "admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy"
+    rule = {"apiGroups": [""], "operations": ["CREATE"], "resources": [resource]}
+    policy = obj(api, kind, "p", spec={"matchConstraints": {"resourceRules": [rule]}})
+    binding = obj(api, f"{kind}Binding", "b", spec={"policyName": "p", "validationActions": [action]})
+    found = verify(read(tmp_path, "volcano", *busy("volcano", 1, 0, 2), policy, binding))
+    assert {question for question in Question if found[question].verdict is not Verdict.HOLDS} == doubted
+
+
+@pytest.mark.parametrize(("cpu", "expected"), [("1", Outlook.WAIT), ("1001m", Outlook.UNKNOWN)])
+def test_an_urgent_daemon_needs_no_victim_if_the_gpus_leave_enough_cpus(cpu, expected, tmp_path):
+    node, worker = host("n0", 5), requesting(cpu="2", **{"nvidia.com/gpu": "1"})
+    node["status"]["allocatable"]["nvidia.com/gpu"] = "2"
+    gangs = volcano_group("old", 2, 2, nodeName="n0", **worker), volcano_group("g", 2, 2, **worker)
+    daemon = stray("logs", "DaemonSet", priority=9, **on_node("n0"), **requesting(cpu=cpu))
+    cluster = read(tmp_path, "volcano", node, queue("a"), *gangs, daemon)
+    assert outlook(cluster) is expected
+    assert (verify(cluster)[Question.BELOW_MINIMUM].verdict is Verdict.HOLDS) == (expected is Outlook.WAIT)
+
+
+@given(st.lists(st.tuples(st.integers(0, 9), st.integers(0, 3)), max_size=6), st.integers(0, 6))
+def test_no_pods_that_fit_a_node_use_more_than_the_bound(pods, gpus):
+    sizes = Counter(Resources({"cpu": cpu, "gpu": gpu}) for cpu, gpu in pods)
+    subsets = (each for count in range(len(pods) + 1) for each in itertools.combinations(pods, count))
+    most = max(sum(cpu for cpu, _ in each) for each in subsets if sum(gpu for _, gpu in each) <= gpus)
+    assert most <= max_usage("cpu", sizes, "gpu", gpus) <= sum(cpu for cpu, _ in pods)
+
+
+@pytest.mark.parametrize(
+    ("jobs", "size", "expected"),
+    [(4, 3, Outlook.WAIT), (4, 4, Outlook.UNKNOWN), (1, 2, "starts now"), (1, 3, Outlook.UNKNOWN)],
+)
+def test_a_rival_reaches_a_gang_whose_flavor_tolerates_its_nodes(jobs, size, expected, tmp_path):
+    objects, tolerations = busy("kueue", 2, jobs, size), [{"operator": "Exists"}]
+    for each in objects:
+        if each["kind"] == "Node":
+            each["spec"]["taints"] = [{"key": "gpu", "effect": "NoSchedule"}]
+        if each["kind"] == "ResourceFlavor":
+            each["spec"] = {"tolerations": tolerations}
+    rival = stray("web", schedulerName="volcano", tolerations=tolerations)
+    assert outlook(read(tmp_path, "kueue", *objects, rival)) == expected

@@ -48,7 +48,7 @@ _ALLOCATION: Final = only(
 KINDS: Final[dict[tuple[str, str], Struct]] = {
     mounts.CLAIM: CLAIM,
     storage.VOLUME: only(
-        metadata=METADATA.plus(annotations=only(**{storage.OLD_CLASS: NAME})),
+        metadata=METADATA.plus(annotations=only(**{storage.OLD_CLASS: NAME, storage.PROVISIONED_BY: _DRIVER})),
         spec=only(
             "accessModes volumeMode",
             **dict.fromkeys((*storage.MIGRATED, *storage.UNATTACHED), PRESENCE),

@@ -1,0 +1,73 @@
+"""The room that stays free on a node whichever pods come and go, such as the CPUs that its GPUs cannot use up.
+
+A pod that fits in this room never has to preempt. Counting misses that, because it may charge every waiting pod to the
+one node that a DaemonSet's pod can use.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from dataclasses import replace
+
+from gangproof.analysis.verification.bounds import Claim, Room
+from reference.cluster import Application, Resources, TaskGroup
+
+
+def reachable_nodes(room: Room, app: Application, group: TaskGroup) -> frozenset[str]:
+    """Return the nodes that waiting pods may get. Kueue adds the tolerations of their flavor."""
+    rules, kueue = group.constraints, room.inventory.cluster.settings.kueue
+    if kueue and app.queue and (added := [each for flavor in kueue.flavors for each in flavor.tolerations]):
+        rules = replace(rules, tolerations=(*rules.tolerations, *added))
+    return room.eligible(rules)
+
+
+class Headroom:
+    """The bound for the running and waiting pods of one snapshot. ``room`` is a busy one."""
+
+    def __init__(self, room: Room) -> None:
+        self._room, cluster = room, room.inventory.cluster
+        self._nodes = {node.name: node for node in cluster.nodes}
+        self._sizes = {name: Counter[Resources]() for name in self._nodes}
+        """By node, how many pods of each size are there or may come."""
+        self._supply = {node.name: node.available for node in cluster.nodes}
+        for pod in (each for each in (*cluster.running, *cluster.foreign) if each.node in self._nodes):
+            self._sizes[pod.node][pod.resources] += 1
+        for pod in (each for each in cluster.foreign if each.node in self._nodes):
+            self._supply[pod.node] += self._nodes[pod.node].counted(pod.resources)
+        waiting = Counter[tuple[frozenset[str], Resources]]()
+        for app in room.inventory.left.values():
+            for group in app.task_groups:
+                waiting[reachable_nodes(room, app, group), group.pod_resource] += group.max_pods
+        for (nodes, size), count in waiting.items():
+            for name in nodes:
+                self._sizes[name][size] += count
+
+    def holds(self, claim: Claim) -> bool:
+        """Return whether one node always has room for a waiting claim, whose pods are equal."""
+        if len(claim.asks) != 1:
+            return False
+        ((shape, count),) = claim.asks
+        if shape.neighbours is not None:
+            return False
+        own = Counter({shape.request: count})
+        return any(
+            _leaves_room(self._supply[name], self._sizes[name] - own, self._nodes[name].counted(shape.request * count))
+            for name in self._room.slots_of(shape)[0]
+        )
+
+
+def _leaves_room(supply: Resources, others: Counter[Resources], request: Resources) -> bool:
+    for name, amount in request.items():
+        used = min((max_usage(name, others, limit, most) for limit, most in supply.items() if most > 0), default=0)
+        if used + amount > supply.amount(name):
+            return False
+    return True
+
+
+def max_usage(resource: str, sizes: Counter[Resources], limit: str, supply: int) -> int:
+    """Bound how much of ``resource`` the pods use if together they get at most ``supply`` of the resource ``limit``."""
+    limited = [size for size in sizes if size.amount(limit)]
+    by_ratio = max((size.amount(resource) * supply // size.amount(limit) for size in limited), default=0)
+    by_count = sum(size.amount(resource) * sizes[size] for size in limited)
+    unlimited = sum(size.amount(resource) * count for size, count in sizes.items() if not size.amount(limit))
+    return min(by_ratio, by_count) + unlimited
