@@ -86,8 +86,8 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
     collection.pods = pods
     # coscheduling is a plugin of kube-scheduler, and KubeRay's pods are placed by it
     named = next((each for each in QUEUE_SYSTEMS if each.system is system), KUBERNETES) if system else None
-    claims = _claims(collection, pods, named)
-    detected = named or _choose(collection, claims)
+    claims = _pods_by_scheduler(collection, pods, named)
+    detected = named or _choose_scheduler(collection, claims)
     chosen = detected or YUNIKORN
     _check_scheduler_names(collection, pods, [] if chosen in (KUEUE, KUBERNETES) else claims[chosen])
     builder = ClusterBuilder(collection, pods)
@@ -115,7 +115,7 @@ def _read_cluster(collection: Contents, system: System | None) -> Cluster:
             foreign.add_later(pod, may_join_queue=is_claimed(pod) or (chosen is YUNIKORN and is_adopted(pod)))
     if system is not None:
         builder.system = system.value
-    return _finished(builder, claimed_objects, foreign)
+    return _finish_cluster(builder, claimed_objects, foreign)
 
 
 def _read_namespace_weights(builder: ClusterBuilder) -> None:
@@ -134,7 +134,7 @@ def _add_held_without_pods(builder: ClusterBuilder, workloads: Sequence[Workload
             builder.add(each.source, Application(each.full_name, "", ()), [], [], hold=each.hold)
 
 
-def _finished(builder: ClusterBuilder, claimed_objects: Claims, foreign: ForeignPods) -> Cluster:
+def _finish_cluster(builder: ClusterBuilder, claimed_objects: Claims, foreign: ForeignPods) -> Cluster:
     """Return the cluster once all gangs are read, with the quotas, node pools and caveats that depend on them."""
     notices = builder.notices
     builder.resource_quotas = tuple(refusing_quotas(builder))
@@ -189,7 +189,7 @@ def _check_scheduler_names(collection: Contents, pods: Sequence[Pod], claimed: S
             collection.notices.caveat(own[0].source, Caveat("spec.schedulerName", f"{text}. {HOW_TO_NAME}"))
 
 
-def _claims(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
+def _pods_by_scheduler(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None) -> _Claims:
     """Sort pods by the scheduler that they ask for."""
     order = sorted(QUEUE_SYSTEMS, key=lambda each: each is not first)
     claims: dict[QueueSystem | None, list[Pod]] = {each: [] for each in (*order, None)}
@@ -204,7 +204,7 @@ def _claims(collection: Contents, pods: Sequence[Pod], first: QueueSystem | None
     return claims
 
 
-def _choose(collection: Contents, claims: _Claims) -> QueueSystem | None:
+def _choose_scheduler(collection: Contents, claims: _Claims) -> QueueSystem | None:
     """Prefer waiting gangs, then running gangs, then plain pods that wait, then an idle installation."""
     plain = [pod for pod in claims[None] if pod.is_waiting]
 

@@ -64,7 +64,9 @@ def input_caveats(cluster: Cluster) -> Iterator[Caveat]:
 def expected_caveats(analysis: _Facts) -> Iterator[Caveat]:
     """Name the gangs whose room the expected pods may take, and one whose pods they may evict."""
     cluster = analysis.cluster
-    expected = [_apart(app, n) for n, app in enumerate(cluster.expected) if app.queue or _fits_a_node(app, cluster)]
+    expected = [
+        _as_own_workload(app, n) for n, app in enumerate(cluster.expected) if app.queue or _fits_a_node(app, cluster)
+    ]
     staying = [app for app in expected if _kind(app) not in _PREEMPTORS]
     if staying:
         yield from _lost_room(analysis, staying)
@@ -147,7 +149,7 @@ def _fits_a_node(app: Application, cluster: Cluster) -> bool:
     return any(n.admits(pods.constraints) and n.counted(pods.pod_resource).fits_in(n.capacity) for n in cluster.nodes)
 
 
-def _apart(app: Application, number: int) -> Application:
+def _as_own_workload(app: Application, number: int) -> Application:
     """Keep the pods out of the workload whose labels they have."""
     (group,) = app.task_groups
     labels = tuple(sorted({**group.neighbours.label_map, COPY_LABEL: f" expected {number}"}.items()))

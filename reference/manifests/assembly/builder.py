@@ -145,7 +145,7 @@ class ClusterBuilder:
         else:
             state, hold = census.state(hold)
             if state in (GangState.WAITING, GangState.PARTLY_PLACED) and hold is None:
-                left, hold = self._left(gang, parts, pods, census.placed)
+                left, hold = self._placeable_part(gang, parts, pods, census.placed)
         hold = self._report_dangling(field, gang.name, hold)
         if state is GangState.RUNNING:
             hold = None
@@ -189,7 +189,7 @@ class ClusterBuilder:
     def run(self, pod: Pod, queue: str, gang: Application | None = None, group: str = "") -> None:
         """Charge a bound pod to ``queue``."""
         if pod.node in self.nodes:
-            self.running[pod.full_name] = self._running(pod, queue, gang, group)
+            self.running[pod.full_name] = self._running_pod(pod, queue, gang, group)
 
     @contextlib.contextmanager
     def isolated(self, source: Object | Pod, name: str, pods: Sequence[Pod] = ()) -> Iterator[None]:
@@ -209,7 +209,7 @@ class ClusterBuilder:
 
     def cluster(self, budgets: tuple[DisruptionBudget, ...] = ()) -> Cluster:
         """Return the snapshot. Gangs are numbered by creation time, then in reading order."""
-        entries = sorted(self._entries.values(), key=self._age)
+        entries = sorted(self._entries.values(), key=self._submission_order)
         undated = [each.created is None for each in entries if each.left]
         if any(undated) and not all(undated):
             self.notices.add_general(
@@ -222,7 +222,7 @@ class ClusterBuilder:
             statuses.append(replace(each.status, definition=gang))
             if each.left is not None:
                 applications.append(gang if each.left is each.status.definition else replace(each.left, submitted=rank))
-        foreign = tuple(self._foreign())
+        foreign = tuple(self._foreign_pods())
         load: dict[str, list[Resources]] = {}
         for pod in foreign:
             load.setdefault(pod.node, []).append(pod.resources)
@@ -261,11 +261,11 @@ class ClusterBuilder:
         is_deleted = group.metadata.get("deletionTimestamp") is not None
         return is_deleted or any((group.namespace, *owner) in self.finished for owner in group.owners())
 
-    def _age(self, entry: _Entry) -> tuple[bool, int, str, int]:
+    def _submission_order(self, entry: _Entry) -> tuple[bool, int, str, int]:
         name = entry.status.name if self.ties_by_name and entry.created is not None else ""
         return entry.created is None, entry.created or 0, name, entry.number
 
-    def _unique(self, name: str, kind: str) -> str:
+    def _unique_name(self, name: str, kind: str) -> str:
         """Objects of different kinds may share a name."""
         while name in self._entries:
             name += f".{kind.lower()}"
@@ -283,7 +283,7 @@ class ClusterBuilder:
         stated = source.annotations().first(WEIGHT) if isinstance(source, Object) else source.annotation(WEIGHT)
         return replace(
             header,
-            name=self._unique(header.name, _kind(source)),
+            name=self._unique_name(header.name, _kind(source)),
             task_groups=groups,
             min_members=min_members,
             weight=weight_of(
@@ -294,7 +294,7 @@ class ClusterBuilder:
             can_preempt=header.can_preempt and all(self.priorities.can_preempt(p.spec) for p in pods if p.is_waiting),
         )
 
-    def _left(
+    def _placeable_part(
         self, gang: Application, parts: Sequence[Part], pods: Sequence[Pod], placed: Mapping[str, int]
     ) -> tuple[Application | None, Reason | None]:
         """Return what a scheduler can place now, or why there is nothing."""
@@ -352,20 +352,20 @@ class ClusterBuilder:
         for pod in bound:
             self.run(pod, gang.queue, gang, group_of.get(pod, ""))
 
-    def _foreign(self) -> Iterator[RunningPod]:
+    def _foreign_pods(self) -> Iterator[RunningPod]:
         for pod in self.pods:
             if pod.is_bound and pod.node in self.nodes and pod.full_name not in self.running:
                 try:
-                    yield self._running(pod, "", None, "")
+                    yield self._running_pod(pod, "", None, "")
                 except ManifestError as error:
                     if not is_stored(pod.source):
                         raise
                     self.shapes.drop_rules(pod)
                     text = f"the placement rules of pod {pod.full_name} are ignored: {error.cause}"
                     self.notices.caveat(pod.source, Caveat("unreadable object", text, effects=Effect.HIDES_USAGE))
-                    yield self._running(pod, "", None, "")
+                    yield self._running_pod(pod, "", None, "")
 
-    def _running(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
+    def _running_pod(self, pod: Pod, queue: str, gang: Application | None, group: str) -> RunningPod:
         shape, status = self.shapes.of(pod), pod.source.get("status")
         has_local_data = pod.claimed.is_unlocated or any("hostPath" in each for each in pod.spec.mappings_of("volumes"))
         inherited = gang.priority if gang else self.priorities.default

@@ -85,7 +85,7 @@ class Claims:
             has_devices = any(pod.spec.mapping().get("resourceClaims") for pod in pods)
             has_volumes = any(pod.claimed.has_volumes for pod in pods)
             found = list(_volcano_caveats(cluster, asked, has_devices=has_devices, has_volumes=has_volumes))
-            found += self._unlisted(has_devices=has_devices, has_volumes=has_volumes)
+            found += self._unlisted_caveats(has_devices=has_devices, has_volumes=has_volumes)
             if asked and not competition.has_room(gang):
                 found += (each for name in asked for each in competition.caveats(gang, name))
             if (tied := next((pod for pod in pods if pod.claimed.origin), None)) and not competition.has_room(gang):
@@ -105,7 +105,7 @@ class Claims:
             text = f"{pod.claimed.origin} reaches {count} of {len(self._named)} nodes, which counts as node affinity"
             yield Caveat("volume affinity", text, effects=Effect.NONE)
 
-    def _unlisted(self, *, has_devices: bool, has_volumes: bool) -> Iterator[Caveat]:
+    def _unlisted_caveats(self, *, has_devices: bool, has_volumes: bool) -> Iterator[Caveat]:
         for resource in self._builder.collection.unlisted:
             if has_devices if resource.endswith(".resource.k8s.io") else has_volumes:
                 yield Caveat(resource, f"its claims depend on {resource}, which the snapshot could not list")
@@ -139,7 +139,7 @@ class _Competition:
         for group in gang.task_groups:
             if (key := (group.constraints, group.pod_resource)) not in self._slots:
                 size = Resources({name: most[name] for name in group.pod_resource})
-                usable = self._admitting(group.constraints).values()
+                usable = self._admitting_nodes(group.constraints).values()
                 fitting = (node for node in usable if node.counted(group.pod_resource).fits_in(free[node.name]))
                 self._slots[key] = sum(max(_slots(free[node.name], node.counted(size)), 1) for node in fitting)
             if self._slots[key] < count:
@@ -155,7 +155,7 @@ class _Competition:
         if not common.isdisjoint(self._full_queues):
             return True
         own, others = (
-            {name for g in each.task_groups for name in self._admitting(g.constraints)} for each in (gang, other)
+            {name for g in each.task_groups for name in self._admitting_nodes(g.constraints)} for each in (gang, other)
         )
         return not self.has_room(gang) and not own.isdisjoint(others)
 
@@ -169,7 +169,7 @@ class _Competition:
             if not (self._cluster.queue_usage(q.name) + self._bounds[2]).fits_in_limit(q.maximum)
         }
 
-    def _admitting(self, rules: Constraints) -> dict[str, Node]:
+    def _admitting_nodes(self, rules: Constraints) -> dict[str, Node]:
         if rules not in self._nodes:
             self._nodes[rules] = {node.name: node for node in self._cluster.nodes if node.admits(rules)}
         return self._nodes[rules]

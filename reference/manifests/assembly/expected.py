@@ -23,7 +23,7 @@ _OUT_OF_SERVICE: Final = "node.kubernetes.io/out-of-service"
 
 def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notices) -> None:
     """Record which bound pods are on a lost node, and which the taint eviction controller will delete."""
-    taints = {name: found for name, node in nodes.items() if (found := list(_evicting(node)))}
+    taints = {name: found for name, node in nodes.items() if (found := list(_evicting_taints(node)))}
     lost = {name for name, own in taints.items() if any(each.key in NODE_LOSS for each in own)}
     removing = {name for name in lost if any(each.key == _OUT_OF_SERVICE for each in nodes[name].taints)}
     hit = [pod for pod in pods if pod.is_bound and pod.node in taints] if taints else []
@@ -37,7 +37,7 @@ def mark_tainted(pods: Sequence[Pod], nodes: Mapping[str, Node], notices: Notice
         notices.general_caveat(Caveat("lost nodes", text, effects=Effect.NONE))
 
 
-def _evicting(node: Node) -> Iterator[Taint]:
+def _evicting_taints(node: Node) -> Iterator[Taint]:
     """A lost node gets its NoExecute taint after the NoSchedule one, at a limited rate."""
     for each in node.taints:
         if each.effect is TaintEffect.NO_EXECUTE or each.key in NODE_LOSS:
@@ -60,10 +60,10 @@ def expected_gangs(
             owner = f"{pod.workload.source.kind} {pod.workload.full_name}"
             role = f" ({pod.role})" if pod.workload.pod_sets[1:] else ""
             name = f"the missing pods of {owner}{role}"
-            found.append(_like(pod, pod.missing_replicas, name, shapes, running.get(pod.full_name), priorities))
+            found.append(_copies_of(pod, pod.missing_replicas, name, shapes, running.get(pod.full_name), priorities))
         if pod.evicting_taint and not (pod.is_daemon or pod.is_bare) and _may_stay(pod):
             name = f"the replacement of pod {pod.full_name} (taint {pod.evicting_taint} on {pod.node})"
-            gang = _like(pod, 1, name, shapes, running.get(pod.full_name), priorities)
+            gang = _copies_of(pod, 1, name, shapes, running.get(pod.full_name), priorities)
             found.append(replace(gang, application_id=pod.full_name))
     if found:
         text = f"pods that may come later are not placed: {sample([each.name for each in found], 2)}"
@@ -76,7 +76,7 @@ def _may_stay(pod: Pod) -> bool:
     return pod.needs_peers or pod.lifetime_when_healthy in LASTING
 
 
-def _like(
+def _copies_of(
     pod: Pod, count: int, name: str, shapes: Shapes, bound: RunningPod | None, priorities: Priorities
 ) -> Application:
     shape = shapes.of(pod)

@@ -109,9 +109,9 @@ class WorkloadReader:
         for name, own in members.items():
             with self.builder.isolated(groups.objects.get(name) or own[0], name, own):
                 if name in groups.objects:
-                    self._stored(groups.objects[name], own)
+                    self._add_stored_workload(groups.objects[name], own)
                 else:
-                    self._implied(name, own, id(own[0].workload) not in singly)
+                    self._add_implied_workload(name, own, id(own[0].workload) not in singly)
         for own in by_workload(pod for pod in rest if not groups.owning(pod)).values():
             self._without_workload(own, is_queued_singly=id(own[0].workload) in singly)
 
@@ -120,14 +120,14 @@ class WorkloadReader:
         job = pods[0].workload
         with self.builder.isolated(pods[0], job.full_name if job else pods[0].full_name, pods):
             if job is not None and not job.independent and not is_queued_singly:
-                self._implied(job.full_name, pods, True)
+                self._add_implied_workload(job.full_name, pods, True)
                 return
             singles = [one for each in pods for one in replicas(each)]
             is_split = job is not None and not job.independent and _needs_all_pods(pods)
             if is_split and any(pod.is_waiting for pod in pods):
                 for pod in singles:
                     pod.has_failing_peer = True  # at worst the admitted ones wait for the others for ever
-            gangs = [self._implied(pod.full_name, [pod], False) for pod in singles]
+            gangs = [self._add_implied_workload(pod.full_name, [pod], False) for pod in singles]
             if job is not None and is_split:
                 text = (
                     f"{job.source.kind} {job.full_name} is not queued as a whole: "
@@ -156,7 +156,7 @@ class WorkloadReader:
         self.builder.contested_namespaces |= together
         return result
 
-    def _stored(self, each: Object, pods: list[Pod]) -> None:
+    def _add_stored_workload(self, each: Object, pods: list[Pod]) -> None:
         """Add a Workload that is in the input."""
         spec, admission = each.spec, each.status.get("admission")
         local = spec.optional("queueName", Field.string, "")
@@ -343,7 +343,7 @@ class WorkloadReader:
                 members[pod_sets[fits.index(max(fits))][0].name].append(pod)
         return [(replace(part, pods=tuple(members[part.name])), request) for part, request in pod_sets]
 
-    def _implied(self, name: str, pods: list[Pod], is_job: bool) -> str:
+    def _add_implied_workload(self, name: str, pods: list[Pod], is_job: bool) -> str:
         """Add the Workload that Kueue will create for these pods. Return the name of its gang."""
         builder, first, workload = self.builder, pods[0], pods[0].workload
         gates = self.config.gates
