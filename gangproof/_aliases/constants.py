@@ -8,6 +8,13 @@ MOST_POSSIBLE: Final = 63
 NEVER_PREEMPTED: Final = 2**31
 Want = list[tuple[str, int]]
 
+# The subjects of caveats
+POD_LOSS: Final = "pod loss"
+LEAKED_GROUP: Final = "leaked PodGroup"
+EVICTION_OUTCOME: Final = "eviction outcome"
+DELETED_PLACEHOLDERS: Final = "deleted placeholders"
+ABANDONED: Final = "abandoned Workload"
+
 # YuniKorn
 APPLICATION_LABELS: Final = ("yunikorn.apache.org/app-id", "spark-app-selector", "applicationId")
 PLACEHOLDER: Final = "internal.yunikorn.apache.org/placeholder"

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Mapping
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Cluster, Effect, Reason, ReasonCode, total
 from reference.cluster.reasons import CaveatCode
 from reference.dynamics import Model, Scheduler, State
@@ -87,3 +89,7 @@ def early_deadlines(
         if deadlines[name] < seconds:
             text = f"{name} fails at its deadline ({deadlines[name]} s), before the timeout shown here ({seconds} s)"
             yield Caveat.of(CaveatCode.DEADLINE, text, name)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -5,8 +5,9 @@ from __future__ import annotations
 import enum
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster.resources import NOTHING, Resources
 
 JOB_LABELS: Final = (
@@ -193,3 +194,7 @@ class ResourceQuota:
     charges: tuple[Charge, ...] = ()
     pods: tuple[tuple[str, Resources], ...] = ()
     """The usage of each bound pod that is in no task group."""
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

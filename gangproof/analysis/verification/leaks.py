@@ -9,7 +9,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping
 from fractions import Fraction
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import may_stay
@@ -116,3 +118,7 @@ def _capabilities(queue: Queue, offered: Mapping[str, int]) -> Iterator[tuple[Qu
     for child in queue.children:
         left = {name: max(n - guaranteed.amount(name), 0) + child.guaranteed.amount(name) for name, n in own.items()}
         yield from _capabilities(child, left)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster import Application, Caveat, Effect, Operator, Reason, ReasonCode, Requirement, Resources, total
 from reference.cluster.amounts import exact, show
 from reference.cluster.controller import Charge, ResourceQuota
@@ -402,3 +403,7 @@ def _is_stated(spec: Field, key: str) -> bool:
         and any(_resource(key) in each.optional(section, Field.mapping, dict[str, object]()) for section in sections)
         for each in stated
     )
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)
