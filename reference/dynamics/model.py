@@ -279,10 +279,11 @@ class Model:
             return
         nodes = self._distinct_nodes(state, pods_end)
         may_draw = self.scheduler.chooses_victims and self.may_evict and any(g.left for g in state.gangs.values())
-        may_draw = may_draw or first.has_preempted or self._may_evict_otherwise(state, _victims(first))
+        may_draw = may_draw or bool(first.first_part) or self._may_evict_otherwise(state, _victims(first))
         may_draw = may_draw or any(self.scheduler.has_tied_pods(gang.left) for gang in state.gangs.values())
         if not may_draw and (not nodes or is_futile(state, first, nodes)):
-            yield from [self._with_other_causes(self._after_cycle(state, first))] if _victims(first) else ()
+            if _victims(first):
+                yield self._with_other_causes(self._after_cycle(state, first))
             return
         cycles: list[Cycle] = []
 
@@ -298,7 +299,7 @@ class Model:
         for after in self._under_every_choice(state, step, nodes):
             yield self._with_other_causes(after)
             # A victim's controller may delete its other pods before the preemptor is bound, which then has more choice.
-            cycle = cycles[0].first_part or cycles[0]
+            cycle = cycles[0].next_part
             if (evictions := cycle.placement.evictions) and self.scheduler.chooses_victims:
                 early = self._decisions.apply(state, replace(cycle, placement=Placement((), (), evictions=evictions)))
                 if len(early.pods) < len(state.pods) - len(evictions):
@@ -307,11 +308,11 @@ class Model:
     def before_evictions(self, state: State) -> State | None:
         """Return the state in which the next cycle has done all but evict, if work can end before it does."""
         state = self._before_cycle(state)
-        if not (_victims(whole := self.cycle(state)) or whole.has_preempted):
+        if not self.cycle(state).preempts:
             return None
         self.before_cycle()
         cycle = self.scheduler.before_evictions(self.cluster_of(state), state.memory)
-        return replace(self._decisions.apply(state, cycle), is_idle=False, causes={}) if cycle else None
+        return replace(self._decisions.apply(state, cycle.next_part), is_idle=False, causes={}) if cycle else None
 
     def outcomes(self, state: State, action: Action, *, pods_end: bool = True) -> Iterator[State]:
         """Yield the state after any step but a whole cycle, for each choice of nodes and reactions."""
@@ -367,8 +368,8 @@ class Model:
         return state if is_resuming or self.controllers.is_between_stages(state) else self.controllers.create(state)
 
     def _after_cycle(self, state: State, cycle: Cycle) -> State:
-        after = self._decisions.apply(state, cycle.first_part or cycle)
-        has_changed = len(after.steps) != len(state.steps) or cycle.has_preempted
+        after = self._decisions.apply(state, cycle.next_part)
+        has_changed = len(after.steps) != len(state.steps)
         is_busy = cycle.first_part or _victims(cycle) or (has_changed and self._lacks_a_cause(after))
         after = replace(after, is_idle=not is_busy)
         if _victims(cycle) and self.controllers.retrying(after):  # those race with the victims for the freed quota
@@ -387,7 +388,8 @@ class Model:
     def _serve_first(self, state: State, names: tuple[str, ...]) -> State:
         before = self.controllers.create(state)
         self.before_cycle()
-        cycle = self.scheduler.cycle(self.scheduler.with_only(self.cluster_of(before), names), None, before.memory)
+        cluster = self.scheduler.with_only(self.cluster_of(before), names)
+        cycle = self.scheduler.cycle(cluster, None, before.memory).next_part
         if not (cycle.placement.assignments or cycle.placement.partial or cycle.placement.evictions or cycle.enqueued):
             return state
         self.caveats.update(dict.fromkeys(cycle.caveats))
@@ -488,4 +490,4 @@ def _observe(state: State, workloads: Collection[str]) -> State:
 
 
 def _victims(cycle: Cycle) -> set[str]:
-    return {each.victim for each in (cycle.first_part or cycle).placement.evictions if each.preemptor}
+    return {each.victim for each in cycle.next_part.placement.evictions if each.preemptor}

@@ -37,17 +37,30 @@ class Cycle:
     memory: Hashable = field(default=None, kw_only=True)
     """What the scheduler keeps for its next cycle, and no snapshot shows."""
     has_preempted: bool = field(default=False, kw_only=True)
-    """Whether it has evicted pods of waiting gangs. ``placement`` omits those that it has also bound."""
+    """Deprecated in favour of ``first_part``. Whether it has evicted pods of waiting gangs."""
     first_part: Cycle | None = field(default=None, kw_only=True)
-    """Its decisions until it evicts a pod that it has just bound. A run stops there, so that controllers can react."""
+    """Its decisions before it preempts a gang to which it has just given pods.
+
+    One placement cannot show both. A run stops here, so that the gang's start counts and its controller sees the loss.
+    """
     is_only_outcome: bool = field(default=False, kw_only=True, compare=False)
     """Whether the scheduler is known to have had no choice. The model sets it."""
+
+    @property
+    def next_part(self) -> Cycle:
+        """The decisions that the model applies before it runs the scheduler again."""
+        return self.first_part or self
+
+    @property
+    def preempts(self) -> bool:
+        """Whether any part of it evicts a pod for a preemptor."""
+        return bool(self.first_part) or self.has_preempted or any(each.preemptor for each in self.placement.evictions)
 
     @property
     def changes_nothing(self) -> bool:
         """Whether it admits, binds and evicts nothing."""
         own = self.placement
-        has_pods = own.assignments or own.partial or own.evictions or self.has_preempted
+        has_pods = own.assignments or own.partial or own.evictions or self.preempts
         return not (has_pods or self.enqueued or self.dequeued)
 
 
@@ -156,7 +169,7 @@ class Scheduler:
 
     def bind(self, cluster: Cluster) -> Cycle:
         """Place a few pods out of turn. ``cluster`` has no other waiting pods."""
-        return self.cycle(cluster)
+        return self.cycle(cluster).next_part
 
     def allocate(self, cluster: Cluster, pods: Sequence[tuple[str, str]]) -> Cycle:
         """Serve single requests, given as gang and task group. A scheduler that sees gangs as a whole serves none."""

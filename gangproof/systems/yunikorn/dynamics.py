@@ -108,9 +108,32 @@ class YuniKornScheduler(Scheduler):
 
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         """``known`` is of no use, because the policy runs past the timeouts."""
-        kept, too_late = self.tables(cluster, memory), list[str]()
+        return self._until_idle(cluster, self.tables(cluster, memory), memory)
+
+    def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle:
+        """An ask preempts only after ``preemption.delay``, and then tries at intervals."""
+        return self._until_idle(cluster, self.tables(cluster, memory), memory, passes_delay=False)
+
+    def _until_idle(
+        self,
+        cluster: Cluster,
+        kept: Kept,
+        memory: Hashable,
+        *,
+        passes_delay: bool = True,
+        max_preemptions: int | None = None,
+    ) -> Cycle:
+        too_late: list[str] = []
         while True:
-            run, dropped = self._restored(cluster, kept, memory)
+            run, dropped = self._core(cluster, kept)
+            run.partition.max_preemptions = max_preemptions
+            if not passes_delay:
+                run.partition.options = replace(run.partition.options, preemption=False)
+            if isinstance(memory, Reservations):
+                memory.restore(run, cluster)
+            else:
+                reserve_by_age(run, cluster)
+            run.decide()
             late = _asks_behind(timer := _first_timer(run), run, cluster)
             for ask in (ask for name in too_late for ask in late[name]):
                 ask.preemption_checked = _NEVER
@@ -123,31 +146,12 @@ class YuniKornScheduler(Scheduler):
         else:
             run.keep(kept)
         whole = self._result(run, cluster, kept, memory, dropped)
-        # One placement cannot show that a gang completes its placeholders, and is preempted after the delay.
-        holding = {pod.application for pod in cluster.running if pod.is_placeholder and pod.task_group}
-        if victims := {name for name, gang in run.gangs.items() if gang.preempted} & holding:
-            first = self.before_evictions(cluster, memory)
-            if not victims.isdisjoint(first.placement.admitted):
-                return replace(whole, first_part=first)
-        return whole
-
-    def before_evictions(self, cluster: Cluster, memory: Hashable) -> Cycle:
-        """An ask preempts only after ``preemption.delay``, and then tries at intervals."""
-        run, dropped = self._restored(cluster, kept := self.tables(cluster, memory), memory)
-        for ask in (ask for name in run.gangs for ask in run.pending(name)):
-            ask.preemption_checked = _NEVER
-        run.finish(timeouts=False)
-        return self._result(run, cluster, kept, memory, dropped)
-
-    def _restored(self, cluster: Cluster, kept: Kept, memory: Hashable) -> tuple[SnapshotGangs, tuple[Caveat, ...]]:
-        """Return the core after it has served the asks that have room."""
-        run, dropped = self._core(cluster, kept)
-        if isinstance(memory, Reservations):
-            memory.restore(run, cluster)
-        else:
-            reserve_by_age(run, cluster)
-        run.decide()
-        return run, dropped
+        if not run.new_victims:
+            return whole
+        fresh, limit = Kept(), min(run.new_victims.values())
+        fresh.choices = self.choices
+        first = self._until_idle(cluster, fresh, memory, passes_delay=passes_delay, max_preemptions=limit).next_part
+        return whole if first.changes_nothing else replace(whole, first_part=first)
 
     def _result(
         self, run: SnapshotGangs, cluster: Cluster, kept: Kept, memory: Hashable, dropped: tuple[Caveat, ...]

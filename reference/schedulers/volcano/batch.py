@@ -101,7 +101,7 @@ class _Run:
         self._preempted: dict[str, Reason] = {}
         self._pipelined: dict[str, str] = {}
         self.first_part: ScheduleResult | None = None
-        """The sessions before the first one that evicts a pod of this run, which no placement can show."""
+        """The sessions before the first one that evicts from a job to which this run has given pods."""
 
     def settle(self) -> None:
         """Run sessions until the state repeats. A pod is bound and evicted at most once, so this ends."""
@@ -111,7 +111,9 @@ class _Run:
         may_evict = not {"preempt", "reclaim"}.isdisjoint(scheduler.configuration.actions)
         while True:
             record = scheduler.run_session()
-            if self.first_part is None and any(task not in self.snapshot.pods for task in record.evicted):
+            victims = {scheduler.tasks[task].job.name for task in record.evicted}
+            grown = (each.application for each in (*placed.assignments, *placed.partial))
+            if self.first_part is None and not victims.isdisjoint(grown):
                 self.first_part = ScheduleResult("volcano", placed, tuple(self.log))
             self.log += [step for step in record.steps if step.kind in _LOGGED]
             for task, (preemptor, action) in zip(record.evicted, record.preemptors, strict=True):

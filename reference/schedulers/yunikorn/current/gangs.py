@@ -98,6 +98,9 @@ class Gangs:
         self.ended: dict[str, Gang] = {}
         self.steps: list[Step] = []
         self.evictions: list[Eviction] = []
+        self.new_victims: dict[str, int] = {}
+        """The applications that got a pod and were preempted later, each with the preemptions before that pod."""
+        self._first_bindings: dict[str, int] = {}
         self.snapshot_time = 0
         """Time 0 of the clock, in microseconds since 1970."""
         settings = cluster.settings.yunikorn or YuniKornSettings()
@@ -157,6 +160,7 @@ class Gangs:
         """Delete a gang and its pods, without a step."""
         self.ended.pop(name, None)
         self._has_originator.discard(name)
+        self._first_bindings.pop(name, None)
         gang = self.gangs.pop(name, None)
         if gang is None:
             return
@@ -352,6 +356,8 @@ class Gangs:
 
     def _bind(self, gang: Gang, pod: Allocation) -> None:
         gang.bound[pod.key] = pod
+        if pod.key not in gang.recovered:
+            self._first_bindings.setdefault(pod.application, self.partition.preemptions)
         self.steps.append(Step(StepKind.ALLOCATION, gang.application.name, pod))
         if pod.placeholder and gang.unreserved:
             gang.unreserved -= 1
@@ -365,6 +371,8 @@ class Gangs:
             return
         gang, name = self._gang_of.get(pod.key), self._pod_names.pop(pod.key, "")
         preemptor = self._gang_of[pod.preemptor].application.name if pod.preemptor else ""
+        if preemptor and pod.application in self._first_bindings:
+            self.new_victims[pod.application] = self._first_bindings[pod.application]
         if gang and preemptor:
             text = f"a {pod_of(pod.task_group)} is preempted for {preemptor}"
             gang.preempted = Reason(text, ReasonCode.PREEMPTED, task_group=pod.task_group, preemptor=preemptor)

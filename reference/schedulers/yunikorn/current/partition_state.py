@@ -68,6 +68,9 @@ class PartitionState:
         """By node, its allocations and the real pods parked there whose placeholder is elsewhere."""
         self.node_reservations: dict[str, dict[RequestId, Request]] = {}
         self.reservations_made = 0
+        self.preemptions = 0
+        self.max_preemptions: int | None = None
+        """After this many asks have evicted pods, no other does."""
         self.refused: dict[int, tuple[Request, str, set[Application]]] = {}
         """By shape: an ask whose predicates refused the best node to reserve, that node, and the applications."""
         self.failed_preemptions: dict[object, tuple[object, Obstacle]] = {}
@@ -136,6 +139,7 @@ class PartitionState:
             victim.preemptor = ask.key
             self.applications[victim.application].queue.change_preempting(victim.resources)
         ask.triggered_preemption = True
+        self.preemptions += 1
         self.ask_for(victims, TerminationType.PREEMPTED_BY_SCHEDULER, f"preempted for {ask.key}")
 
     # --- states ---

@@ -52,6 +52,8 @@ def try_preemption(partition: PartitionState, leaf: QueueState, ask: Request, no
     if next_attempt(leaf, ask, partition.now) != partition.now:
         return None
     ask.preemption_checked = partition.now
+    if partition.preemptions == partition.max_preemptions:
+        return None
     unused = leaf.unused_guarantee()
     for name, amount in ask.resources.items():
         if amount > unused.get(name, amount):
@@ -207,7 +209,7 @@ class _Candidates:
             below = [pod for pod in pods if pod.priority <= ceilings.get(apps[pod.application].queue, -math.inf)]
             found = below and sorted(filter(self._is_free, below), key=_victim_order)
             if self._partition.choices:
-                found = list(_with_ties_drawn(found, self._partition.choices))
+                found = list(_with_ties_drawn(found, self._partition.choices, self._partition.max_preemptions))
             self._on_node[node] = found
         return found
 
@@ -385,7 +387,7 @@ def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:
     return not pod.preemptable, pod.originator, -pod.created, -pod.arrival
 
 
-def _with_ties_drawn(ordered: list[Request], choices: Choices) -> Iterator[Request]:
+def _with_ties_drawn(ordered: list[Request], choices: Choices, limit: int | None) -> Iterator[Request]:
     """Creation times have whole seconds, and pods of the same age come in the order of a Go map."""
     for _, equals in itertools.groupby(ordered, lambda pod: _victim_order(pod)[:-1]):
         tied = list(equals)
@@ -393,7 +395,8 @@ def _with_ties_drawn(ordered: list[Request], choices: Choices) -> Iterator[Reque
             kinds: dict[Hashable, int] = {}
             for position, pod in enumerate(tied):
                 kinds.setdefault((pod.application, pod.task_group, pod.resources), position)
-            yield tied.pop(choices.choose(list(kinds.values()), tuple(pod.key for pod in tied)))
+            question = limit, tuple(pod.key for pod in tied)  # a repeated run with a limit reuses keys for other pods
+            yield tied.pop(choices.choose(list(kinds.values()), question))
 
 
 def _falls_short(freed: Mapping[str, int], ask: Resources) -> bool:

@@ -166,5 +166,7 @@ def preempt_for_required_node(partition: PartitionState, request: Request, node:
         victims.append(other)
     if not victims or not request.resources.fits_in(freed + Resources(partition.nodes.free(node))):
         return []
+    if partition.preemptions == partition.max_preemptions:
+        return []
     partition.evict(victims, request)
     return victims
