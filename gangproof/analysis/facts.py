@@ -9,6 +9,7 @@ import math
 import pkgutil
 import sys
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import replace
 from functools import cached_property
 from typing import Final
 
@@ -332,6 +333,7 @@ class Facts:
                 state = DefaultRuns(model, unlimited).settle(state)
             except Exhausted:
                 model.caveats[_UNSETTLED] = None
+                state = replace(state, is_idle=False)
             dict(state.causes)  # after the next cycle, reading them would run the last one again
             self._present = state
         return self._present

@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
-from typing import TYPE_CHECKING
+from collections import Counter
+from collections.abc import Collection, Hashable, Iterator
+from typing import TYPE_CHECKING, Final
 
 from gangproof._aliases import moved_names
 from gangproof.analysis import strategies
 from gangproof.analysis.reductions import MAX_EXPLORED_GANGS
 from gangproof.analysis.regions import TOO_LARGE
 from gangproof.analysis.search import Search
-from gangproof.analysis.verification.budget import Budget
+from gangproof.analysis.verification.budget import Budget, Exhausted
 from reference.cluster import Reason
 from reference.cluster.status import Lifetime
 from reference.dynamics import Action, Event, Model, State, Transitions, variants
 
 __all__ = ["MAX_EXPLORED_GANGS", "TOO_LARGE", "DefaultRuns", "cause_of"]
+
+_MAX_REPEATS: Final = 64
 
 
 class DefaultRuns:
@@ -31,6 +34,7 @@ class DefaultRuns:
 
     def settle(self, state: State) -> State:
         """Let the controllers and the scheduler run until nothing changes."""
+        repeats: Counter[Hashable] = Counter()
         while True:
             if names := self.model.controllers.retrying(state):
                 state = self.step(state, Action(Event.RETRY, tuple(names)))
@@ -39,7 +43,13 @@ class DefaultRuns:
             elif state.is_idle:
                 return state
             else:
-                state = self.step(state, Action(Event.CYCLE))
+                before, state = state, self.step(state, Action(Event.CYCLE))
+                # The model does not see a loop that passes through a race for a ResourceQuota.
+                if len(state.evictions) > len(before.evictions):
+                    placement = frozenset((pod.name, pod.node) for pod in state.pods.values())
+                    repeats[placement] += 1
+                    if repeats[placement] > _MAX_REPEATS:
+                        raise Exhausted("evicted pods keep returning and evicting others")
 
     def play(self, state: State, strategy: strategies.Phase = strategies.default) -> Iterator[State]:
         """Yield the idle states of one run. By default all work ends at once, in rounds, until the timeouts."""

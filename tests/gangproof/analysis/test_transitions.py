@@ -5,7 +5,7 @@ from dataclasses import replace
 from random import Random
 
 import pytest
-from small_clusters import bound_pod, evicting_snapshot, snapshot
+from small_clusters import FAMILIES, bound_pod, evicting_snapshot, snapshot
 from test_verdicts import cluster, cpu, gang, with_pods
 
 from gangproof.analysis.diagnosis import Outlook, diagnose, prospects
@@ -215,3 +215,23 @@ def test_a_maximum_can_be_exceeded_only_after_a_timeout(deadline, verdict):
     waiting = (remainder(first.definition, {"w": 1}, {"w": {}}), second.definition)
     found = replace(found, applications=waiting, statuses=(first, second))
     assert verify(found, questions=[Question.QUOTA]).results[0].verdict is verdict
+
+
+@pytest.mark.parametrize(
+    ("system", "family", "seed", "victim"),
+    [("yunikorn", "plain", 146, "g1"), ("yunikorn", "evictions", 137145, "g2"), ("volcano", "evictions", 137228, "g0")],
+)
+def test_a_start_counts_although_the_same_cycle_preempts_the_gang(system, family, seed, victim):
+    found = FAMILIES[family](system, seed)
+    analysis = Analysis(found, default_policy(found))
+    present = analysis.present()
+    events = [step.event for step in present.steps if victim in step.gangs]
+    assert events.index(Event.BIND) < events.index(Event.EVICT)
+    assert not analysis.model.initial.has_started(victim)
+    assert present.has_started(victim)
+
+
+def test_an_eviction_loop_through_a_resource_quota_does_not_hang():
+    analysis = Analysis(FAMILIES["controllers"]("volcano", 137136), "volcano")
+    assert not analysis.present().is_idle
+    assert "preemption loop" in [each.subject for each in analysis.caveats]
