@@ -69,7 +69,7 @@ class Facts:
     def __init__(
         self, cluster: Cluster, policy: str, options: Mapping[str, object] | None = None, known: PolicyRun | None = None
     ) -> None:
-        self.cluster, self.policy, self._known = cluster, policy, known
+        self.cluster, self.policy = cluster, policy
         self.profile = None if options else profile_of(policy)
         self.model = Model(cluster, scheduler_of(policy, options), known)
         self.has_known_races = self.model.scheduler.races <= COVERED_RACES
@@ -86,8 +86,6 @@ class Facts:
         self._contradictions: tuple[Caveat, ...] | None = None
         self.budget = Budget(0, 0)
         """That of the question which is being answered."""
-        self.first_cycle = Placement((), ())
-        """The decisions that led towards ``present``, once that has been asked for."""
 
     @cached_property
     def _reduced(self) -> tuple[Cluster, tuple[Caveat, ...]]:
@@ -98,7 +96,8 @@ class Facts:
     def caveats(self) -> tuple[Caveat, ...]:
         """The caveats of the input, and of all runs so far."""
         own = (*stand_in_caveats(self.cluster, self.policy), *input_caveats(self.cluster), *self._leaks)
-        own += (_SHARED_CARDS,) * self._has_shares
+        if self._has_shares:
+            own += (_SHARED_CARDS,)
         return tuple(dict.fromkeys((*own, *self._reduced[1], *self._installation_caveats, *self.model.caveats)))
 
     @cached_property
@@ -117,12 +116,7 @@ class Facts:
 
     @cached_property
     def _installation_caveats(self) -> tuple[Caveat, ...]:
-        def schedule() -> Placement:
-            if self._present is not None:
-                return self.first_cycle
-            return self.model.scheduler.cycle(self.cluster, self._known).placement
-
-        return installation_caveats(self.cluster, self.policy, schedule)
+        return installation_caveats(self.cluster, self.policy, lambda: self.first_cycle)
 
     @property
     def support(self) -> Support:
@@ -151,7 +145,6 @@ class Facts:
         ages = {gang.name: ((cluster.taken_at or 0) - gang.definition.created) // 1_000_000 for gang in refused}
         if not ages or (self.rules and not self.rules.evicts()):
             return
-        self.present()
         old = [g.name for g in refused if ages[g.name] > (delay(cluster, g.definition) or 60 * PATIENCE_MINUTES)]
         overdue = sorted({each.preemptor for each in self.first_cycle.evictions}.intersection(old))
         for name in self._relying_on(overdue, old, budget) if overdue else ():
@@ -310,6 +303,20 @@ class Facts:
         """How many cycles an attempt may take whose failure costs no more than a detail."""
         return effort(self.model, self.model.snapshot)
 
+    @cached_property
+    def _beginning(self) -> tuple[State, Placement]:
+        """The likeliest state in which the scheduler first runs, and its decisions there."""
+        model, state = self.model, self.model.initial
+        while names := model.controllers.competing(state):
+            state = model.next_state(state, Action(Event.CREATE, (names[0],)))
+        with past_deadline(), Budget(math.inf, sys.maxsize).charged():
+            return state, model.cycle(model.controllers.create(state)).placement
+
+    @property
+    def first_cycle(self) -> Placement:
+        """The first decisions on the way to ``present``."""
+        return self._beginning[1]
+
     @past_deadline()
     def present(self, budget: Budget | None = None) -> State:
         """Return the likeliest state after all that happens with no timeout and no work ending.
@@ -319,11 +326,7 @@ class Facts:
         """
         if self._present is None:
             model, unlimited = self.model, Budget(math.inf, sys.maxsize)
-            state = model.initial
-            while names := model.controllers.competing(state):
-                state = model.next_state(state, Action(Event.CREATE, (names[0],)))
-            with unlimited.charged():
-                self.first_cycle = model.cycle(model.controllers.create(state)).placement
+            state, _ = self._beginning
             rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
             try:
                 cycles = model.cycles(state)
