@@ -51,7 +51,7 @@ def _starvation(analysis: Analysis, state: State, names: Sequence[str], budget: 
 
 
 def _with_timeouts(analysis: Analysis, state: State, names: Sequence[str], budget: Budget) -> str:
-    """Say which of these gangs a timeout lets start, which it fails, and which wait all the same."""
+    """Say which of these gangs a timeout lets start, which it fails, and which still wait."""
     timers = sorted(analysis.model.timers(state), key=lambda each: (each.remaining, each.gang))
     runs, freed = DefaultRuns(analysis.model, budget.share(analysis.effort)), set[str]()
     failing, candidates = {each.gang for each in timers if each.name == DEADLINE}, set(names)
@@ -93,7 +93,7 @@ def soft_timeout(analysis: Analysis, found: Found, gang: Gang) -> Violation:
     details = {**cause.details, "cause": cause.code.value}
     reason = Reason(
         f"{outcome} after its Soft timeout. Until then it {cause}", ReasonCode.PLACEHOLDER_TIMEOUT, **details
-    )
+    ).with_gang_subject()
     text = f"{gang.name} can time out and run without its minimum (Soft)"
     return violation(analysis.cluster, text, {gang.name: reason}, found.state.steps)
 

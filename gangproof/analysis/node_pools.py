@@ -175,7 +175,8 @@ class NodePools:
             if state and (supply := self._supply(name, state, cause_of(state, name))) and (why := supply.obstacles()):
                 more = f"; {len(why) - _SHOWN} more" * (len(why) > _SHOWN)
                 text = f"{reason}; no node pool can help: {'; '.join(why[:_SHOWN])}{more}"
-                return Reason(text, reason.code, **reason.details)
+                longer = Reason(text, reason.code, **reason.details)
+                return longer.with_gang_subject() if reason.has_gang_subject else longer
         return reason
 
     def _end(self, name: str, alone: bool) -> State:

@@ -20,8 +20,6 @@ _OUTLOOKS: Final = {
 }
 _MAX_SAMPLED_GANGS: Final = 3
 _URGENCY: Final = tuple(_OUTLOOKS)
-_VERBS: Final = ("has ", "holds ", "runs ", "starts ")
-"""A reason that begins with one of these has the gang as its subject."""
 
 
 def outlook_in_words(gang: Diagnosis, count: int = 1) -> str:
@@ -78,12 +76,12 @@ def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
 
 def about(gang: str, reason: str) -> str:
     """Join a gang and its reason."""
-    return f"{gang}{' ' if reason.startswith(_VERBS) else ': '}{reason}"
+    return f"{gang} {reason}" if Reason.of(reason).has_gang_subject else f"{gang}: {reason}"
 
 
 def cause_sentence(reason: str) -> str:
     """State the reason of a gang that has just been named."""
-    return f"{'It' if reason.startswith(_VERBS) else 'Cause:'} {reason}."
+    return f"It {reason}." if Reason.of(reason).has_gang_subject else f"Cause: {reason}."
 
 
 def is_same_quota(one: Reason, other: Reason) -> bool:

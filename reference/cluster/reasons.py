@@ -53,6 +53,8 @@ class Reason(str):
 
     code: ReasonCode
     details: Mapping[str, int | str]
+    has_gang_subject: bool = False
+    """Whether the text follows the name of its gang, as ``holds 2 of 4 pods`` does."""
 
     def __new__(cls, text: str, code: ReasonCode = ReasonCode.OTHER, /, **details: int | str) -> Reason:
         reason = super().__new__(cls, one_line(text))
@@ -63,6 +65,12 @@ class Reason(str):
     def of(cls, text: str) -> Reason:
         """Return ``text`` as a reason. Plain text, such as that of a user's own policy, gets the code OTHER."""
         return text if isinstance(text, Reason) else cls(text)
+
+    def with_gang_subject(self) -> Reason:
+        """Return a copy with ``has_gang_subject``."""
+        reason = Reason(self, self.code, **self.details)
+        reason.has_gang_subject = True
+        return reason
 
 
 # PyYAML goes by the exact type. Users write ``Placement.pending`` as the plain text that its annotation promises.

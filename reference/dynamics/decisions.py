@@ -131,7 +131,8 @@ def _below_minimum(before: State, after: State, names: Iterable[str], cycle: Cyc
         if lost := next((victims[pod.name] for pod in old.pods if pod.name in victims), None):
             if old.has_minimum or not old.runs_pods:
                 text = f"{size} after {lost.preemptor} evicts the others ({lost.rule.value})"
-                yield name, Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
+                reason = Reason(text, ReasonCode.PREEMPTED, preemptor=lost.preemptor, rule=lost.rule.value)
+                yield name, reason.with_gang_subject()
         else:
             cause = Reason.of(cycle.placement.pending.get(name, "its other pods do not exist yet"))
-            yield name, Reason(f"{size}; {cause}", cause.code, **cause.details)
+            yield name, Reason(f"{size}; {cause}", cause.code, **cause.details).with_gang_subject()

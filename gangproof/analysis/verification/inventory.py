@@ -207,6 +207,6 @@ def _has_executor(pods: Iterable[RunningPod]) -> bool:
 
 
 def prefixed(text: str, reason: str, **details: int) -> Reason:
-    """Return the reason with ``text`` in front, keeping its code and figures."""
+    """Return the reason after a ``text`` that says what the gang holds or runs. Keep its code and figures."""
     typed = Reason.of(reason)
-    return Reason(f"{text}; {typed}", typed.code, **{**typed.details, **details})
+    return Reason(f"{text}; {typed}", typed.code, **{**typed.details, **details}).with_gang_subject()

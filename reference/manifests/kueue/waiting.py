@@ -30,7 +30,7 @@ def awaited(workload: Object) -> Reason | None:
     if workload.status.get("admission") is None:
         checks = [each for each in checks if text_at(each, "state") in ("Retry", "Rejected")]
         return _check(checks[0], "") if checks else None
-    return _check(checks[0], "has quota, but ") if checks and not workload.has_condition("Admitted") else None
+    return _check(checks[0], "it has quota, but ") if checks and not workload.has_condition("Admitted") else None
 
 
 def failed_node(workload: Object, pods: Sequence[Pod]) -> Reason | None:

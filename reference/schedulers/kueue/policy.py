@@ -216,7 +216,10 @@ def _reasons(cluster: Cluster, run: Admission, placed: Placement) -> Iterator[tu
             is_quota = Reason.of(why).code is ReasonCode.QUOTA and "queue" in Reason.of(why).details
             admitted, size = (sum(pods.count for pods in sets) for sets in (each.admission, each.spec.pod_sets))
             quota = f"quota for {admitted} of {size} pods" if admitted < size else "quota"
-            yield each.name, Reason.of(why) if is_quota else reworded(why, f"has {quota}, but no nodes: {why}")
+            if is_quota:
+                yield each.name, Reason.of(why)
+            else:
+                yield each.name, reworded(why, f"has {quota}, but no nodes: {why}").with_gang_subject()
 
 
 def _caveats(cluster: Cluster, run: Admission) -> Iterator[Caveat]:
