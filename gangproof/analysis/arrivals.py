@@ -165,7 +165,7 @@ class Arrivals:
                 sum(pods[gang.name, own] for own in gang.task_groups),
                 sum(own.max_pods for own in gang.task_groups),
             )
-            model.add(held >= gangs[gang.name] * (not self.reserves_whole_gangs))
+            model.add(held >= (0 if self.reserves_whole_gangs else gangs[gang.name]))
             model.add(held <= gangs[gang.name] * (size - 1))
             is_absent = model.new_bool_var("")
             model.add(gangs[gang.name] == 0).only_enforce_if(is_absent)

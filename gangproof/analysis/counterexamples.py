@@ -17,6 +17,7 @@ from reference.cluster import GangState, Reason, ReasonCode, total
 from reference.dynamics import Event, Gang, Model, State, variants
 from reference.dynamics.model import DEADLINE
 from reference.dynamics.workloads import SPARK
+from reference.errors import plural
 
 _FOREVER: Final = "can wait forever, even after all other work has finished"
 
@@ -197,7 +198,7 @@ def _staged(model: Model, state: State, names: Sequence[str]) -> str:
         return ""
     if any(each.kind != SPARK and not all(g.has_minimum for g in state.members[each.name][0]) for each in workloads):
         return ""
-    kinds = " and ".join(kind + "s" * (len(workloads) > 1) for kind in dict.fromkeys(each.kind for each in workloads))
+    kinds = " and ".join(plural(kind, len(workloads)) for kind in dict.fromkeys(each.kind for each in workloads))
     late = " or ".join(dict.fromkeys(each.essential_pod for each in workloads))
     subject = listed([each.name for each in workloads], "leaves", "leave")
     return f"the {kinds} {subject} no room for any {late}, and cannot finish without one"

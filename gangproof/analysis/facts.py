@@ -85,7 +85,7 @@ class Facts:
         self._present: State | None = None
         self._contradictions: tuple[Caveat, ...] | None = None
         self.budget = Budget(0, 0)
-        """That of the question which is being answered."""
+        """The budget of the question that is being answered."""
 
     @cached_property
     def _reduced(self) -> tuple[Cluster, tuple[Caveat, ...]]:
@@ -182,7 +182,7 @@ class Facts:
 
     @cached_property
     def rules_at_best(self) -> Rules:
-        """The same if all work ends that may."""
+        """What proofs may assume if all work that may end does end."""
         assert self.rules is not None
         is_sure = not self._unsure and all(each.is_certain for each in self.model.endings(self.model.snapshot))
         return self.rules if is_sure else self.rules_for(at_best(self.model))
@@ -312,7 +312,7 @@ class Facts:
         with past_deadline(), Budget(math.inf, sys.maxsize).charged():
             return state, model.cycle(model.controllers.create(state)).placement
 
-    @property
+    @cached_property
     def first_cycle(self) -> Placement:
         """The first decisions on the way to ``present``."""
         return self._beginning[1]

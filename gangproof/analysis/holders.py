@@ -37,7 +37,7 @@ def in_words(resource: str, amount: int) -> str:
     """Return an amount with its unit, such as ``4 CPUs``."""
     number = show(resource, amount)
     if resource in (VCORE, PODS):
-        return f"{number} {'CPU' if resource == VCORE else 'pod'}{'s' * (number != '1')}"
+        return f"{number} {'CPU' if resource == VCORE else 'pod'}{'' if number == '1' else 's'}"
     return f"{number} of {resource}" if resource == MEMORY else f"{number} {resource}"
 
 
@@ -101,7 +101,8 @@ class Holders:
         state, amounts, nodes = self._state, Counter[str](), self._nodes(constraints)
         for pod in (*state.pods.values(), *state.base.foreign):
             is_counted = not who or who in _identities(pod.user)
-            if pod.node in nodes and f"{pod.queue}.".startswith(f"{queue}." * bool(queue)) and is_counted:
+            is_in_queue = not queue or f"{pod.queue}.".startswith(f"{queue}.")
+            if pod.node in nodes and is_in_queue and is_counted:
                 amounts[self._owners.get(pod.name) or f"pod {pod.name}"] += pod.resources.amount(resource)
         ranked = sorted(amounts.items(), key=lambda pair: (-pair[1], pair[0]))
         return [Holder(name, resource, amount) for name, amount in ranked if amount]

@@ -52,7 +52,7 @@ def requirement_text(rule: Requirement) -> str:
         return f"{rule.key}={rule.values[0]}"
     if rule.operator is Operator.EXISTS:
         return rule.key
-    return f"{rule.key} {rule.operator.value}" + f" ({', '.join(rule.values)})" * bool(rule.values)
+    return f"{rule.key} {rule.operator.value}" + (f" ({', '.join(rule.values)})" if rule.values else "")
 
 
 class _Supply:
@@ -116,14 +116,18 @@ def _in_words(pools: list[NodePool], gang: str) -> str:
     if not first.kind:
         return f"{first.autoscaler} may add nodes for {gang}: {first.remark}"
     named = list(dict.fromkeys(each.title for each in pools if each.kind and each.autoscaler == first.autoscaler))
-    titles = " or ".join(named[:_SHOWN]) + f" or {len(named) - _SHOWN} more" * (len(named) > _SHOWN)
+    titles = " or ".join(named[:_SHOWN])
+    if len(named) > _SHOWN:
+        titles += f" or {len(named) - _SHOWN} more"
     if first.is_launching:
         text = f"{first.autoscaler} is launching nodes that may fit {gang}, from {first.title}"
     else:
         text = f"{first.autoscaler} may add nodes for {gang}, from {titles}"
     if first.remark:
         return f"{text} ({first.title} {first.remark})"
-    return text + " (the input does not show what nodes they have)" * (first.requirements is None)
+    if first.requirements is None:
+        return f"{text} (the input does not show what nodes they have)"
+    return text
 
 
 class NodePools:
@@ -173,7 +177,7 @@ class NodePools:
         with contextlib.suppress(Exhausted):
             state = self._end(name, alone) if self._pools else None
             if state and (supply := self._supply(name, state, cause_of(state, name))) and (why := supply.obstacles()):
-                more = f"; {len(why) - _SHOWN} more" * (len(why) > _SHOWN)
+                more = f"; {len(why) - _SHOWN} more" if len(why) > _SHOWN else ""
                 text = f"{reason}; no node pool can help: {'; '.join(why[:_SHOWN])}{more}"
                 longer = Reason(text, reason.code, **reason.details)
                 return longer.with_gang_subject() if reason.has_gang_subject else longer

@@ -117,5 +117,5 @@ def _draw(cluster: Cluster, gpu: str, demand: int, chance: random.Random) -> Clu
 def _curve(apps: Sequence[Application], admitted: set[str], capacity: int, demand: int) -> tuple[float, ...]:
     """Return the percentage allocated before the request that exceeds each whole percentage."""
     asked = list(accumulate(app.weight for app in apps))
-    held = list(accumulate((app.weight * (app.name in admitted) for app in apps), initial=0))
+    held = list(accumulate((app.weight if app.name in admitted else 0 for app in apps), initial=0))
     return tuple(100 * held[bisect.bisect(asked, capacity * p // 100)] / capacity for p in range(demand + 1))

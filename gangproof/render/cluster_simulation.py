@@ -34,7 +34,7 @@ def _text(result: Simulated) -> str:
         f"{getattr(m, name):,} {name}" for name in ("failed", "rejected", "killed", "waiting") if getattr(m, name)
     ]
     if m.restarts > m.preemptions:  # a preemption counts as a restart too
-        others.append(counted(m.restarts - m.preemptions, "restart") + " from the beginning" * bool(m.preemptions))
+        others.append(counted(m.restarts - m.preemptions, "restart") + (" from the beginning" if m.preemptions else ""))
     if m.preemptions:
         others.append(f"{counted(m.preemptions, 'preemption')} without loss of progress")
     if result.skipped_rows:

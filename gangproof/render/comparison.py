@@ -56,7 +56,7 @@ def comparison_text(result: ComparisonReport) -> str:
         if any(each.gap for each in comparison.policies):
             parts.append(paragraph(f"No witness: {comparison.witness_note}."))
         return "\n\n".join(parts)
-    opening = "The input was cut down to a smaller case that still has a gap. " * (witness.cluster != cluster)
+    opening = "The input was cut down to a smaller case that still has a gap. " if witness.cluster != cluster else ""
     parts.append(paragraph(opening + witness.sentence))
     for gang, reason in left_out(witness).items():
         clauses = (paragraph(f"- {each}", indent="  ") for each in _BETWEEN_CLAUSES.split(reason))

@@ -32,7 +32,7 @@ _EVENTS = {
 
 def headline(result: Fuzzed) -> str:
     """Return the outcome in a sentence."""
-    histories = f" and {result.histories:,} histor{'y' if result.histories == 1 else 'ies'}" * bool(result.histories)
+    histories = f" and {counted(result.histories, 'history', 'histories')}" if result.histories else ""
     clusters = counted(result.clusters, "cluster") + histories
     seed = "" if result.exhaustive else f", seed {result.seed}"
     if result.failure:
@@ -114,7 +114,8 @@ def failure_tables(failure: Trial) -> Iterator[tuple[Sequence[str], Sequence[Seq
             text = f"{event.name} {_EVENTS[event.kind]}"
             if node := added.get((event.time_ms, event.name)):
                 _, ((_, has),) = cluster_tables(Cluster((node,), failure.cluster.queues, ()))[0]
-                text += f": {has}" * (node not in failure.cluster.nodes)
+                if node not in failure.cluster.nodes:
+                    text += f": {has}"
             if event.kind != "add_node" or node:
                 rows.append((_seconds(event.time_ms), text))
         yield ("time", "event"), [*rows, (_seconds(timeline.now_ms), "last cycle")]

@@ -84,6 +84,6 @@ def _idle(free: Resources) -> dict[str, int]:
 
 def _listed(idle: dict[str, int]) -> str:
     return " and ".join(
-        f"{Decimal(n if n < 100_000 else round(n, -3)) / 1000:,f} {name.upper()}{'s' * (n != 1000)}"
+        f"{Decimal(n if n < 100_000 else round(n, -3)) / 1000:,f} {name.upper()}{'' if n == 1000 else 's'}"
         for name, n in idle.items()
     )

@@ -122,7 +122,7 @@ def _blocked(report: PendingReport, found: Explanation, verbose: bool) -> Iterat
     elif not found.complete:
         yield "There may be more blocking sets and more corrections."
     if report.pending and report.policy != RAY:
-        yield paragraph(_SEARCH.format(found.gang) + _SMALLER * bool(found.corrections))
+        yield paragraph(_SEARCH.format(found.gang) + (_SMALLER if found.corrections else ""))
 
 
 def _state(gang: Diagnosis) -> str:

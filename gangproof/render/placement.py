@@ -92,7 +92,9 @@ def lacking(gang: PartlyPlaced, system: str = "") -> str:
     waiting = gang.lacks.amount(PODS)
     absent = gang.status.minimum - gang.bound - gang.status.succeeded - waiting
     parts = [f"{counted(waiting, 'pod')} ({show_resources(gang.lacks, system)})"] if waiting else []
-    text = ", ".join(parts + [f"{absent} not created"] * (absent > 0)) or "pods of one role"
+    if absent > 0:
+        parts.append(f"{absent} not created")
+    text = ", ".join(parts) or "pods of one role"
     return f"{text}; {counted(gang.status.succeeded, 'pod')} already succeeded" if gang.status.succeeded else text
 
 

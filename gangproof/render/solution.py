@@ -5,6 +5,7 @@ from __future__ import annotations
 from gangproof.render.owners import showing_owners
 from gangproof.render.placement import placement_text
 from gangproof.render.text import paragraph, percent
+from reference.errors import plural
 from solver_placement import Solution
 
 
@@ -16,7 +17,7 @@ def solution_text(solution: Solution) -> str:
     gangs = len(solution.placement.admitted) + len(solution.placement.pending)
     head = (
         f"{solution.status.value}: weight {solution.objective.weight}{most} "
-        f"(gap {percent(solution.gap)}), {nodes} node{'s' * (nodes != 1)}{least}; "
+        f"(gap {percent(solution.gap)}), {nodes} {plural('node', nodes)}{least}; "
         f"{len(solution.placement.admitted)} of {gangs} gangs admitted "
         f"({solution.method}, {solution.seconds:.2f} s)"
     )

@@ -27,7 +27,9 @@ def sweep_text(found: Sweep, symmetry: bool) -> str:
 
 def check_command(spec: str, point: Point, symmetry: bool) -> str:
     """Return the command that checks ``point`` alone."""
-    return shlex.join(["gangproof", "check", spec, *assignments_of(point.parameters), *["--symmetry"] * symmetry])
+    return shlex.join(
+        ["gangproof", "check", spec, *assignments_of(point.parameters), *(["--symmetry"] if symmetry else [])]
+    )
 
 
 def sweep_csv(found: Sweep) -> str:

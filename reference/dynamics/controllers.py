@@ -31,6 +31,7 @@ from reference.dynamics.scheduler import Scheduler
 from reference.dynamics.stages import Stage, Stages, follows_completion, not_due
 from reference.dynamics.state import Gang, State
 from reference.dynamics.workloads import SPARK, Workload, is_spare, spark_role
+from reference.errors import plural
 
 _NOT_DUE: Final = Reason(
     "its pods are created only after the workload's first pods have started", ReasonCode.SHORT_OF_PODS, transient=1
@@ -239,7 +240,7 @@ class Controllers:
         if not new:
             return state
         counts_by_gang = ((name, own.total()) for name, own in new.items())
-        steps = (Step(Event.CREATE, (n,), f"{n} gets {k} new pod{'s' * (k > 1)}", count=k) for n, k in counts_by_gang)
+        steps = (Step(Event.CREATE, (n,), f"{n} gets {k} new {plural('pod', k)}", count=k) for n, k in counts_by_gang)
         return replace(state, steps=(*state.steps, *steps), is_idle=False)
 
     def refusals(self, state: State) -> Iterator[tuple[str, Reason]]:

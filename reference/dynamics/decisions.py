@@ -11,6 +11,7 @@ from reference.dynamics.events import Event, Step, binding, listed
 from reference.dynamics.pods import Labels, refreshed, with_bound
 from reference.dynamics.scheduler import Cycle, Scheduler
 from reference.dynamics.state import Gang, State
+from reference.errors import plural
 from reference.framework.causes import causes_of
 
 
@@ -56,7 +57,7 @@ class Decisions:
             gone = [p for p in pods if p.name in victims and not (p.name in moved and p.name in state.pods)]
             if gone:
                 name = gang_names(state, [workload])[0]
-                text = f"{name} loses {len(gone)} of {len(pods)} pod{'s' * (len(pods) > 1)} to "
+                text = f"{name} loses {len(gone)} of {len(pods)} {plural('pod', len(pods))} to "
                 text += victims[gone[0].name].preemptor or "a drain"
                 steps.append(Step(Event.EVICT, (name,), text, nodes=tuple(pod.node for pod in gone)))
         cause = Reason("its pods are evicted", ReasonCode.PREEMPTED)

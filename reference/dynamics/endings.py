@@ -35,7 +35,7 @@ class Endings:
         state = state.without_workloads(whole).changed(*finishing(gang_names(state, whole)))
         for name, stage in stages.items():
             gangs = tuple(sorted({gang for gang, _ in stage.groups})) or (name,)
-            text = f"{listed(stage.jobs)} of {name} complete{'s' * (len(stage.jobs) == 1)}"
+            text = f"{listed(stage.jobs)} of {name} {'completes' if len(stage.jobs) == 1 else 'complete'}"
             state = self._end_in_stage(state, name, stage, stage.pods)
             kept = [each for each in gangs if each in state.gangs]
             nodes = tuple(pod.node for pod in stage.pods) if kept else ()
@@ -51,7 +51,7 @@ class Endings:
         single = tuple(each for pods in steps for each in pods if each.name == pod)
         now = single or next((pods for pods in steps if pods[0].node == node), steps[0])
         name = now[0].application or now[0].name
-        text = f"{'a pod' if len(now) == 1 else f'{len(now)} pods'} of {name} end{'s' * (len(now) == 1)}"
+        text = f"a pod of {name} ends" if len(now) == 1 else f"{len(now)} pods of {name} end"
         step = Step(Event.POD_END, (name,), text, nodes=tuple(pod.node for pod in now))
         if stage:
             return self._end_in_stage(state, workloads[0], stage, now).changed(step)

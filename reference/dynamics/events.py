@@ -6,7 +6,7 @@ import enum
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 
-from reference.errors import series
+from reference.errors import plural, series
 
 
 class Event(enum.Enum):
@@ -84,5 +84,5 @@ def arriving(names: Collection[str]) -> tuple[Step, ...]:
 def binding(gang: str, group: str, nodes: Sequence[str], *, placeholders: bool = False) -> Step:
     """Return the step in which a task group gets one pod on each of ``nodes``."""
     noun = "placeholder" if placeholders else "pod"
-    text = f"{gang} gets {len(nodes)} {noun}{'s' * (len(nodes) > 1)} for {group} on {listed(dict.fromkeys(nodes))}"
+    text = f"{gang} gets {len(nodes)} {plural(noun, len(nodes))} for {group} on {listed(dict.fromkeys(nodes))}"
     return Step(Event.BIND, (gang,), text, group, tuple(nodes), placeholders)

@@ -47,7 +47,7 @@ _MAX_CACHED: Final = 20_000
 _VICTIMS_PER_CYCLE: Final = 4
 """Finding this many victims takes about as long as a cycle without evictions."""
 _NODE_VISITS_PER_CYCLE: Final = 20_000
-"""So does the search for tied nodes."""
+"""Visiting this many nodes in the search for ties takes about as long as a cycle."""
 _FEW_NODES: Final = 8
 """With no more nodes, watching a run for choices costs less than repeating it to find none."""
 _NOTHING_PLACED: Final = Placement((), ())

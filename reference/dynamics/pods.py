@@ -93,7 +93,7 @@ def _gang_state(gang: Gang, *, lacks_pods: bool) -> GangState:
 
 
 def is_held(gang: Gang) -> bool:
-    """Return whether the gang stays on hold in every run. Its pods may be created all the same."""
+    """Return whether the gang stays on hold in every run. Its pods may still be created."""
     return gang.status.hold is not None and not is_transient(gang.status.hold)
 
 

@@ -128,7 +128,7 @@ class State:
     steps: tuple[Step, ...] = ()
     evictions: tuple[Eviction, ...] = ()
     memory: Hashable = None
-    """That of the scheduler's last cycle."""
+    """What the scheduler has kept from its last cycle."""
     is_idle: bool = False
     """Whether the scheduler has nothing to do. The fields below describe the cycles that led here."""
     causes: Mapping[str, Reason] = field(default_factory=dict)

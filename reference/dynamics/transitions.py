@@ -157,7 +157,9 @@ class Transitions:
         for p in pods:
             as_victim = self.may_evict and (p.created, p.started, p.name in spared)
             found.setdefault((p.application, p.queue, p.node, p.resources, p.task_group, as_victim), p.name)
-        names = [""] * any(own[1:] for own in steps) + [*found.values()]
+        names = list(found.values())
+        if any(len(own) > 1 for own in steps):
+            names.insert(0, "")  # without a name, the next group of pods ends together
         return [Action(Event.POD_END, subjects, is_certain=is_certain, pod=name) for name in names]
 
     def _is_unseen(self, state: State) -> bool:

@@ -299,7 +299,7 @@ def _sufficient_pods(cluster: Cluster, members: _Members, controller: Controller
     groups = members.task_groups
     if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
         return Needs.ALL_PODS
-    # A pod outside the minimum, such as a driver in no task group, may be needed all the same.
+    # A pod outside the minimum, such as a driver in no task group, may still be needed.
     if len(groups) > 1 and any(not group.min_member and not _fits_a_node(cluster, group) for _, group in groups):
         return Needs.ALL_PODS
     pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two

@@ -302,7 +302,10 @@ def take_devices(free: list[int], amount: int, level: int) -> list[tuple[int, in
     """Take whole devices, and the share from one with ``level`` free. Return the amount taken from each, by index."""
     whole, part = divmod(amount, DEVICE)
     taken = []
-    for before, some in [(DEVICE, DEVICE)] * whole + [(level, part)] * bool(part):
+    wanted = [(DEVICE, DEVICE)] * whole
+    if part:
+        wanted.append((level, part))
+    for before, some in wanted:
         device = free.index(before)
         free[device] -= some
         taken.append((device, some))

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from reference.cluster import Application, Resources
 from reference.cluster.status import without_groups
+from reference.errors import plural
 from reference.simulation.workload import Job
 
 
@@ -110,7 +111,7 @@ class TrackedJob:
         if self.state.is_over:
             return self.reason
         if bound := sum(not pod.placeholder for pod in self.pods.values()):
-            return f"runs {bound:,} pod{'s' * (bound > 1)}, and waits forever for {sum(self.missing().values()):,} more"
+            return f"runs {bound:,} {plural('pod', bound)}, and waits forever for {sum(self.missing().values()):,} more"
         return "waits forever: a pod is larger than any node" if self.is_oversized else "waits forever"
 
     def keep_progress(self, now: int, restart_ms: int) -> None:

@@ -48,7 +48,8 @@ class _Groups:
             alike.setdefault((pod.resources.without_pods(), is_early), []).append(pod)
         for i, ((request, is_early), pods) in enumerate(alike.items()):
             self.groups.append(TaskGroup(name := f"running-{i}", len(pods), request))
-            self.early.update([name] * is_early)
+            if is_early:
+                self.early.add(name)
             self.of_pod.update(dict.fromkeys((pod.name for pod in pods), name))
 
 

@@ -170,7 +170,7 @@ class Yardstick:
         apps, admitted = self.cluster.applications, set(self._placement.admitted)
         weights = dict.fromkeys(sorted({app.priority for app in apps}, reverse=True), 0)
         for app in apps:
-            weights[app.priority] += max(app.weight, 0) * (app.name in admitted)
+            weights[app.priority] += max(app.weight, 0) if app.name in admitted else 0
         if name in ("admission", "priority"):
             return [sum(weights.values())] if name == "admission" else list(weights.values())
         if name == "moves":  # a packing would not show that two equal pods have changed places

@@ -16,7 +16,7 @@ from solver_placement.objectives.shares import fairness, guaranteed
 def _priority(question: Question) -> Iterator[Goal]:
     problem = question.problem
     for level in sorted({app.priority for app in question.cluster.applications}, reverse=True):
-        worth = [gang.weight * (problem.application(g).priority == level) for g, gang in enumerate(problem.gangs)]
+        worth = [gang.weight if problem.application(g).priority == level else 0 for g, gang in enumerate(problem.gangs)]
         yield OverGangs(f"priority {level}", 1, question, worth)
 
 
@@ -27,7 +27,7 @@ def first_gangs(question: Question) -> Goal:
 
 
 def _members(question: Question) -> Iterator[Goal]:
-    worth = [sum(k for _, k in gang.pods) * (gang.queue != NO_QUEUE) for gang in question.problem.gangs]
+    worth = [sum(k for _, k in gang.pods) if gang.queue != NO_QUEUE else 0 for gang in question.problem.gangs]
     yield OverGangs("members", 1, question, worth)
 
 

@@ -143,7 +143,7 @@ class Remaining:
                 count = needed if has_timer else group.max_pods  # it asks for more only once it runs
                 prompt = min(needed, group.min_member) if app.is_gang else needed
                 prompt *= (app.name, group.name) not in workload.late
-                most = each.held[group.name] * workload.is_interdependent
+                most = each.held[group.name] if workload.is_interdependent else 0
                 if count:
                     yield self._pods(app, group, count, needed, most, prompt)
 

@@ -258,7 +258,7 @@ class Room:
                     whole, spared = whole + most * count, 0
                 elif _ratio(other.request, shape.request) > most:
                     spared = 0
-            return whole, spared * all(self._meet(shape, other) for other, _ in claim.asks)
+            return whole, spared if all(self._meet(shape, other) for other, _ in claim.asks) else 0
 
         def nodes_taken(claim: Claim) -> tuple[int, int]:
             pods = len(claim.bound) + sum(count * self._meet(shape, other) for other, count in claim.asks)

@@ -230,7 +230,8 @@ class Rules:
             pods = frozenset((group.pod_resource, group.constraints) for group in app.task_groups)
             if (key := (place, app.can_preempt, max(self.priorities(app.name)), pods)) not in seen:
                 seen.add(key)
-                returning += [(first, app)] * (app.name not in self.contended)
+                if app.name not in self.contended:
+                    returning.append((first, app))
                 if place not in near:
                     near[place] = sorted(name for name in others if name not in found and self._may_reach(app, name))
                 near[place] = [name for name in near[place] if name not in found]

@@ -60,7 +60,7 @@ class KubernetesRemedies(Remedies):
             for each, spec in self._groups({gang.name}):
                 if each.kind != "CompositePodGroup" and "basic" in section(spec, "schedulingPolicy").mapping():
                     edit = assign(spec, "schedulingPolicy", {"gang": {"minCount": size}})
-                    what = f"{'and its pods ' * (each.kind != 'Job')}as a gang of {size}"
+                    what = f"as a gang of {size}" if each.kind == "Job" else f"and its pods as a gang of {size}"
                     yield self._changed(each, what, Risk.CAUSE, edit)
 
     def _missing_groups(self) -> Iterator[Setting]:

@@ -73,7 +73,7 @@ def block_admission(scope: Scope) -> Iterator[Setting]:
     old = section(config, "waitForPodsReady").mapping()
     new = {key: value for key, value in wanted.items() if old.get(key) is None or (value is True and not old[key])}
     if edits := [assign(config, ("waitForPodsReady", key), value) for key, value in new.items()]:
-        yield _reconfigured(scope, text + timeout * ("timeout" in new), Risk.SCHEDULER, edits)
+        yield _reconfigured(scope, text + (timeout if "timeout" in new else ""), Risk.SCHEDULER, edits)
 
 
 def integrations(scope: Scope) -> Iterator[Setting]:

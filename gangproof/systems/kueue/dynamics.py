@@ -84,7 +84,7 @@ class KueueScheduler(Scheduler):
     def cycle(self, cluster: Cluster, known: PolicyRun | None = None, memory: Hashable = None) -> Cycle:
         check_names("kueue", self.options)
         has_gangs = any(app.is_gang and app.members > 1 and app.queue != UNMANAGED for app in cluster.applications)
-        assumed = (_ALL_PODS,) * has_gangs
+        assumed = (_ALL_PODS,) if has_gangs else ()
         if known and isinstance(known.state, Changes) and not known.state.has_loops:
             return _cycle(known.placement, known.caveats + assumed, known.state)
         reduced, caveats = reduce_with_caveats(cluster, self.policy.features, "kueue")
@@ -295,7 +295,8 @@ def _without_set_aside(model: Model, state: State) -> Iterator[tuple[str, ...]]:
     for queue, line in lines.items() if len(lines) > 1 else ():
         if queue not in strict and len(line) > 1:
             alone = model.scheduler.admit(model.scheduler.with_only(model.cluster_of(state), line)).enqueued
-            refused += [frozenset(line).difference(alone)] * bool(alone)
+            if alone:
+                refused.append(frozenset(line).difference(alone))
     for aside in filter(None, dict.fromkeys((frozenset[str]().union(*refused), *refused))):
         yield tuple(name for name, gang in state.gangs.items() if gang.lacks_pods and name not in aside)
 
@@ -417,7 +418,8 @@ def _definition(app: Application, workload: Workload, flavors: Flavors) -> Appli
                 size = min(group.max_pods, count) if names[1:] else count
                 least = size if own else min(group.min_member if names[1:] else pod_set.min_count, size)
                 group = replace(group, min_member=least, size=size if size > least else None) if size else group
-                dropped += [name] * (not size)
+                if not size:
+                    dropped.append(name)
                 count -= size
             groups[name] = group
     app = replace(app, task_groups=tuple(groups.values()), min_members=None if workload.admission else app.min_members)

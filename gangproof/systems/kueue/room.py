@@ -73,7 +73,7 @@ class QuotaRoom:
             self._known[key] = bool(frees) and (
                 not self._requests_on(nodes)
                 or any(
-                    self._most_held(name, nodes) - request[name] * is_counted
+                    self._most_held(name, nodes) - (request[name] if is_counted else 0)
                     < self._closing(frees, request, nodes, name, is_tight=is_tight)
                     for is_tight in (False, True)
                     for name in request

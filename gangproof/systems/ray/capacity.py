@@ -59,7 +59,11 @@ def may_fit(dynamics: Dynamics, state: State, demand: Demand) -> bool:
         return False
 
     def amount(name: str, free: Mapping[str, int], devices: list[int], labels: Mapping[str, str]) -> int:
-        return free.get(name, 0) * any(fitting(each, free, devices, labels) for each in counts if name in asks[each])
+        return (
+            free.get(name, 0)
+            if any(fitting(each, free, devices, labels) for each in counts if name in asks[each])
+            else 0
+        )
 
     names = {name for ask in asks.values() for name in ask if not name.startswith(IMPLICIT_PREFIX)}
     return all(most(partial(amount, r)) >= sum(asks[b].get(r, 0) * n for b, n in counts.items()) for r in names)

@@ -31,12 +31,12 @@ def _only_implicit(request: SchedulingRequest, reply: SchedulingReply) -> Iterat
 
 
 def _launching_by_priority(request: SchedulingRequest, reply: SchedulingReply) -> list[str]:
-    return [""] * bool(reply.to_launch and any(each.priority for each in request.node_types.values()))
+    return [""] if reply.to_launch and any(each.priority for each in request.node_types.values()) else []
 
 
 def _keeping_a_minimum(request: SchedulingRequest, reply: SchedulingReply) -> list[str]:
     kinds = {each.node_type for each in reply.to_terminate if each.cause is TerminationCause.IDLE}
-    return [""] * any(request.node_types[name].min_workers for name in kinds)
+    return [""] if any(request.node_types[name].min_workers for name in kinds) else []
 
 
 def _difference(text: str, source: str, fixed_in: str, effect: Effect, since: str = "0.0") -> Difference:
@@ -65,7 +65,7 @@ _DIFFERENCES: Final[dict[Difference, _Affected]] = {
     ): _keeping_a_minimum,
     _difference(
         "has no idle timeout for nodes that are still starting", "v2/scheduler.py", "2.60.0", Effect.NODES
-    ): lambda request, reply: [""] * (request.pending_idle_timeout_s is not None),
+    ): lambda request, reply: [""] if request.pending_idle_timeout_s is not None else [],
 }
 
 

@@ -14,6 +14,7 @@ from gangproof.remedies.pods import intended
 from gangproof.remedies.scope import Scope
 from gangproof.remedies.setting import MORE_EVICTIONS, Change, Risk, Setting, one_of, priced
 from reference.cluster.settings.volcano import VolcanoSettings
+from reference.errors import plural
 from reference.manifests.core.objects import CORE
 from reference.manifests.core.templates import text_at
 from reference.manifests.volcano.configuration import KNOWN_ACTIONS, scheduler_conf
@@ -51,7 +52,7 @@ class Configuration:
         for wanted, unwanted in ((own, (*others, *unknown)) for own, others in variants):
             added, removed = [a for a in wanted if a not in self.actions], [a for a in unwanted if a in self.actions]
             parts = [
-                f"{verb} the {_in_series(own)} action{'s' * (len(own) > 1)}"
+                f"{verb} the {_in_series(own)} {plural('action', len(own))}"
                 for verb, own in (("add", added), ("remove", removed))
                 if own
             ]
@@ -160,7 +161,8 @@ def completed(source: Source, changes: Sequence[Change]) -> Sequence[Change]:
     patch = ("patch", f"configmap/{_NAME}", f"--namespace={_NAMESPACE}", "--type=merge", f"--patch={as_json(data)}")
     steps, additions = (kubectl(Phase.CONFIGURE, *patch),), (source.addition({**manifest, **data}),)
     return [
-        replace(each, steps=steps, additions=additions * (each is first)) if each.defaults else each for each in changes
+        replace(each, steps=steps, additions=additions if each is first else ()) if each.defaults else each
+        for each in changes
     ]
 
 

@@ -170,7 +170,8 @@ class Nominator:
             short = (key for key, fit in fits.items() if fit.mode is not Mode.FIT)
             shortages += [Shortage(key, needed[key], max(self.queue.available(key), 0)) for key in short]
             worst = min(fits.values(), key=self._preference)
-            fitting += [quota.flavor] * (worst.mode is Mode.FIT)
+            if worst.mode is Mode.FIT:
+                fitting.append(quota.flavor)
             is_enough = worst.mode >= (Mode.PREEMPT if spec.stop_when_can_preempt else Mode.FIT)
             if is_enough and (spec.stop_when_can_borrow or not worst.borrowing):
                 best, chosen = worst, fits

@@ -115,7 +115,10 @@ def take_devices(free: list[int], amounts: Sequence[int]) -> tuple[int, ...] | N
     left = list(free)
     for amount in sorted(amounts if free else (), reverse=True):
         whole, share = divmod(amount, UNIT)
-        for part in (*[UNIT] * min(whole, len(free) + 1), *[share] * bool(share)):
+        parts = [UNIT] * min(whole, len(free) + 1)
+        if share:
+            parts.append(share)
+        for part in parts:
             fitting = [i for i, room in enumerate(left) if room >= part]
             if not fitting:
                 return None

@@ -148,9 +148,8 @@ class _Reader:
                 if node in nodes and _text(rows, "state") != "PENDING":
                     nodes[node] = _with_bundle(nodes[node], key, amounts, is_charged)
                 elif _text(rows, "state") != "CREATED" and not (node and _text(rows, "state") == "RESCHEDULING"):
-                    packed, spread = (
-                        label * (strategy is each) for each in (Strategy.STRICT_PACK, Strategy.STRICT_SPREAD)
-                    )
+                    packed = label if strategy is Strategy.STRICT_PACK else ""
+                    spread = label if strategy is Strategy.STRICT_SPREAD else ""
                     missing.append(ResourceRequest(amounts, selectors, packed, spread))
             if missing:
                 gangs.append(GangResourceRequest(key, strategy, tuple(missing), key))

@@ -83,7 +83,7 @@ def with_capacities(shape: Shape, cluster: Cluster) -> tuple[Node, ...]:
     planned = _plan(shape, cluster)
     everything = total(group.pod_resource * group.max_pods for app in cluster.applications for group in app.task_groups)
     scarce = shape.some(shape.resources) if shape.has(Aspect.FULL_NODES) else []
-    scarce += [PODS] * shape.has(Aspect.POD_LIMITS) + [GPU] * shape.has(Feature.DEVICES)
+    scarce += ([PODS] if shape.has(Aspect.POD_LIMITS) else []) + ([GPU] if shape.has(Feature.DEVICES) else [])
     is_uniform = shape.chance(0.2)
     nodes = []
     for node in cluster.nodes:

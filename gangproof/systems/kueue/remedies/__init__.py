@@ -177,7 +177,7 @@ class KueueRemedies(Remedies):
             merge(Phase.START, workload, {"spec": {"active": True}}),
         )
         text = f"requeue Workload {workload.full_name}"
-        evicts = (gang,) * bool(work.running)
+        evicts = (gang,) if work.running else ()
         return Change(text, Risk.WORKLOAD, steps=steps, effects=tuple(effects), evicts=evicts, requeues=(work,))
 
     def ruled_out(self) -> Iterator[tuple[str, str]]:

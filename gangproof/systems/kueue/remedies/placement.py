@@ -13,7 +13,7 @@ from gangproof.remedies.pods import blocking_taints, closest, toleration
 from gangproof.remedies.setting import Change, Risk, Setting, one_of, switch
 from gangproof.systems.kueue.remedies.objects import KueueObjects, has_flavor
 from reference.cluster import Application, Node, ReasonCode, TaskGroup
-from reference.errors import sample
+from reference.errors import plural, sample
 from reference.manifests.core.objects import Object
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.kueue import GROUP
@@ -32,7 +32,7 @@ def topology_awareness(kueue: KueueObjects) -> Iterator[Setting]:
     is_name_taken = not known and index.find(GROUP, "Topology", _BY_HOST)
     if is_name_taken or not (edits := _with_topology(flavors, known or _BY_HOST, scope.cluster.nodes)):
         return
-    shown = f"ResourceFlavor{'s' * (len(flavors) > 1)} {sample([each.name for each in flavors])}"
+    shown = f"{plural('ResourceFlavor', len(flavors))} {sample([each.name for each in flavors])}"
     topology = f"Topology {known}" if known else f"a new Topology {_BY_HOST}"
     text = f"turn on topology-aware scheduling in {shown}, with {topology}, which cannot be undone"
     new = () if known else (kueue.manifest("Topology", _BY_HOST, spec=spec),)

@@ -27,7 +27,7 @@ from reference.cluster import MEMORY, VCORE, Cluster, Resources, total
 from reference.cluster.amounts import exact, resource_name
 from reference.cluster.edits import is_expected_to_finish
 from reference.cluster.settings.kueue import ResourceFlavor
-from reference.errors import sample
+from reference.errors import plural, sample
 from reference.manifests.core.amounts import amount_of
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue import GROUP
@@ -151,7 +151,7 @@ def shared_cohort(kueue: KueueObjects, *, lends: bool) -> Iterator[Setting]:
     if len(queues) > 1 and (alone := [each for each in queues if not cohort_of(each)]):
         key = "cohort" if kueue.api_version.endswith("/v1beta1") else "cohortName"
         edits = [assign(each.spec, key, name) for each in alone]
-        text = f"put ClusterQueue{'s' * (len(alone) > 1)} {sample([q.name for q in alone])} into cohort {name}"
+        text = f"put {plural('ClusterQueue', len(alone))} {sample([q.name for q in alone])} into cohort {name}"
         if lends:
             yield switch(f"{text}, to share unused quota", Risk.GUARANTEE, *edits, price=_LENDING)
             return

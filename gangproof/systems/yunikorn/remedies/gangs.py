@@ -69,7 +69,9 @@ def missing_task_groups(scope: Scope) -> Iterator[Setting]:
     works = {work.title: work for work in (scope.work(gang.name) for gang in scope.gangs)}
     for work in works.values():
         if not any(TASK_GROUPS in pod.annotations for pod in work.pods) and (edits := list(_as_gang(work))):
-            text = f"turn on gang scheduling for {work.title}{SPARK_FLAG * (edits[0].keys == ('batchScheduler',))}"
+            text = f"turn on gang scheduling for {work.title}"
+            if edits[0].keys == ("batchScheduler",):
+                text += SPARK_FLAG
             yield one_of(scope.resubmit(work, text, Risk.CAUSE, edits))
 
 

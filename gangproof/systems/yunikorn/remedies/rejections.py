@@ -52,7 +52,7 @@ def queue_refusals(scope: Scope) -> Iterator[Setting]:
             continue
         if user := why.details.get("user"):
             users, space, groups = text_at(field, "submitacl").partition(" ")
-            acl = "*" if user == NOBODY.name else f"{users}{',' * bool(users)}{user}{space}{groups}"
+            acl = "*" if user == NOBODY.name else f"{users}{',' if users else ''}{user}{space}{groups}"
             text, edit = f"set submitacl of queue {queue.name} to '{acl}'", assign(field, "submitacl", acl)
         elif queue.sort_policy.value == "fair":
             text = f"set application.sort.policy of queue {queue.name} to fifo"

@@ -161,7 +161,8 @@ class ClusterPartition(Partition):
     def change_total(self, capacity: Resources, sign: int) -> None:
         """The root limits pods only if every node does."""
         self._size += capacity * sign
-        self._without_pod_limit += sign * (PODS not in capacity)
+        if PODS not in capacity:
+            self._without_pod_limit += sign
         self._update_maximum()
 
     def _update_maximum(self) -> None:

@@ -380,7 +380,7 @@ class _Search:
 
 
 def _penalty(pod: Request) -> int:
-    return _ORIGINATOR * pod.originator | _OPTED_OUT * (not pod.preemptable)
+    return (_ORIGINATOR if pod.originator else 0) | (0 if pod.preemptable else _OPTED_OUT)
 
 
 def _victim_order(pod: Request) -> tuple[bool, bool, int, int]:
