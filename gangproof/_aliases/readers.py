@@ -1,15 +1,16 @@
-"""Released functions of ``reference.manifests``."""
+"""Released functions of ``reference.manifests``, and released readers of traces."""
 
 from __future__ import annotations
 
 import csv
 from collections.abc import Callable, Collection, Iterable, Iterator
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Application, InterPodConstraints, Requirement
+from reference.cluster import Application, Cluster, InterPodConstraints, Requirement, TaskGroup
 from reference.cluster.flavors import Flavors
 from reference.cluster.settings.kueue import KueueSettings
+from reference.errors import InputWarning
 from reference.manifests import collect
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.assembly.expected import expected_gangs
@@ -20,8 +21,12 @@ from reference.manifests.kueue.gangs import WorkloadReader
 from reference.manifests.kueue.management import Management, Unit
 from reference.manifests.kueue.queues import KueueQueues
 from reference.manifests.native.codec import codec_of
+from reference.manifests.openb import Table, _constraints, _number, _pod_class, _rows
 from reference.parsing import compression, tables
 from reference.parsing.document import Field
+from reference.simulation.traces.gavel import read_gavel_with
+from reference.simulation.traces.gpu_logs import read_openb_pods
+from reference.simulation.workload import Workload
 
 MAX_BYTES: Final = dict.fromkeys(("yaml", "json", "csv"), compression.MAX_BYTES)
 
@@ -88,3 +93,43 @@ def manages_unlabelled(index: Index) -> Callable[[Pod], bool]:
 
 def expected_pods(builder: ClusterBuilder) -> tuple[Application, ...]:
     return expected_gangs(builder.pods, builder.shapes, builder.running, builder.priorities, builder.notices)
+
+
+@dataclass(frozen=True, slots=True)
+class TimedPod:
+    """A pod as a task group of one, with its times in seconds. ``scheduled`` is None if it never ran."""
+
+    name: str
+    group: TaskGroup
+    created: int
+    scheduled: int | None
+    deleted: int
+
+
+def read_timed_pods(table: Table) -> list[TimedPod]:
+    """Read a pod list with the columns ``creation_time`` and ``deletion_time``, in file order."""
+    pods: list[TimedPod] = []
+    names: set[str] = set()
+    for row in _rows(table):
+        name = row.need("name", "a name").name("the pod's name")
+        if name in names:
+            raise row.invalid(f"pod {name!r} is listed twice")
+        names.add(name)
+        kind, _ = _pod_class(row, shared_gpus=True)
+        created, deleted = _number(row, "creation_time"), _number(row, "deletion_time")
+        scheduled = None if row.mapping().get("scheduled_time") == "" else _number(row, "scheduled_time", created)
+        if deleted < max(created, scheduled or 0):
+            raise row.child("deletion_time", str(deleted)).error("a time at or after creation and scheduling")
+        pods.append(TimedPod(name, TaskGroup("pods", 1, kind.request, _constraints(kind)), created, scheduled, deleted))
+    return pods
+
+
+def read_gavel(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Workload:
+    """Return only the workload of ``read_gavel_with``."""
+    return read_gavel_with(file, text, cluster, steps_per_second).workload
+
+
+def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
+    """Return the workload and the warnings of ``read_openb_pods``."""
+    found = read_openb_pods(table.file, table.text, cluster)
+    return found.workload, found.warnings

@@ -204,6 +204,10 @@ class Node(_Available):
         """Return whether the constraints allow this node. Resources are not checked."""
         return self._obstacle(constraints) is None
 
+    def can_hold(self, request: Resources, constraints: Constraints) -> bool:
+        """Return whether a pod would fit this node if the node were empty."""
+        return self.admits(constraints) and self.counted(request).fits_in(self.capacity)
+
     def _obstacle(self, constraints: Constraints, ignores_taints: bool = False) -> str | tuple[str, str] | Taint | None:
         """A selector or a taint is returned as it is, because most callers need no text."""
         if not (self.schedulable or ignores_taints or any(t.tolerates(CORDON) for t in constraints.tolerations)):

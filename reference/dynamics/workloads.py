@@ -300,7 +300,9 @@ def _sufficient_pods(cluster: Cluster, members: _Members, controller: Controller
     if members.is_labelled and controller.needs is controller.may_need is Needs.ANY_POD:
         return Needs.ALL_PODS
     # A pod outside the minimum, such as a driver in no task group, may still be needed.
-    if len(groups) > 1 and any(not group.min_member and not _fits_a_node(cluster, group) for _, group in groups):
+    optional = (group for _, group in groups if not group.min_member)
+    fitting = (any(node.can_hold(g.pod_resource, g.constraints) for node in cluster.nodes) for g in optional)
+    if len(groups) > 1 and not all(fitting):
         return Needs.ALL_PODS
     pod_sets = {(gang.name, group.role or group.name) for gang, group in groups}  # a quota may split one in two
     if is_service or len(pod_sets) > len(members.gangs) or any(gang.definition.is_gang for gang in members.gangs):
@@ -368,8 +370,3 @@ def runs_in_stages(cluster: Cluster, gang: GangStatus) -> bool:
     if not (kueue and controller and controller.late and controller.has_stages) or gang.definition.all_topology:
         return False
     return any(each.name == gang.name for each in kueue.workloads)
-
-
-def _fits_a_node(cluster: Cluster, group: TaskGroup) -> bool:
-    size, constraints = group.pod_resource, group.constraints
-    return any(node.admits(constraints) and node.counted(size).fits_in(node.capacity) for node in cluster.nodes)

@@ -14,8 +14,9 @@ from __future__ import annotations
 import random
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
+from gangproof._aliases import moved_names
 from reference.cluster.gang import Application, TaskGroup
 from reference.cluster.node import Constraints, Node, Operator, Requirement
 from reference.cluster.resources import MEMORY, VCORE, Resources
@@ -145,35 +146,6 @@ def read_gangs(
     ]
 
 
-@dataclass(frozen=True, slots=True)
-class TimedPod:
-    """A pod as a task group of one, with its times in seconds. ``scheduled`` is None if it never ran."""
-
-    name: str
-    group: TaskGroup
-    created: int
-    scheduled: int | None
-    deleted: int
-
-
-def read_timed_pods(table: Table) -> list[TimedPod]:
-    """Read a pod list with the columns ``creation_time`` and ``deletion_time``, in file order."""
-    pods: list[TimedPod] = []
-    names: set[str] = set()
-    for row in _rows(table):
-        name = row.need("name", "a name").name("the pod's name")
-        if name in names:
-            raise row.invalid(f"pod {name!r} is listed twice")
-        names.add(name)
-        kind, _ = _pod_class(row, shared_gpus=True)
-        created, deleted = _number(row, "creation_time"), _number(row, "deletion_time")
-        scheduled = None if row.mapping().get("scheduled_time") == "" else _number(row, "scheduled_time", created)
-        if deleted < max(created, scheduled or 0):
-            raise row.child("deletion_time", str(deleted)).error("a time at or after creation and scheduling")
-        pods.append(TimedPod(name, TaskGroup("pods", 1, kind.request, _constraints(kind)), created, scheduled, deleted))
-    return pods
-
-
 def _draw_gangs(classes: dict[PodClass, list[int]], draw: random.Random) -> list[tuple[int, int, int, PodClass]]:
     """Return the time of the first pod, size, weight and class of each gang, sorted by time."""
     sizes = [size for size, times in SIZES.items() for _ in range(times)]
@@ -220,3 +192,7 @@ def _number(row: Field, column: str, default: int | None = None) -> int:
 
 def _rows(table: Table) -> Iterator[Field]:
     return rows(table.file, table.text, header(table.text, _KNOWN), _KNOWN)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from typing import TYPE_CHECKING
 
+from gangproof._aliases import moved_names
 from reference.cluster import Cluster, Resources, TaskGroup
 from reference.errors import InputError
 from reference.framework.fragmentation import DEVICE, gpu_resource
@@ -17,7 +19,6 @@ from reference.simulation.clock import MS_PER_SECOND
 from reference.simulation.traces.rows import Converted, Submission, convert
 from reference.simulation.traces.throughputs import Throughputs
 from reference.simulation.traces.values import NoJob, count, thousandths
-from reference.simulation.workload import Workload
 
 COLUMNS = ("job_type", "steps", "arrival", "scale_factor")
 _PUBLISHED = (
@@ -38,11 +39,6 @@ def _columns(text: str) -> tuple[str, ...] | None:
         if len(cells) == len(columns) and cells[columns.index("steps_flag")].startswith("-"):
             return tuple(columns)
     return COLUMNS if len(cells) == len(COLUMNS) else None
-
-
-def read_gavel(file: str, text: str, cluster: Cluster, steps_per_second: int) -> Workload:
-    """Return only the workload of ``read_gavel_with``."""
-    return read_gavel_with(file, text, cluster, steps_per_second).workload
 
 
 def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Throughputs | int) -> Converted:
@@ -71,3 +67,7 @@ def read_gavel_with(file: str, text: str, cluster: Cluster, throughputs: Through
         return Submission(name, gang, arrival, min(max(steps * MS_PER_SECOND // rate, 1), INT64_MAX))
 
     return convert(file, rows, read, cluster)
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)

@@ -8,17 +8,17 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING
 
-from gangproof._aliases import ignores_released_argument
+from gangproof._aliases import ignores_released_argument, moved_names
 from reference.cluster import MEMORY, VCORE, Application, Cluster, Resources, TaskGroup, TopologyConstraint
 from reference.cluster.node import Constraints, Toleration
 from reference.errors import InputWarning
 from reference.framework.fragmentation import gpu_resource
-from reference.manifests.openb import GPU, Table
+from reference.manifests.openb import GPU
 from reference.manifests.quantity import INT64_MAX, base_name, is_gpu
 from reference.parsing import tables
 from reference.parsing.document import Field, ManifestError, row_field
-from reference.simulation.traces.gpu_logs import read_openb_pods
 from reference.simulation.traces.queues import round_robin_queues
 from reference.simulation.traces.rows import Row, Skipped, whole_row
 from reference.simulation.traces.values import Ambiguous, NoJob, amount, estimate, refuse_grouped_digits
@@ -41,12 +41,6 @@ _WHOLE_UNITS = {
 
 _Sources = Mapping[str, tuple[str, int]]
 """For each time and resource, its column and the size of that column's unit."""
-
-
-def read_openb(table: Table, cluster: Cluster) -> tuple[Workload, tuple[InputWarning, ...]]:
-    """Return the workload and the warnings of ``read_openb_pods``."""
-    found = read_openb_pods(table.file, table.text, cluster)
-    return found.workload, found.warnings
 
 
 @ignores_released_argument("file", 0)
@@ -165,3 +159,7 @@ def _whole(row: Row, column: str, least: int, default: int | None = None) -> int
             raise Ambiguous(f"{column} needs whole numbers; only {', '.join(_WHOLE_UNITS)} take fractions", text)
         raise NoJob(f"{column} is not a whole number, {least} or more", text)
     return number
+
+
+if not TYPE_CHECKING:
+    __getattr__ = moved_names(__name__)
