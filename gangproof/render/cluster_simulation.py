@@ -44,7 +44,7 @@ def _text(result: Simulated) -> str:
         parts.append(paragraph(", ".join(others)))
     if result.completion_bound is not None:
         parts.append(paragraph(_bound_text(result.completion_bound, result.gap)))
-    parts += ["", _metrics_text(m, cluster.system), "", _times_text(m)]
+    parts += ["", _metrics_text(m, cluster.system or "kubernetes"), "", _times_text(m)]
     if len(m.queues) > 1:
         shown = [
             (q.name, f"{q.admitted:,} of {q.submitted:,}", percent(q.dominant_share), _mean(q.wait)) for q in m.queues

@@ -19,7 +19,8 @@ _SHORTEST_MS: Final = 10_000
 
 def bounded_slowdown(job: Job, completion: int) -> int:
     """Return how many times its duration a job took, in ``SLOWDOWN_UNIT``. A duration counts as at least 10 s."""
-    return max(completion * SLOWDOWN_UNIT // max(_SHORTEST_MS, *job.durations), SLOWDOWN_UNIT)
+    duration = max(_SHORTEST_MS, *job.durations)
+    return max((completion * SLOWDOWN_UNIT + duration // 2) // duration, SLOWDOWN_UNIT)
 
 
 def summarise(jobs: Sequence[TrackedJob], meter: Meter, window: tuple[int, int]) -> Metrics:

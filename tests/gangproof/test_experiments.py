@@ -147,3 +147,10 @@ def test_a_policy_whose_jobs_resume_may_beat_the_optimum_and_has_no_gap():
     assert own.gap is own.least_gap is None
     _, (jobs, starts, ends) = _spans(own.first.run.jobs, 10**6)
     assert (jobs.tolist(), (ends - starts).tolist()) == ([0, 0, 1], [50_000, 50_000, 10_000])
+
+
+def test_a_simulation_calls_processors_cpu(capsys):
+    run(["simulate", "a.swf", "--nodes", "1:cpu=8"])
+    text = capsys.readouterr().out
+    assert "cpu" in text
+    assert "vcore" not in text

@@ -138,6 +138,12 @@ def test_easy_is_the_same_on_one_node_and_on_several(durations):
         assert [each.started for each in one] == [each.started for each in two]
 
 
+def test_a_slowdown_is_rounded():
+    result = run("shortest-remaining-time", [job("a", 0, 20, 4), job("b", 0, 30, 4)])
+    header, _, row = job_rows([("srt", 0, result)])
+    assert str(row[header.index("bounded_slowdown")]) == "1.666667"
+
+
 def test_slowdown_and_time_queued_by_hand():
     result = run(
         "shortest-remaining-time", [job("a", 0, 40, 4), job("b", 5, 2, 4), job("c", 6, 8, 4), job("d", 0, 1, 9)]
