@@ -38,8 +38,10 @@ def verify(
     refuse_too_many_pods(cluster)
     policy = PROFILES[system].policy
     analysis = analysis or Analysis(replace(cluster, system=system), policy)
-    results, timed_out = list[Result](), list[Question]()
-    asked = list(questions)
+    results, timed_out = dict[Question, Result](), list[Question]()
+    wanted = list(questions)
+    # A question reuses the runs of the earlier ones, with their caveats. The caller's order must not change an answer.
+    asked = [each for each in Question if each in wanted]
     for question in asked:
         budget, completed = Budget(time_limit, max_states), analysis.completed_searches
         with time_share(1 if question is asked[-1] else 1 / 2):
@@ -49,12 +51,12 @@ def verify(
             rest = Budget(budget.seconds_left, max_states)
             again = qualified(_answer(analysis, earlier, rest), analysis, rest)
             if not rest.timed_out and again.verdict is not Verdict.UNKNOWN:
-                results = [again if each.question is earlier else each for each in results]
+                results[earlier] = again
                 timed_out.remove(earlier)
-        results.append(qualified(result, analysis, budget.renewed()))
+        results[question] = qualified(result, analysis, budget.renewed())
         if budget.timed_out:
             timed_out.append(question)
-    return Verification(system, policy, tuple(results), tuple(timed_out))
+    return Verification(system, policy, tuple(results[each] for each in wanted), tuple(timed_out))
 
 
 def _answer(analysis: Analysis, question: Question, budget: Budget) -> Result:

@@ -235,3 +235,12 @@ def test_an_eviction_loop_through_a_resource_quota_does_not_hang():
     analysis = Analysis(FAMILIES["controllers"]("volcano", 137136), "volcano")
     assert not analysis.present().is_idle
     assert "preemption loop" in [each.subject for each in analysis.caveats]
+
+
+@pytest.mark.parametrize(("system", "seed"), [("kubernetes", 5), ("yunikorn", 6)])
+def test_the_order_of_questions_changes_no_verdict_and_no_caveat(system, seed):
+    found, unknown = FAMILIES["evictions"](system, seed), Controller(on_pod_loss=PodLoss.UNKNOWN, loss_rule="a rule")
+    found = replace(found, statuses=tuple(replace(each, controller=unknown) for each in found.statuses))
+    forward = verify(found, max_states=100).results
+    assert any(each.caveats for each in forward)
+    assert verify(found, questions=reversed(Question), max_states=100).results == forward[::-1]
