@@ -91,7 +91,7 @@ def _missing_pods(model: Model, before: State, after: State, name: str, needs: N
     needed = workload.needed((group for _, group in stated), needs, has_essential=has_one)
     groups = []
     for (app, group), own in zip(stated, needed, strict=True):
-        own = with_minimum(own, max(own.min_member, group.min_member * app.is_gang), own.max_pods)
+        own = with_minimum(own, max(own.min_member, group.min_member if app.is_gang else 0), own.max_pods)
         groups.append(replace(own, name=group_name(len(apps), app.name, group.name)))
     first = replace(apps[0], composites=(), topology=(), min_members=None) if apps[1:] else apps[0]
     minimum = first.min_members or (None if any(group.min_member for group in groups) else 1)
