@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
+from fractions import Fraction
 
 from solver_placement.classes.problem import LARGEST_WEIGHT, Limit, Packing, better
 from solver_placement.classes.question import Question
@@ -39,7 +40,7 @@ def reweighted(question: Question, goals: Sequence[Goal], best: Packing, effort:
     rows = ((row, {number[g]: n for g, n in row.uses.items() if g in number and n > 0}) for row in problem.limits)
     part = replace(problem, gangs=gangs, limits=tuple(Limit(row.name, uses, row.limit) for row, uses in rows if uses))
     start = better(part, part.trim(Packing(tuple(best.gangs[g] for g in number), best.nodes)), greedy_start(part))
-    found = search(part, start, replace(effort, fewest_nodes=False, gap=effort.gap if len(goals) == 1 else 0))
+    found = search(part, start, replace(effort, fewest_nodes=False, gap=effort.gap if len(goals) == 1 else Fraction(0)))
     counts = tuple(found.packing.gangs[number[g]] if g in number else 0 for g in range(len(weights)))
     return Packing(counts, found.packing.nodes), sums[-1].sign * (found.bound - earlier)
 
