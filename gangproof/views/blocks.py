@@ -98,7 +98,8 @@ def figure(description: str, draw: Callable[[], str | None]) -> Iterator[Block]:
             raise
         yield f"To see a figure here, install gangproof[plots]: {error.name} is missing."
     else:
-        yield from [Image(svg, description)] if svg else []
+        if svg:
+            yield Image(svg, description)
 
 
 def caveats(found: Iterable[Caveat], warnings: Iterable[object] = ()) -> Iterator[Block]:

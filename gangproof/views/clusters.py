@@ -72,7 +72,8 @@ def pending(result: PendingReport) -> Iterator[Block]:
     yield Table(("predicted to start", "but the cluster last reported"), result.last_reported)
     yield Table(("node type", "to launch"), result.to_launch)
     yield from caveats(result.caveats, result.warnings)
-    yield from [f"release: {result.release}"] if result.release else []
+    if result.release:
+        yield f"release: {result.release}"
 
 
 def lint(result: Linted) -> Iterator[Block]:

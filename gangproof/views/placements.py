@@ -31,7 +31,8 @@ def schedule(result: Scheduled) -> Iterator[Block]:
     yield from _on_nodes(result.cluster, {result.policy: placement})
     yield from _outcome(result.snapshot, placement)
     yield from caveats(result.caveats, result.warnings)
-    yield from [f"release: {result.release}"] if result.release else []
+    if result.release:
+        yield f"release: {result.release}"
 
 
 def launches(result: Autoscaled) -> Iterator[Block]:
@@ -50,7 +51,8 @@ def optimum(result: Placed) -> Iterator[Block]:
     yield from _on_nodes(result.cluster, {"the solver": result.placement})
     yield from _outcome(result.snapshot, result.placement)
     yield from caveats(result.cluster.caveats, result.warnings)
-    yield from [f"release: {result.release}"] if result.release else []
+    if result.release:
+        yield f"release: {result.release}"
 
 
 def comparison(result: ComparisonReport) -> Iterator[Block]:
@@ -93,7 +95,8 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
     ]
     yield Details("Allocation and fairness", [Preformatted(each) for each in metrics])
     yield from caveats(result.caveats, result.warnings)
-    yield from [f"release: {result.release}"] if result.release else []
+    if result.release:
+        yield f"release: {result.release}"
 
 
 def fuzz(result: Fuzzed) -> Iterator[Block]:
@@ -102,7 +105,8 @@ def fuzz(result: Fuzzed) -> Iterator[Block]:
 
     first, *log = headline(result).splitlines()
     yield Status(result.outcome, first.partition(" ")[2])
-    yield from [Preformatted("\n".join(log))] if log else []
+    if log:
+        yield Preformatted("\n".join(log))
     if failure := result.failure:
         yield Table(("also",), [(each,) for each in failure.messages[1:]])
         yield "The smallest input:" if result.is_minimal else "The input, not minimised completely:"
@@ -112,7 +116,8 @@ def fuzz(result: Fuzzed) -> Iterator[Block]:
         return
     if result.gap:
         yield gap_sentence(result.gap)
-        yield from _witness(result.gap.witness) if result.gap.witness else ()
+        if result.gap.witness:
+            yield from _witness(result.gap.witness)
     yield from notes(result)
 
 

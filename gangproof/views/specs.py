@@ -76,12 +76,16 @@ def _counterexample(violated: PropertyVerdict | None) -> Iterator[Block]:
         if not violated.trace.has_picture:
             yield f"This run violates {violated.name}:"
         yield violated.trace
-        yield from [f"Note on this trace: {violated.note}."] if violated.note else []
+        if violated.note:
+            yield f"Note on this trace: {violated.note}."
 
 
 def _with_run(text: str, trace: Trace | None) -> Iterator[Block]:
     yield report(text)
-    yield from [Details("The run as a diagram", [trace])] if trace is not None and trace.steps else []
+    if trace and trace.has_picture:
+        yield trace
+    elif trace and trace.steps:
+        yield Details("The run as a diagram", [trace])
 
 
 def explanation(result: Explained) -> Iterator[Block]:

@@ -5,6 +5,8 @@ A drawing needs no style sheet and no library. Text is wrapped and never cut.
 
 from __future__ import annotations
 
+import colorsys
+import itertools
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
@@ -19,8 +21,10 @@ RED: Final = "#b3261e"
 BLUE: Final = "#1d5ca6"
 INK: Final = "#1c2430"
 _SOFT, _BORDER, _CHANGED = "#566170", "#c5ccd6", "#fff3cd"
+_BREAKS: Final = (r"(?<=, )", r"(?<= )", r"(?<=/)", r"(?<=[_(-])", r"(?<=.)(?=.)")
+"""Where a line may break, from the best place to the worst."""
 _PAGE, _PAD, _LINE, _FONT, _BAR, _PROFILE = 1080, 8, 15, 11, 16, 70
-_MAX_LABEL, _MAX_BAR, _MAX_NOTE, _MAX_UNIT, _MIN_PANEL = 150, 130, 165, 20, 224
+_MAX_LABEL, _MAX_BAR, _MAX_NOTE, _MAX_UNIT, _MIN_PANEL = 150, 130, 185, 20, 224
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +87,14 @@ class Panel:
     colour: str | None = None
 
 
+def colours() -> Iterator[str]:
+    """Yield a different colour for each gang: the palette, and then hues that are a golden angle apart."""
+    yield from COLOURS
+    for number in itertools.count():
+        parts = colorsys.hls_to_rgb((0.13 + 0.381966 * number) % 1, 0.28 + 0.11 * (number % 3), 0.6)
+        yield "#" + bytes(round(255 * each) for each in parts).hex()
+
+
 def units(segments: Sequence[Segment]) -> int:
     """Return the total size."""
     return sum(each.size * each.count for each in segments)
@@ -140,7 +152,7 @@ class _Canvas:
     def text(self, x: int, y: int, width: int, text: Text) -> int:
         """Write a paragraph below ``y``, and return its bottom."""
         weight = ' font-weight="bold"' if text.is_bold else ""
-        for line in _wrapped(text.text, width * 7 // 8 if text.is_bold else width):
+        for line in wrapped(text.text, width * 7 // 8 if text.is_bold else width):
             if text.is_changed:
                 self.box(x - 4, y, width + 8, _LINE, f'fill="{_CHANGED}"')
             self.parts.append(f'<text x="{x}" y="{y + 12}" fill="{text.colour}"{weight}>{escape(line)}</text>')
@@ -267,15 +279,22 @@ def _character_width(character: str) -> int:
     return 84 if character in "<>=+#&~^" else 76 if character.isupper() else 64
 
 
-def _wrapped(text: str, width: int) -> Iterator[str]:
-    """Break lines after a space, a slash or an underscore, and inside a word only if it is too long."""
+def wrapped(text: str, width: int) -> Iterator[str]:
+    """Yield lines of at most ``width`` pixels."""
     line = ""
-    for word in re.split(r"(?<=[ /])", _printable(text)):
-        pieces = [word] if _width(word.rstrip()) <= width else re.split(r"(?<=[_(-])", word)
-        for piece in (p for each in pieces for p in ([each] if _width(each.rstrip()) <= width else each)):
-            if line and _width((line + piece).rstrip()) > width:
-                yield line.rstrip()
-                line = ""
-            line += piece
+    for piece in _pieces(_printable(text), width, _BREAKS):
+        if line and _width((line + piece).rstrip()) > width:
+            yield line.rstrip()
+            line = ""
+        line += piece
     if line:
         yield line
+
+
+def _pieces(text: str, width: int, breaks: Sequence[str]) -> Iterator[str]:
+    """Split a text that is too wide at the first kind of break, and what is still too wide at the next."""
+    if not breaks or _width(text.rstrip()) <= width:
+        yield text
+    else:
+        for part in re.split(breaks[0], text):
+            yield from _pieces(part, width, breaks[1:])

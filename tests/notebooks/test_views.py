@@ -92,7 +92,8 @@ def test_both_placements_are_drawn_and_names_stay_text():
     html = gangproof.compare(CLUSTER, "first-fit")._repr_html_()
     assert MARKUP not in html
     assert escape(MARKUP) in html
-    assert {"first-fit", "1 of 3 gangs", "optimal", "2 of 3 gangs", MARKUP, "b", "c"} <= texts(figures(html)[0])
+    expected = {"first-fit", "1 of 3 gangs admitted", "optimal", "2 of 3 gangs admitted", MARKUP, "b", "c"}
+    assert expected <= texts(figures(html)[0])
 
 
 def test_many_nodes_are_drawn_by_their_usage():

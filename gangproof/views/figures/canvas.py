@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import io
 import warnings
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any, Final
 
+from model.display.drawing import wrapped
 from reference.cluster import MEMORY, VCORE
 from reference.cluster.amounts import resource_name
-from reference.errors import one_line, shorten
 from reference.manifests.quantity import is_gpu
 
 if TYPE_CHECKING:
@@ -47,13 +47,19 @@ def canvas(height: float, width: float = WIDTH) -> Iterator[Figure]:
 def to_svg(figure: Figure) -> str:
     """Return the figure without a date. Call it inside ``canvas``."""
     text = io.StringIO()
-    figure.savefig(text, format="svg", metadata={"Date": None, "Creator": None, "Format": None, "Type": None})
+    metadata = dict.fromkeys(("Date", "Creator", "Format", "Type"))
+    figure.savefig(text, format="svg", metadata=metadata, bbox_inches="tight")
     return text.getvalue()
 
 
-def label(name: str, limit: int = 32) -> str:
-    """Return a name that fits an axis. The table beside each figure has it in full."""
-    return shorten(one_line(name), limit)
+def label(name: str, width: int = 40) -> str:
+    """Wrap a name into lines of about ``width`` letters."""
+    return "\n".join(wrapped(name, 7 * width))
+
+
+def line_count(names: Iterable[str], width: int = 40) -> int:
+    """Return the number of lines in the tallest `label` of these names."""
+    return max((label(name, width).count("\n") + 1 for name in names), default=1)
 
 
 def unit_of(resource: str, system: str) -> tuple[str, int]:

@@ -7,7 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, to_svg, unit_of
+from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, line_count, to_svg, unit_of
 from gangproof.views.figures.timelines import STATE_AFTER, time_unit
 from reference.cluster import PODS, VCORE
 from reference.manifests.quantity import is_gpu
@@ -22,7 +22,9 @@ if TYPE_CHECKING:
 _MAX_NODE_LABELS: Final = 40
 _MAX_VECTOR_BARS: Final = 3000
 """More bars are embedded as one image, which keeps the file small."""
-_COLUMNS, _LINES = 135, 34
+_MIN_LETTERS: Final = 12
+"""A name is not wrapped into a narrower bar."""
+_COLUMNS, _LINES = 100, 34
 """How many characters of a job's label would fill the chart."""
 
 
@@ -110,15 +112,16 @@ def gantt(run: Run) -> str:
     (time_title, ms), (title, amount) = time_unit(end), unit_of(resource, "")
     heights = {node: height / amount for node, height in found.heights.items() if height}
     bottoms = dict(zip(heights, itertools.accumulate(heights.values(), initial=0.0), strict=False))
-    with canvas(5.0) as figure:
+    named = list(heights) if 1 < len(heights) <= _MAX_NODE_LABELS else []
+    with canvas(max(5.0, 0.12 * len(named) * line_count(named) + 0.7)) as figure:
         axes = figure.subplots()
         axes.set(xlabel=time_title, ylabel=title, title=label(run.policy, 80))
         axes.set(xlim=(start / ms, max(end, start + 1) / ms), ylim=(0, sum(heights.values()) or 1))
         _draw_bars(axes, found.bars, bottoms, ms, amount)
-        if 1 < len(heights) <= _MAX_NODE_LABELS:
+        if named:
             axes.hlines(list(bottoms.values()), *axes.get_xlim(), color="black", linewidth=0.5)
             middles = [bottoms[node] + height / 2 for node, height in heights.items()]
-            axes.secondary_yaxis("right").set_ticks(middles, [label(node, 20) for node in heights], fontsize=7)
+            axes.secondary_yaxis("right").set_ticks(middles, [label(node) for node in named], fontsize=7)
         return to_svg(figure)
 
 
@@ -132,7 +135,9 @@ def _draw_bars(axes: Axes, bars: list[Bar], bottoms: Mapping[str, float], ms: in
         left, right = bar.start / ms, bar.end / ms
         low, high = bottoms[bar.node] + bar.low / amount, bottoms[bar.node] + bar.high / amount
         corners.append([(left, low), (right, low), (right, high), (left, high)])
-        if high - low >= line and right - left >= character * (len(name := label(bar.job)) + 1):
+        letters, lines = int((right - left) / character), int((high - low) / line)
+        if lines and letters >= min(len(bar.job), _MIN_LETTERS) and line_count([bar.job], letters) <= lines:
+            name = label(bar.job, letters)
             axes.text((left + right) / 2, (low + high) / 2, name, ha="center", va="center", fontsize=7)
     is_dense = len(bars) > _MAX_VECTOR_BARS
     faces = [colours[bar.job] if bar.is_running else GREY for bar in bars]

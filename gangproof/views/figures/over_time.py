@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Final
 
 import numpy as np
 
-from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, to_svg
+from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, line_count, to_svg
 from gangproof.views.figures.timelines import time_unit
 
 if TYPE_CHECKING:
@@ -30,7 +30,11 @@ def timelines(runs: Runs, note: str) -> str | None:
         return None
     end = max(max(job.ended or 0, job.started or 0, job.job.arrival, 1) for _, jobs in runs for job in jobs)
     title, unit = time_unit(end)
-    height = max(0.13 * count, 0.5) + 0.4 if count <= _MAX_BARS else 1.15
+    height = 0.25 + 0.15 * line_count((name for name, _ in runs), 60)
+    if count <= _MAX_BARS:
+        height += max(0.13 * count * line_count(job.name for _, jobs in runs for job in jobs), 0.5)
+    else:
+        height += 0.75
     with canvas(height * len(runs) + 0.5) as figure:
         panels = figure.subplots(len(runs), sharex=True, sharey=count > _MAX_BARS, squeeze=False)[:, 0]
         for axes, (name, jobs) in zip(panels, runs, strict=True):
@@ -75,15 +79,16 @@ def waits(runs: Runs, note: str) -> str | None:
     title, unit = time_unit(longest)
     shortest = max(min(each[each > 0][0] for each in found if each.any()), longest / 10**4)
     grid = np.geomspace(shortest / 2, longest * 1.5, _POINTS)
-    with canvas(3.0) as figure:
+    with canvas(max(3.0, 0.2 * len(runs) * line_count(name for name, _ in runs) + 0.6)) as figure:
         axes = figure.subplots()
         for number, ((name, jobs), each) in enumerate(zip(runs, found, strict=True)):
             shares = 100 * np.searchsorted(each, grid, side="right") / max(len(jobs), 1)
             never = f" ({len(jobs) - len(each):,} never start)" if len(each) < len(jobs) else ""
             colour, dashes = _LINES[number % len(_LINES)], ("-", "--", ":")[number % 3]
-            axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name, 60) + never)
+            axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name + never))
         axes.set(xscale="log", xlabel=f"wait, {title}{note}", ylabel="% of jobs started", ylim=(0, 102))
         axes.xaxis.set_major_formatter("{x:g}")
         axes.xaxis.set_minor_formatter("")
-        axes.legend(loc="upper left", bbox_to_anchor=(1, 1))
+        # Matplotlib would not collect a label that begins with an underscore.
+        axes.legend(axes.lines, [str(each.get_label()) for each in axes.lines], loc="upper left", bbox_to_anchor=(1, 1))
         return to_svg(figure)

@@ -2,25 +2,25 @@
 
 from __future__ import annotations
 
-import itertools
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from fractions import Fraction
 from typing import Final
 
 from gangproof.render.text import percent
-from gangproof.views.figures.canvas import COLOURS, WIDTH, canvas, label, to_svg, unit_of
+from gangproof.views.figures.canvas import COLOURS, WIDTH, canvas, label, line_count, to_svg, unit_of
 from model.display import counted, drawing
 from model.display.drawing import Panel, Profile, Row, Segment, Text
-from reference.cluster import PODS, Cluster, Placement, Resources, total
+from model.scene import PodState
+from reference.cluster import PODS, Cluster, EvictionRule, Placement, Resources, total
 
 _MAX_NODES: Final = 16
-_MAX_LEGEND: Final = 18
+_MAX_LEGEND: Final = 60
 _BOUND: Final = ""
-"""Stands for the pods that were bound before."""
+"""Stands for the bound pods that belong to no waiting gang."""
 
-Loads = dict[str, dict[str, Resources]]
-"""By node, and then by gang, or by task group if there is only one gang."""
+Loads = dict[str, dict[tuple[str, PodState], Resources]]
+"""By node, and then by gang and state. If there is only one gang, its task groups stand in for gangs."""
 
 
 def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
@@ -29,43 +29,63 @@ def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
 
 
 def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
-    """Draw a panel for each placement, with the two resources that are most in demand."""
-    loads = {name: _loads(cluster, placement) for name, placement in placements.items()}
+    """Draw a panel for each placement, with the two resources that are most in demand.
+
+    If pods are evicted or moved, a first panel shows where they were.
+    """
+    shown = [(name, list(_caption(each)), _loads(cluster, each)) for name, each in placements.items()]
+    if any(each.evictions or each.moves for each in placements.values()):
+        shown.insert(0, ("before", ["the snapshot"], _loads(cluster, Placement((), ()))))
     is_small, resources = len(cluster.nodes) <= _MAX_NODES, _scarcest(cluster)[:2]
-    gangs = sorted({gang for each in loads.values() for load in each.values() for gang in load})
-    colours = dict(zip((gang for gang in gangs if gang != _BOUND), itertools.cycle(drawing.COLOURS)))
+    holders = {holder for _, _, loads in shown for load in loads.values() for holder in load}
+    gangs = sorted({gang for gang, _ in holders})
+    colours = dict(zip((gang for gang in gangs if gang != _BOUND), drawing.colours(), strict=False))
     colours[_BOUND] = drawing.GREY
     panels = []
-    for name, placement in placements.items():
+    for name, caption, loads in shown:
         parts: list[Row | Profile | Text] = []
         for resource in resources:
-            if is_small:
-                parts += _bars(cluster, loads[name], resource, colours)
-            else:
-                parts += _profile(cluster, loads[name], resource)
-        every = len(placement.admitted) + len(placement.pending)
-        panels.append(Panel(name, [f"{len(placement.admitted):,} of {every:,} gangs"], parts))
-    legend = [(Segment(colours[gang]), gang or "already bound") for gang in gangs]
+            parts += _bars(cluster, loads, resource, colours) if is_small else _profile(cluster, loads, resource)
+        panels.append(Panel(name, caption, parts))
+    legend = [(Segment(colours[gang]), gang or "other bound pods") for gang in gangs]
+    if any(state is PodState.PLACEHOLDER for _, state in holders):
+        legend.append((Segment(drawing.INK, state=PodState.PLACEHOLDER), "pale: placeholders"))
     return drawing.draw("The usage of each node", panels, legend if is_small and len(gangs) <= _MAX_LEGEND else ())
+
+
+def _caption(placement: Placement) -> Iterator[str]:
+    yield f"{len(placement.admitted):,} of {counted(len(placement.admitted) + len(placement.pending), 'gang')} admitted"
+    if timed_out := sum(each.rule is EvictionRule.PLACEHOLDER_TIMEOUT for each in placement.evictions):
+        yield f"{counted(timed_out, 'placeholder')} timed out"
+    if evicted := len(placement.evictions) - timed_out:
+        yield f"{counted(evicted, 'pod')} evicted"
+    if placement.moves:
+        yield f"{counted(len(placement.moves), 'pod')} moved"
 
 
 def _loads(cluster: Cluster, placement: Placement) -> Loads:
     victims, moves = {each.victim for each in placement.evictions}, {each.pod: each.target for each in placement.moves}
-    bound = {node.name: [node.occupied] for node in cluster.nodes}
+    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
+    waiting = {app.name for app in cluster.applications}
+
+    def holder(gang: str, group: str, is_placeholder: bool = False) -> tuple[str, PodState]:
+        name = gang if len(waiting) > 1 else group or gang
+        return name if gang in waiting else _BOUND, PodState.PLACEHOLDER if is_placeholder else PodState.RUNNING
+
+    held = {node.name: {(_BOUND, PodState.RUNNING): [node.occupied]} for node in cluster.nodes}
     for pod in cluster.foreign:
         if pod.name in victims:
-            bound[pod.node].append(pod.resources * -1)
+            held[pod.node][_BOUND, PodState.RUNNING].append(pod.resources * -1)
     for pod in cluster.running:
-        if pod.name not in victims:
-            bound.get(moves.get(pod.name, pod.node), []).append(pod.resources)
-    sums = {name: total(amounts) for name, amounts in bound.items()}
-    loads: Loads = {name: {} if amounts.is_zero() else {_BOUND: amounts} for name, amounts in sums.items()}
-    groups = {(app.name, group.name): group for app in cluster.applications for group in app.task_groups}
+        if pod.name not in victims and (node := moves.get(pod.name, pod.node)) in held:
+            held[node].setdefault(holder(pod.application, pod.task_group, pod.is_placeholder), []).append(pod.resources)
     for a in (*placement.assignments, *placement.partial):
-        if a.node in loads and (group := groups.get((a.application, a.task_group))):  # an invalid one may name others
-            key = a.application if len(cluster.applications) > 1 else a.task_group
-            loads[a.node][key] = loads[a.node].get(key, Resources()) + group.pod_resource * a.count
-    return loads
+        if a.node in held and (group := groups.get((a.application, a.task_group))):  # an invalid one may name others
+            held[a.node].setdefault(holder(a.application, a.task_group), []).append(group.pod_resource * a.count)
+    return {
+        node: {key: amount for key, parts in by_holder.items() if not (amount := total(parts)).is_zero()}
+        for node, by_holder in held.items()
+    }
 
 
 def _scarcest(cluster: Cluster) -> list[str]:
@@ -82,11 +102,11 @@ def _bars(cluster: Cluster, loads: Loads, resource: str, colours: Mapping[str, s
     title, unit = unit_of(resource, cluster.system)
     yield Text(title)
     for node in cluster.nodes:
-        amounts = {gang: each.amount(resource) for gang, each in loads[node.name].items()}
-        segments = tuple(Segment(colours[gang], amount) for gang, amount in amounts.items() if amount > 0)
+        amounts = {holder: each.amount(resource) for holder, each in loads[node.name].items()}
+        segments = tuple(Segment(colours[gang], size, 1, state) for (gang, state), size in amounts.items() if size > 0)
         used, capacity = sum(amounts.values()), node.capacity.amount(resource)
         is_limited = resource != PODS or PODS in node.capacity
-        note = f"{round(used / unit, 3):g}" + (f" of {round(capacity / unit, 3):g}" if is_limited else "")
+        note = f"{round(used / unit, 3):.15g}" + (f" of {round(capacity / unit, 3):.15g}" if is_limited else "")
         yield Row(node.name, capacity, segments, note, unit=resource, is_violated=is_limited and used > capacity)
 
 
@@ -107,7 +127,7 @@ def _profile(cluster: Cluster, loads: Loads, resource: str) -> Iterator[Profile 
 
 def gaps(by_policy: Mapping[str, Fraction]) -> str:
     """Draw a bar for each policy."""
-    with canvas(0.26 * len(by_policy) + 0.6, 0.75 * WIDTH) as figure:
+    with canvas((0.1 + 0.16 * line_count(by_policy)) * len(by_policy) + 0.6, 0.75 * WIDTH) as figure:
         axes = figure.subplots()
         bars = axes.barh(range(len(by_policy)), [float(100 * gap) for gap in by_policy.values()], color=COLOURS[0])
         axes.bar_label(bars, list(map(percent, by_policy.values())), padding=3)

@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
-from gangproof.views.figures.canvas import WIDTH, canvas, label, to_svg
+from gangproof.views.figures.canvas import WIDTH, canvas, label, line_count, to_svg
 
 if TYPE_CHECKING:
     from gangproof.sweeps.points import Point
@@ -29,9 +29,13 @@ def heat_map(sweep: Sweep) -> str:
     rows, largest = len(sweep.points) // columns, math.log1p(max(1, *(p.distinct_states for p in sweep.points)))
 
     def values(point: Point, names: Sequence[str]) -> str:
-        return label(", ".join(point.parameters[name] for name in names))
+        return ", ".join(point.parameters[name] for name in names)
 
-    with canvas(min(0.45 * rows, 14) + 1.0, min(1.05 * columns + 2.5, WIDTH)) as figure:
+    row_names = [values(each, down) for each in sweep.points[::columns]]
+    column_names = [values(each, across) for each in sweep.points[:columns]]
+    height = max(min(0.45 * rows, 14), 0.16 * rows * line_count(row_names, 20))
+    height += 0.85 + 0.15 * line_count(column_names, 12)
+    with canvas(height, min(1.05 * columns + 2.5, WIDTH)) as figure:
         from matplotlib.colors import to_rgba
         from matplotlib.patches import Patch
 
@@ -48,8 +52,8 @@ def heat_map(sweep: Sweep) -> str:
                 f"{point.verdict.upper()}\n{point.states_text} states" if point.states_text else point.verdict.upper()
             )
             axes.text(number % columns, number // columns, text, ha="center", va="center", fontsize=8)
-        axes.set_xticks(range(columns), [values(each, across) for each in sweep.points[:columns]])
-        axes.set_yticks(range(rows), [values(each, down) for each in sweep.points[::columns]])
+        axes.set_xticks(range(columns), [label(name, 12) for name in column_names])
+        axes.set_yticks(range(rows), [label(name, 20) for name in row_names])
         axes.set(xlabel=", ".join(across), ylabel=", ".join(down), ylim=(rows - 0.5, -0.5))
         axes.tick_params(length=0)
         axes.spines[:].set_visible(False)

@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Final
 
-from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, to_svg
+from gangproof.views.figures.canvas import COLOURS, GREY, canvas, label, line_count, to_svg
 from reference.cluster import PODS
 from reference.cluster.amounts import resource_name
 
@@ -89,7 +89,7 @@ def timeline(log: Sequence[Entry], system: str) -> str | None:
     if not jobs:
         return None
     title, unit = time_unit(found.end)
-    height = max(0.17 * len(jobs), 0.6) + 0.3 if len(jobs) <= _MAX_JOBS else 2.0
+    height = max(0.17 * len(jobs) * line_count(jobs), 0.6) + 0.3 if len(jobs) <= _MAX_JOBS else 2.0
     with canvas(height + 2.1) as figure:
         top, bottom = figure.subplots(2, sharex=True, height_ratios=[height, 1.6])
         if len(jobs) <= _MAX_JOBS:
