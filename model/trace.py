@@ -93,6 +93,8 @@ class Evidence:
     heading: str
     reasons: tuple[Reason, ...]
     quantities: tuple[Quantity, ...] = ()
+    involved: frozenset[frozenset[str]] = field(default=frozenset(), compare=False, repr=False, kw_only=True)
+    """The indices of the cells and helpers that violate the property, also in the cases that ``reasons`` omits."""
 
     def text(self, width: int = 80) -> str:
         """The heading and the reasons, within ``width`` columns."""

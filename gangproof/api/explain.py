@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from gangproof._notebook import Viewed
@@ -12,6 +12,7 @@ from gangproof.api.specs import Spec, check_properties, header, machine, takes_p
 from gangproof.errors import UsageError
 from model.explain.guards import Enabling, explain_call
 from model.explain.reach import Reached, nearest
+from model.explain.scenes import illustrated
 from model.explore import Progress, explore
 from model.language import Machine
 from model.query import read_condition
@@ -67,7 +68,8 @@ def explain(
         reached = nearest(
             built, query, max_states=max_states, max_memory=memory, time_limit=time_limit, progress=progress
         )
-        trace = reached.trace
+        trace = reached.trace and illustrated(built, reached.trace)
+        reached = replace(reached, trace=trace)
     elif property is not None:
         check_properties(built, [property])
         verdict = explore(built, max_states=max_states, max_memory=memory, time_limit=time_limit, progress=progress)

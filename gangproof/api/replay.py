@@ -16,6 +16,7 @@ from gangproof.api.specs import Spec, header, machine, takes_parameters
 from gangproof.api.stored import legacy_machine
 from model.errors import FileError, QueryError
 from model.explain.guards import Enabling, explain_call
+from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
 from model.language.versions import legacy_warning
@@ -59,6 +60,7 @@ def _replay_legacy(spec: Spec, itf: Mapping[str, Any]) -> Replay | None:
 
 def _replay(built: Machine, itf: Mapping[str, Any]) -> Replay:
     found = replay_itf(built, itf)
+    found = replace(found, trace=found.trace and illustrated(built, found.trace))
     return Replay(**fields_of(found), **header(built), disabled=_disabled(built, itf, found))
 
 

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import itertools
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
-from model.display.drawing import BLUE, COLOURS, INK, RED, Panel, Row, Segment, Text, draw, units
+from model.display.drawing import BLUE, INK, RED, Panel, Row, Segment, Text, colours, draw, units
 from model.scene import Illustration, Name, Pods, PodState, Scene, elements
 from model.trace import Trace
 
@@ -19,7 +18,7 @@ _MAX_CALLS: Final = 3
 _MAX_ROWS: Final = 16
 """Of one section. Beyond that, only marked rows are drawn."""
 _LEGEND: Final = {
-    PodState.RUNNING: "running pod",
+    PodState.RUNNING: "running",
     PodState.PLACEHOLDER: "placeholder",
     PodState.TENTATIVE: "placed, not yet bound",
     PodState.VICTIM: "chosen for eviction",
@@ -76,6 +75,8 @@ def key_steps(trace: Trace) -> list[int]:
     scenes, last = _illustration(trace).scenes, len(trace)
     required = {last} if trace.loop_start is None else {last, trace.loop_start}
     changed = [step for step in range(1, last + 1) if scenes[step] != scenes[step - 1]]
+    if trace.loop_start is None:  # a violation is often a step, so show the state that it starts from
+        required.update([step for step in changed if step < last][-1:])
     steps = sorted({*required, *changed[:: -(len(changed) // _MAX_CANDIDATES + 1)]})
     if len(steps) < 3:
         return sorted({0, *steps})
@@ -145,7 +146,7 @@ class _Run:
         self.trace, self.scenes = trace, _illustration(trace).scenes
         scenes = (*_illustration(beside or trace).scenes, *self.scenes)
         gangs = dict.fromkeys(name for scene in scenes for name in scene.gangs)
-        self._colours = dict(zip(gangs, itertools.cycle(COLOURS)))
+        self._colours = dict(zip(gangs, colours(), strict=False))
 
     def panel(self, step: int, since: int) -> Panel:
         """Return the state after ``step``, with the changes after step ``since`` marked."""
@@ -190,13 +191,13 @@ class _Run:
             return {each.gang for each in scene.all_pods if not each.state.takes_room}
         if evidence is None:
             return set()
-        # Names have no brackets or commas, so this finds exactly the indices and arguments.
-        text = " ".join([evidence.heading, *(each.text for each in evidence.reasons)])
-        mentions = [set(each.split(", ")) for each in re.findall(r"[(\[]([^()\[\]]+)[)\]]", text)]
+        mentions = evidence.involved
         names = (*scene.nodes, *scene.gangs, *scene.queues)
         blamed = {name for name in names if any(each.issuperset(elements(name)) for each in mentions)}
         # A queue that only occurs in the name of a gang is not meant itself.
         blamed -= {part for name in blamed if isinstance(name, tuple) for part in name if {part} not in mentions}
+        if not blamed:  # the evidence may name a job that is drawn as several gangs
+            blamed = {name for name in scene.gangs if any(each.issubset(elements(name)) for each in mentions)}
         exceeded = {(each.values[-1], each.bounds[-1]) for each in evidence.quantities if each.relation == ">"}
         rows = (each for section in self._sections(scene).values() for each in section.items())
         return blamed | {name for name, row in rows if not row.unit and (row.length, row.capacity) in exceeded}
@@ -214,7 +215,10 @@ class _Run:
         for name, gang in scene.gangs.items():
             pods = [replace(each, size=1) for each in scene.all_pods if each.gang == name]
             members = sum(each.count for each in pods if each.state.is_member)
-            count = f"has {members}, needs {gang.minimum}" if pods and gang.minimum else ""
+            # A gang whose pods are finishing is below its minimum, but needs nothing.
+            waits = any(not each.state.takes_room for each in pods)
+            word = "needs" if waits and members < (gang.minimum or 0) else "minimum"
+            count = f"has {members}, {word} {gang.minimum}" if pods and gang.minimum else ""
             note = ", ".join(filter(None, (gang.status, count)))
             row = Row(_label(name), gang.minimum, self._segments(pods), note, unit="pods", colour=self._colours[name])
             sections.setdefault("Workloads", {})[name] = row

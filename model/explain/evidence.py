@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import itertools
 import math
+import re
 from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from typing import Final
@@ -20,6 +21,8 @@ from model.trace import Evidence, Quantity, Reason, Trace, named_state, show
 from model.verdict import Outcome, PropertyVerdict
 
 _MAX_REASONS: Final = 16
+_MAX_OMITTED: Final = 500
+"""Further reasons that are read for the marks of a picture."""
 _MAX_QUANTITIES: Final = 2
 _MAX_INSTANCES: Final = 200
 """Of each action, among which the one that is closest to firing is taken."""
@@ -30,7 +33,7 @@ _MAX_WORK: Final = 2_000_000
 
 
 def with_evidence(machine: Machine, verdicts: Iterable[PropertyVerdict]) -> tuple[PropertyVerdict, ...]:
-    """Return ``verdicts`` with `Evidence` and pictures in the trace of each violation."""
+    """Return ``verdicts`` with pictures in each trace, and `Evidence` in that of each violation."""
     return tuple(map(_Explainer(machine).explained, verdicts))
 
 
@@ -48,8 +51,10 @@ class _Explainer:
 
     def explained(self, verdict: PropertyVerdict) -> PropertyVerdict:
         trace = verdict.trace
-        if verdict.outcome is not Outcome.VIOLATED or trace is None or trace.evidence or len(trace) > _MAX_STEPS:
+        if trace is None or trace.evidence or len(trace) > _MAX_STEPS:
             return verdict
+        if verdict.outcome is not Outcome.VIOLATED:
+            return replace(verdict, trace=illustrated(self._machine, trace))
         trace = illustrated(self._machine, trace, verdict.name)
         claim = next((each for each in self._machine.properties if each.name == verdict.name), None)
         if trace.steps and (fault := trace.steps[-1].fault) is not None:
@@ -123,7 +128,10 @@ class _Explainer:
             return Evidence(doc, f"An index is none {_place(last)}", ())
         is_step = claim.kind is PropertyKind.STEP
         reasoner = Reasoner(self._semantics, self._wording, states[last - is_step], states[-1])
-        env, since = self._witness(claim, states, last if loop_start is None else loop_start)
+        witnesses = self._witnesses(claim, states, last if loop_start is None else loop_start)
+        witness = next(witnesses, None)
+        assert witness, f"the run does not violate {claim.name}"
+        env, since = witness
         reasons = list(reasoner.reasons(claim.condition, env)) or [
             Reason(0, f"{self._wording.text(claim.condition, env)} is false")
         ]
@@ -139,23 +147,30 @@ class _Explainer:
             heading += ". At the end"
         quantities = (self._quantity(each, states, is_step) for each in reasoner.comparisons)
         drawn = {(each.text, each.bound): each for each in itertools.islice(quantities, _MAX_QUANTITIES)}
-        return Evidence(doc, heading, _few(reasons), tuple(drawn.values()))
+        evidence = Evidence(doc, heading, _few(reasons), tuple(drawn.values()))
+        # The last state does not tell which part of a goal has become unreachable.
+        if self._machine.picture_function is None or claim.kind is PropertyKind.POSSIBLE:
+            return evidence
+        others = (each for other, _ in witnesses for each in reasoner.reasons(claim.condition, other))
+        reasons += itertools.islice(itertools.chain(others, reasoner.omitted()), _MAX_OMITTED)
+        return replace(evidence, involved=_indices(" ".join([heading, *(each.text for each in reasons)])))
 
-    def _witness(self, claim: Property, states: list[State], loop_start: int) -> tuple[Environment, int]:
-        """Return arguments for which a lasso violates ``claim``, and the step after which its goal is owed."""
+    def _witnesses(self, claim: Property, states: list[State], loop_start: int) -> Iterator[tuple[Environment, int]]:
+        """Yield the arguments for which a lasso violates ``claim``, each with the step after which its goal is owed."""
         holds = self._semantics.evaluate
         for values in itertools.product(*(self._machine.values(each.domain) for each in claim.parameters)):
             env = {each.uid: raw for each, raw in zip(claim.parameters, values, strict=True)}
             if not claim.kind.is_liveness:
-                return env, 0
+                yield env, 0
+                return
             since = 1 + max((i for i, each in enumerate(states) if holds(claim.condition, each, env)), default=-1)
             if claim.trigger is None and since == 0:
-                return env, 0
+                yield env, 0
             if claim.trigger is not None and since <= loop_start:
                 for step in range(since, len(states)):
                     if holds(claim.trigger, states[step], env):
-                        return env, step
-        raise AssertionError(f"the run does not violate {claim.name}")
+                        yield env, step
+                        break
 
     def _quantity(self, compared: Comparison, states: list[State], is_step: bool) -> Quantity:
         pairs = list(zip([states[0], *states[:-1]] if is_step else states, states, strict=True))
@@ -170,6 +185,11 @@ class _Explainer:
         if len(set(sides[0][1])) == 1 < len(set(sides[1][1])):  # draw the side that changes
             sides, relation = sides[::-1], relation.translate(str.maketrans("<>", "><"))
         return Quantity(*sides[0], relation, *sides[1])
+
+
+def _indices(text: str) -> frozenset[frozenset[str]]:
+    """Return each list of indices or arguments in ``text``. The name of an element has no bracket or comma."""
+    return frozenset(frozenset(each.split(", ")) for each in re.findall(r"[(\[]([^()\[\]]+)[)\]]", text))
 
 
 def _place(step: int) -> str:

@@ -43,6 +43,7 @@ class Reasoner:
     def __init__(self, semantics: Semantics, wording: HelperWording, state: State, after: State | None = None) -> None:
         self._semantics, self._wording, self._state, self._after = semantics, wording, state, after
         self.comparisons: Final[list[Comparison]] = []
+        self._omitted: Final[list[Iterator[list[Reason]]]] = []
 
     def reasons(self, expr: Expr, env: Environment, depth: int = 0) -> Iterator[Reason]:
         """Yield the facts that give the condition ``expr`` its value. Facts about constants are left out."""
@@ -57,6 +58,12 @@ class Reasoner:
             depth += 1
         if depth <= _MAX_DEPTH:
             yield from self._inside(expr, env, value, depth)
+
+    def omitted(self) -> Iterator[Reason]:
+        """Yield the facts of the cases that `reasons` has left out, such as a second gang that is stuck too."""
+        while self._omitted:
+            for lines in self._omitted.pop():
+                yield from lines
 
     def _inside(self, expr: Expr, env: Environment, value: bool, depth: int) -> Iterator[Reason]:
         match expr:
@@ -116,6 +123,7 @@ class Reasoner:
         deciding = ((each, env) for each, env in cases if bool(self._raw(each, env)) == value)
         told = (lines for each, env in deciding if (lines := list(self.reasons(each, env, depth))) or is_one_enough)
         groups = list(itertools.islice(told, 1 if is_one_enough else _MAX_CASES + 1))
+        self._omitted.append(itertools.chain(groups[_MAX_CASES:], told))
         yield from (line for lines in groups[:_MAX_CASES] for line in lines)
         if len(groups) > _MAX_CASES:
             yield Reason(depth, "and so on")

@@ -14,6 +14,9 @@ if TYPE_CHECKING:
 
 _MAX_BUTTONS: Final = 24
 _MAX_LISTED: Final = 1_000
+_WRAPPED_BUTTONS: Final = (
+    "<style>.gp-steps .jupyter-button{height:auto;white-space:normal;overflow-wrap:anywhere}</style>"
+)
 
 
 class Explorer(widgets.VBox):  # type: ignore[misc]
@@ -23,7 +26,7 @@ class Explorer(widgets.VBox):  # type: ignore[misc]
         self.run = self._start = run
         self.back = widgets.Button(description="Undo", icon="undo")
         self.reset = widgets.Button(description="Reset", icon="refresh")
-        self.buttons = widgets.HBox(layout={"flex_flow": "row wrap"})
+        self.buttons = widgets.HBox(layout={"flex_flow": "row wrap"}).add_class("gp-steps")
         self.more = widgets.Dropdown(description="Other steps", layout={"width": "auto"})
         self.why = widgets.Dropdown(description="Why not", layout={"width": "auto"})
         self.answer, self.view = widgets.HTML(), widgets.HTML()
@@ -32,7 +35,7 @@ class Explorer(widgets.VBox):  # type: ignore[misc]
         self.more.observe(lambda change: self._take(change.new) if change.new else None, "value")
         self.why.observe(lambda change: self._explain(change.new), "value")
         moves = widgets.HBox([self.back, self.reset, self.why, self.more], layout={"flex_flow": "row wrap"})
-        super().__init__([moves, self.buttons, self.answer, self.view])
+        super().__init__([moves, self.buttons, self.answer, self.view, widgets.HTML(_WRAPPED_BUTTONS)])
         self._show(run)
 
     def _take(self, call: str) -> None:

@@ -15,7 +15,8 @@ def picture(size: int, capacity: int, s: Any, cluster: Scene) -> None:
         cluster.node(i, room, rack="Instances", status=s.instance[i])
     for a in s.App:
         cluster.gang(a, size, status=s.app[a])
+        state = "running" if s.app[a] == "RUNNING" else "placeholder"
         for i in s.Instance:
-            cluster.pods(a, i, placeholder=s.placeholders[a, i])
+            cluster.pods(a, i, **{state: s.placeholders[a, i]})
         if s.app[a] == "ACCEPTED":
             cluster.pods(a, pending=max(size - sum(s.placeholders[a, i] for i in s.Instance), 0))

@@ -8,15 +8,23 @@ from model.scene import Scene
 
 
 def picture(min_count: int, s: Any, cluster: Scene) -> None:
-    """The spec pools the nodes of a rack. A cycle has separate proposals for each block that it tries."""
+    """The spec pools the nodes of a rack.
+
+    A cycle proposes the same pods in each block that it tries. Only one block's proposals are drawn as pods.
+    """
+    drawn = max(s.Block, key=lambda b: (s.outcome[b] == "TRYING", s.outcome[b] == "FEASIBLE"))
+    block = {r: s.Block[s.block[r]] for r in s.Rack}
+    alternatives = {r for r in s.Rack if block[r] != drawn and s.outcome[block[r]] == "FEASIBLE"}
     for r in s.Rack:
-        cluster.node(r, s.slots[r], rack=s.Block[s.block[r]])
+        others = sum(s.proposed[c, r] for c in s.Child) if r in alternatives else 0
+        cluster.node(r, s.slots[r], rack=block[r], status=f"{others} proposed as an alternative" if others else "")
     for c in s.Child:
         cluster.gang(c, min_count)
         pending = 0 if s.done else s.seen[c]
         for r in s.Rack:
-            cluster.pods(c, r, running=s.bound[c, r], tentative=s.assumed[c, r] + s.proposed[c, r])
-            pending -= s.bound[c, r] + s.assumed[c, r] + s.proposed[c, r]
+            tentative = s.assumed[c, r] + (0 if r in alternatives else s.proposed[c, r])
+            cluster.pods(c, r, running=s.bound[c, r], tentative=tentative)
+            pending -= s.bound[c, r] + tentative
         cluster.pods(c, pending=max(pending, 0))
     if any(s.busy.values()):
         cluster.gang("other pods")

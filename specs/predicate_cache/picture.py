@@ -11,10 +11,10 @@ _RESULTS = {"FITS": "fits", "FAILED": "does not fit", "REFUSED": "refused by the
 
 def picture(room: int, s: Any, cluster: Scene) -> None:
     """Each node shows its cached errors, and its result for the task that is being placed."""
+    keys = {g: "+".join(r for r in s.Replica if s.key[r, g]) or g for g in s.TaskGroup}
     for n in s.Node:
-        words = [f"error cached for {j}" for j in s.Job if any(s.error[j, g, n] for g in s.TaskGroup)]
-        if s.checked[n] in _RESULTS:
-            words.append(f"{s.task} {_RESULTS[s.checked[n]]}")
+        words = [f"{s.task} {_RESULTS[s.checked[n]]}"] if s.checked[n] in _RESULTS else []
+        words += [f"error cached under the key {j}/{keys[g]}" for j in s.Job for g in keys if s.error[j, g, n]]
         cluster.node(n, room, status=", ".join(words))
     for j in s.Job:
         for r in s.Replica:

@@ -5,15 +5,19 @@ import enum
 import pickle
 import random
 import re
+from fractions import Fraction
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
 import gangproof
+from gangproof.views.figures import gaps
 from model.display.drawing import RED
 from model.display.strips import MAX_FRAMES, key_steps
-from model.language import Machine, Sort, SpecError, Variation, require, sum_
+from model.explain.evidence import with_evidence
+from model.export.itf import itf
+from model.language import Machine, Sort, SpecError, Variation, all_, require, sum_
 from model.language.digest import digest
 from model.trace import Step, Trace
 
@@ -139,6 +143,60 @@ def test_the_loop_is_drawn_from_its_start_to_its_end():
     assert {trace.loop_start, len(trace)} <= set(steps)
     looping = [step for step in steps if step > trace.loop_start]
     assert sum(each.startswith("↻ Step") for each in texts(trace.svg())) == len(looping) > 1
+    assert texts(trace.svg(), RED).count("INQUEUE, has 0, needs 2") == 2
+
+
+def test_every_gang_that_violates_the_property_is_marked_and_no_other():
+    m = Machine("marks")
+    m.sort(Job, 9)
+    held = m.variable("held", Job, range(3), init=[1, 0, 1, 1, 2, 1, 1, 0, 1])
+
+    @m.action
+    def release(j: Job):
+        held[j] = 0
+
+    @m.always
+    def whole():
+        return all_(held[j] != 1 for j in Job)
+
+    m.picture(lambda s, cluster: [cluster.gang(j, status=j) for j in s.Job])
+    marked = [each for each in texts(first_picture(gangproof.run(m)), RED) if each.startswith("job")]
+    assert marked == ["job1", "job3", "job4", "job6", "job7", "job9"]
+
+
+def test_a_witness_and_a_replayed_run_are_drawn_without_a_violation():
+    m = gangproof.machine("gang")
+    witness = next(each.trace for each in with_evidence(m, gangproof.check(m).properties) if each.kind == "sometimes")
+    for result in (witness, gangproof.explain(m, state="used(node1) == 2"), gangproof.replay(m, itf(m, witness))):
+        assert "node1" in texts(first_picture(result))
+        assert not texts(first_picture(result), RED)
+
+
+def scene_where(spec, state, **parameters):
+    return gangproof.explain(spec, state=state, **parameters).reached.trace.illustration.scenes[-1]
+
+
+def test_a_simulated_preemption_does_not_overfill_a_node():
+    state = "candidate[podgroup1] and proposed[podgroup2, node1] == 1"
+    scene = scene_where("kubernetes", state, pods=2, nodes=2, misfits=0, failures=0)
+    assert [each.state.value for each in scene.all_pods if each.node == "node1"] == ["victim", "nominated"]
+
+
+def test_pods_that_are_proposed_in_two_blocks_are_drawn_once():
+    scene = scene_where("composite", "seen[child1] == 2 and sum(proposed[child1, r] for r in Rack) == 4")
+    assert sum(each.count for each in scene.all_pods if each.gang == "child1") == 2
+
+
+def test_placeholders_that_time_out_are_drawn_as_they_were():
+    shown = texts(first_picture(gangproof.compare(ROOT / "examples/stuck-gangs", witness=False)))
+    assert [each for each in shown if each.endswith(" of 4")][:4] == ["2 of 4", "2 of 4", "0 of 4", "0 of 4"]
+    assert {"speech", "vision"} <= set(shown)
+
+
+def test_a_chart_has_long_names_in_full():
+    names = ["$x$<b>" + "long-name-" * 20 + end for end in ("一", "二")]
+    shown = "".join("".join(ElementTree.fromstring(gaps(dict.fromkeys(names, Fraction(1, 2)))).itertext()).split())
+    assert all(name in shown for name in names)
 
 
 @pytest.mark.parametrize(
@@ -156,9 +214,12 @@ def test_the_loop_is_drawn_from_its_start_to_its_end():
         ("volcano preempt=true", "used()"),
         ("volcano_reclaim width=2,1 room=2", "2 - idle({})"),
         ("predicate_cache", "used({})"),
-        ("kubernetes", "sum(bound[g, {0}] + assumed[g, {0}] + proposed[g, {0}] for g in PodGroup)"),
+        (
+            "kubernetes",
+            "sum(bound[g, {0}] + assumed[g, {0}] + ite(simulates(), 0, proposed[g, {0}]) for g in PodGroup)",
+        ),
         ("kubernetes pods=2 requests=1,2 capacity=2 misfits=0 ranked=false", "2 - free({})"),
-        ("composite", "used({0}) + sum(proposed[c, {0}] for c in Child)"),
+        ("composite blocks=1", "used({0}) + sum(proposed[c, {0}] for c in Child)"),
     ],
 )
 def test_a_bundled_picture_agrees_with_its_spec(words, usage):

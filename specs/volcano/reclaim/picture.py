@@ -12,9 +12,9 @@ def picture(size: int, minimum: int, room: int, widths: tuple[int, ...], s: Any,
     for n in s.Node:
         cluster.node(n, room)
     for q, width in zip(s.Queue, widths, strict=True):
-        cluster.queue(q, status=f"deserves {room * len(s.Node) / len(s.Queue):.3g}")
+        cluster.queue(q, status=f"deserved share {round(room * len(s.Node) / len(s.Queue), 2):g}")
         for j in s.Job:
-            cluster.gang((q, j), minimum, queue=q, status="DONE" if s.phase[q, j] == "DONE" else "")
+            cluster.gang((q, j), minimum, queue=q, status=s.phase[q, j])
             pending = size if s.phase[q, j] in ("PENDING", "INQUEUE") else 0
             for n in s.Node:
                 at = q, j, n
@@ -28,3 +28,5 @@ def picture(size: int, minimum: int, room: int, widths: tuple[int, ...], s: Any,
                 cluster.pods((q, j), n, size=width, **counts)
                 pending -= sum(counts.values())
             cluster.pods((q, j), size=width, pending=max(pending, 0))
+    if hasattr(s, "priority") and len(s.Job) > 1:
+        cluster.note(f"Priority: {' < '.join(s.Job)}")

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any
 
-from model.scene import Scene
+from model.scene import Name, Scene
 from specs.yunikorn.current.parameters import Scope
 
 
@@ -33,7 +34,27 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
             cluster.pods(a, n, size=scope.placeholder, placeholder=held, leaving=len(marks) - held)
         if s.placeholder_timer[a] != "OFF":
             cluster.note(f"Placeholder timer of {a}: {s.placeholder_timer[a]}")
+    _note_counters(s, cluster)
+    if scope.memory:
+        cluster.note("Memory is not drawn")
+    if s.limit:
+        cluster.note(f"The user's counter is {s.user_used}, with a limit of {s.limit}")
     if scope.max_apps:
         cluster.note(f"Running applications: {s.running_apps} of {scope.max_apps}")
     if s.crashed:
         cluster.note("The scheduler has crashed")
+
+
+def _note_counters(s: Any, cluster: Scene) -> None:
+    """The core decides by its usage counters, so note those that differ from the pods that are drawn."""
+    if any(s.due_node.values()) or any(s.due_queue.values()):
+        cluster.note("A removal has yet to update the counters")
+        return
+    drawn: Counter[Name | None] = Counter()
+    for each in cluster.all_pods:
+        if each.state.takes_room:
+            for name in (each.node, *cluster.path(cluster.gangs[each.gang].queue)):
+                drawn[name] += each.count * each.size
+    for name, counted in {**s.node_used, "parent": s.parent_used, **s.leaf_used}.items():
+        if counted != drawn[name]:
+            cluster.note(f"The counter of {name} is {counted}, but its pods use {drawn[name]}")
