@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
+import logging
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -80,6 +81,9 @@ def diff_page(found: Difference) -> str:
 
 
 def _page(template: str, runs: list[_Run], **values: object) -> str:
+    for error in dict.fromkeys(each.trace.illustration.error for each in runs if each.trace.illustration):
+        if error:
+            logging.getLogger(__name__).warning("warning: a run on the page has no picture: %s", error)
     script = (Path(__file__).with_name("templates") / "player.js").read_text(encoding="utf-8")
     return (
         environment("gangproof.views", "model.explain")

@@ -28,7 +28,7 @@ def schedule(result: Scheduled) -> Iterator[Block]:
     summary = f"{result.policy}: {_admitted(placement)} gangs admitted on {counted(placement.nodes_used(), 'node')}"
     yield Status("invalid", summary) if result.refusals else summary
     yield Table(("violated rule",), [(each,) for each in result.refusals])
-    yield from _on_nodes(result.cluster, {result.policy: placement})
+    yield from _on_nodes(result.cluster, {result.policy: placement}, result.snapshot)
     yield from _outcome(result.snapshot, placement)
     yield from caveats(result.caveats, result.warnings)
     if result.release:
@@ -48,7 +48,7 @@ def optimum(result: Placed) -> Iterator[Block]:
     yield Table(("violated rule",), [(each,) for each in result.refusals])
     yield Table(("objective", "value", "bound"), [(each.name, each.value, each.bound) for each in result.phases])
     yield Table(("node type", "launched"), list(result.launched.items()))
-    yield from _on_nodes(result.cluster, {"the solver": result.placement})
+    yield from _on_nodes(result.cluster, {"the solver": result.placement}, result.snapshot)
     yield from _outcome(result.snapshot, result.placement)
     yield from caveats(result.cluster.caveats, result.warnings)
     if result.release:
@@ -86,7 +86,9 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
     yield from map(gap_text, shown)
     if any(each.placement.evictions for each in found.policies):
         yield "Each policy is measured against the best placement with the same evictions."
-    yield from _on_nodes(result.cluster, {**{each.name: each.placement for each in shown}, label: best.placement})
+    yield from _on_nodes(
+        result.cluster, {**{each.name: each.placement for each in shown}, label: best.placement}, result.snapshot
+    )
     if found.witness:
         yield Details(f"Smallest input on which {found.witness.policy} falls short", list(_witness(found.witness)))
     metrics = [
@@ -132,10 +134,12 @@ def _admitted(placement: Placement, other: Placement | None = None) -> str:
     return f"{len(placement.admitted):,} of {len(gangs):,}"
 
 
-def _on_nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> Iterator[Block]:
+def _on_nodes(
+    cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None
+) -> Iterator[Block]:
     """Yield the figure, and the same as a table."""
     yield from figure(
-        f"The pods on each node under {' and '.join(placements)}", lambda: figures.nodes(cluster, placements)
+        f"The pods on each node under {' and '.join(placements)}", lambda: figures.nodes(cluster, placements, snapshot)
     )
     pods: dict[str, list[list[str]]] = {}
     for column, placement in enumerate(placements.values()):

@@ -14,7 +14,7 @@ from model.trace import Trace
 
 MAX_FRAMES: Final = 6
 _MAX_CANDIDATES: Final = 60
-_MAX_CALLS: Final = 3
+_MAX_CAPTION_LINES: Final = 4
 _MAX_ROWS: Final = 16
 """Of one section. Beyond that, only marked rows are drawn."""
 _LEGEND: Final = {
@@ -75,8 +75,8 @@ def key_steps(trace: Trace) -> list[int]:
     scenes, last = _illustration(trace).scenes, len(trace)
     required = {last} if trace.loop_start is None else {last, trace.loop_start}
     changed = [step for step in range(1, last + 1) if scenes[step] != scenes[step - 1]]
-    if trace.loop_start is None:  # a violation is often a step, so show the state that it starts from
-        required.update([step for step in changed if step < last][-1:])
+    if trace.loop_start is None and last in changed:  # a violation is often a step, so show the state before it
+        required.update(changed[-2:])
     steps = sorted({*required, *changed[:: -(len(changed) // _MAX_CANDIDATES + 1)]})
     if len(steps) < 3:
         return sorted({0, *steps})
@@ -118,7 +118,7 @@ def _heading(trace: Trace) -> list[Text]:
         lines.append(Text(f"This run violates {violated}.", RED, is_bold=True))
         if trace.evidence and trace.evidence.claim:
             lines.append(Text(f"Expected: {trace.evidence.claim}", INK))
-        elif trace.evidence:
+        elif trace.evidence and (violated == "deadlock_free" or trace.loop_start is not None):
             lines.append(Text(f"{trace.evidence.heading.removesuffix('. At the end')}.", INK))
     if trace.loop_start == len(trace):
         lines.append(Text("The run stays in its last state forever.", BLUE, is_bold=True))
@@ -180,7 +180,11 @@ class _Run:
             before, after = self.scenes[step - 1], self.scenes[step]
             return step == last, before.all_pods != after.all_pods, before != after, step
 
-        for step in sorted(sorted(range(since + 1, last + 1), key=importance)[-_MAX_CALLS:]):
+        steps = list(range(since + 1, last + 1))
+        if len(steps) > _MAX_CAPTION_LINES:
+            steps = sorted(sorted(steps, key=importance)[1 - _MAX_CAPTION_LINES :])
+            yield f"{len(steps)} of these {last - since} steps:"
+        for step in steps:
             call = self.trace.steps[step - 1].call
             yield f"{step}. {call}" if last > since + 1 else call
 

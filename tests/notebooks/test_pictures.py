@@ -20,6 +20,7 @@ from model.export.itf import itf
 from model.language import Machine, Sort, SpecError, Variation, all_, require, sum_
 from model.language.digest import digest
 from model.trace import Step, Trace
+from reference.cluster import Application, Cluster, Node, Queue, QueueTree, Resources, TaskGroup, TopologyConstraint
 
 ROOT = Path(__file__).resolve().parents[2]
 TOWARD_A_RAY_JOB = ("submit_job", "launch_instance", "start_ray", "place_job")
@@ -114,10 +115,11 @@ def test_a_difference_shows_the_step_that_one_side_cannot_take():
         (lambda s, cluster: (cluster.gang("g"), cluster.pods("g", runs=1)), "runs is no state"),
     ],
 )
-def test_a_wrong_picture_names_its_line_and_keeps_the_verdict(draw, cause):
+def test_a_wrong_picture_names_its_line_and_keeps_the_verdict(draw, cause, tmp_path, caplog):
     m = slots()
     m.picture(draw)
-    trace = gangproof.check(m)["capacity"].trace
+    trace = gangproof.check(m, html=tmp_path / "page.html")["capacity"].trace
+    assert trace.illustration.error in caplog.text
     assert cause in trace._repr_html_()
     with pytest.raises(ValueError, match=f"test_pictures.py:{draw.__code__.co_firstlineno}: "):
         trace.svg()
@@ -191,6 +193,16 @@ def test_placeholders_that_time_out_are_drawn_as_they_were():
     shown = texts(first_picture(gangproof.compare(ROOT / "examples/stuck-gangs", witness=False)))
     assert [each for each in shown if each.endswith(" of 4")][:4] == ["2 of 4", "2 of 4", "0 of 4", "0 of 4"]
     assert {"speech", "vision"} <= set(shown)
+
+
+def test_a_placement_groups_its_nodes_by_rack():
+    nodes = tuple(Node(f"n{i}", Resources(vcore=1000), {"rack": rack}) for i, rack in enumerate("aba"))
+    gang = Application(
+        "g", "root.q", (TaskGroup("w", 2, Resources(vcore=1000)),), topology=(TopologyConstraint(("rack",)),)
+    )
+    cluster = Cluster(nodes, QueueTree(Queue("root", children=(Queue("root.q"),))), (gang,))
+    shown = " ".join(texts(first_picture(gangproof.schedule(cluster, "first-fit"))))
+    assert re.findall(r"rack=\w|n\d", shown) == ["rack=a", "n0", "n2", "rack=b", "n1"]
 
 
 def test_a_chart_has_long_names_in_full():

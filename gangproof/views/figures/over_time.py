@@ -87,6 +87,7 @@ def waits(runs: Runs, note: str) -> str | None:
             colour, dashes = _LINES[number % len(_LINES)], ("-", "--", ":")[number % 3]
             axes.step(grid / unit, shares, where="post", color=colour, linestyle=dashes, label=label(name + never))
         axes.set(xscale="log", xlabel=f"wait, {title}{note}", ylabel="% of jobs started", ylim=(0, 102))
+        axes.locator_params("x", subs=(1, 3))
         axes.xaxis.set_major_formatter("{x:g}")
         axes.xaxis.set_minor_formatter("")
         # Matplotlib would not collect a label that begins with an underscore.

@@ -23,15 +23,16 @@ Loads = dict[str, dict[tuple[str, PodState], Resources]]
 """By node, and then by gang and state. If there is only one gang, its task groups stand in for gangs."""
 
 
-def nodes(cluster: Cluster, placements: Mapping[str, Placement]) -> str | None:
+def nodes(cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None) -> str | None:
     """Draw the placements side by side, or return None if there are no nodes or requests."""
-    return node_picture(cluster, placements) if cluster.nodes and _scarcest(cluster) else None
+    return node_picture(cluster, placements, snapshot) if cluster.nodes and _scarcest(cluster) else None
 
 
-def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
+def node_picture(cluster: Cluster, placements: Mapping[str, Placement], snapshot: Cluster | None = None) -> str:
     """Draw a panel for each placement, with the two resources that are most in demand.
 
-    If pods are evicted or moved, a first panel shows where they were.
+    If pods are evicted or moved, a first panel shows where they were. ``snapshot`` still has the topology constraints
+    that were removed from ``cluster`` for a policy that does not support them.
     """
     shown = [(name, list(_caption(each)), _loads(cluster, each)) for name, each in placements.items()]
     if any(each.evictions or each.moves for each in placements.values()):
@@ -41,11 +42,14 @@ def node_picture(cluster: Cluster, placements: Mapping[str, Placement]) -> str:
     gangs = sorted({gang for gang, _ in holders})
     colours = dict(zip((gang for gang in gangs if gang != _BOUND), drawing.colours(), strict=False))
     colours[_BOUND] = drawing.GREY
-    panels = []
+    panels, domains = [], _domains(cluster, snapshot or cluster)
     for name, caption, loads in shown:
         parts: list[Row | Profile | Text] = []
         for resource in resources:
-            parts += _bars(cluster, loads, resource, colours) if is_small else _profile(cluster, loads, resource)
+            if is_small:
+                parts += _bars(cluster, loads, resource, colours, domains)
+            else:
+                parts += _profile(cluster, loads, resource)
         panels.append(Panel(name, caption, parts))
     legend = [(Segment(colours[gang]), gang or "other bound pods") for gang in gangs]
     if any(state is PodState.PLACEHOLDER for _, state in holders):
@@ -98,10 +102,27 @@ def _scarcest(cluster: Cluster) -> list[str]:
     return [name for name, ratio in ratios.most_common() if name != PODS or ratio >= max(ratios.values())]
 
 
-def _bars(cluster: Cluster, loads: Loads, resource: str, colours: Mapping[str, str]) -> Iterator[Row | Text]:
+def _domains(cluster: Cluster, snapshot: Cluster) -> dict[str, str]:
+    """Return the rack or zone of each node, by the labels in the gangs' topology constraints."""
+    constraints = [each for app in snapshot.applications for each in app.topology]
+    constraints += [each for app in snapshot.applications for group in app.task_groups for each in group.topology]
+    constraints += [each for app in snapshot.applications for group in app.composites for each in group.topology]
+    keys = dict.fromkeys(key for each in constraints for key in each.keys if key != "kubernetes.io/hostname")
+    return {
+        node.name: ", ".join(f"{key}={node.labels[key]}" if key in node.labels else f"no {key}" for key in keys)
+        for node in cluster.nodes
+    }
+
+
+def _bars(
+    cluster: Cluster, loads: Loads, resource: str, colours: Mapping[str, str], domains: Mapping[str, str]
+) -> Iterator[Row | Text]:
     title, unit = unit_of(resource, cluster.system)
-    yield Text(title)
-    for node in cluster.nodes:
+    heading = None
+    for node in sorted(cluster.nodes, key=lambda node: domains[node.name]):
+        if heading != domains[node.name]:
+            heading = domains[node.name]
+            yield Text(f"{title}, {heading}" if heading else title)
         amounts = {holder: each.amount(resource) for holder, each in loads[node.name].items()}
         segments = tuple(Segment(colours[gang], size, 1, state) for (gang, state), size in amounts.items() if size > 0)
         used, capacity = sum(amounts.values()), node.capacity.amount(resource)

@@ -12,9 +12,10 @@ def picture(size: int, minimum: int, room: int, widths: tuple[int, ...], s: Any,
     for n in s.Node:
         cluster.node(n, room)
     for q, width in zip(s.Queue, widths, strict=True):
-        cluster.queue(q, status=f"deserved share {round(room * len(s.Node) / len(s.Queue), 2):g}")
+        cluster.queue(q, status=f"deserves {round(room * len(s.Node) / len(s.Queue), 2):g}")
         for j in s.Job:
-            cluster.gang((q, j), minimum, queue=q, status=s.phase[q, j])
+            # In this spec, a job stays INQUEUE while it runs.
+            cluster.gang((q, j), minimum, queue=q, status="" if s.phase[q, j] == "INQUEUE" else s.phase[q, j])
             pending = size if s.phase[q, j] in ("PENDING", "INQUEUE") else 0
             for n in s.Node:
                 at = q, j, n
