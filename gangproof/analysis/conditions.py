@@ -16,6 +16,7 @@ class ConditionCode(enum.Enum):
     RAYJOBS_DELETED = "rayjobs_deleted"
     BEFORE_TIMEOUT = "before_timeout"
     PLACEMENT_GROUPS_END = "placement_groups_end"
+    EMPTY_GROUPS_FINISH = "empty_groups_finish"
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,6 +30,9 @@ class Condition:
 EVICTIONS_END: Final = Condition(ConditionCode.EVICTIONS_END, "workloads do not evict each other forever")
 EVICTED_JOBS_END: Final = Condition(ConditionCode.EVICTED_JOBS_END, "every evicted job later finishes or fails")
 RAYJOBS_DELETED: Final = Condition(ConditionCode.RAYJOBS_DELETED, "finished RayJobs are deleted")
+EMPTY_GROUPS_FINISH: Final = Condition(
+    ConditionCode.EMPTY_GROUPS_FINISH, "each PodGroup that lacks its pods gets them and finishes"
+)
 PLACEMENT_GROUPS_END: Final = Condition(
     ConditionCode.PLACEMENT_GROUPS_END, "a placement group that reserves what it needs can finish without it"
 )

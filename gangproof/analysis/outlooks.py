@@ -12,7 +12,7 @@ from typing import Final
 
 from gangproof.analysis import advice, growth
 from gangproof.analysis.blockers import Blockers
-from gangproof.analysis.conditions import RAYJOBS_DELETED, Condition
+from gangproof.analysis.conditions import Condition
 from gangproof.analysis.deadlocks import holders
 from gangproof.analysis.doubts import StartDoubts
 from gangproof.analysis.holders import MAX_HOLDERS, Holders
@@ -26,6 +26,7 @@ from gangproof.analysis.support import exceeds_limit, is_permanent
 from gangproof.analysis.verification.analysis import Analysis
 from gangproof.analysis.verification.budget import Budget, Exhausted
 from gangproof.analysis.verification.inventory import prefixed
+from gangproof.analysis.verification.leaks import possible_leaks
 from gangproof.analysis.verification.runs import cause_of
 from gangproof.systems import stand_in_caveats
 from reference.cluster import Assignment, Caveat, Effect, Placement, Reason, ReasonCode
@@ -273,10 +274,10 @@ class Outlooks:
                 return Answer(
                     Outlook.UNKNOWN, f"Unknown. In the model it starts after other work finishes, but {doubt}."
                 )
-            text = f"KubeRay may leave the PodGroup of a RayJob behind with its quota. {advice.AFTER_OTHERS}"
-            answer = Answer(Outlook.UNKNOWN, text, provided=(*answer.provided, RAYJOBS_DELETED))
+            text = f"A PodGroup without pods may keep its quota. {advice.AFTER_OTHERS}"
+            answer = Answer(Outlook.UNKNOWN, text, provided=(*answer.provided, *self._no_leaks))
         elif answer.provided and self._doubts.unsure != self._doubts_without_leaks.unsure:
-            answer = replace(answer, provided=(*answer.provided, RAYJOBS_DELETED))  # its proof has assumed that
+            answer = replace(answer, provided=(*answer.provided, *self._no_leaks))  # its proof has assumed that
         if outlook in (Outlook.NEVER, Outlook.STUCK):
             if awaited := self._pools.awaited(name, alone=outlook is Outlook.NEVER):
                 return Answer(Outlook.UNKNOWN, f"Only with more nodes. {awaited[0].upper()}{awaited[1:]}.")
@@ -309,6 +310,10 @@ class Outlooks:
     @cached_property
     def _doubts(self) -> StartDoubts:
         return StartDoubts(self._analysis, self._support, self._budget)
+
+    @cached_property
+    def _no_leaks(self) -> tuple[Condition, ...]:
+        return tuple(dict.fromkeys(possible_leaks(self._model).values()))
 
     @cached_property
     def _doubts_without_leaks(self) -> StartDoubts:

@@ -1,17 +1,20 @@
-"""Finds the gangs that the PodGroup of a finished RayJob may keep from being enqueued.
+"""Finds the gangs that a PodGroup without pods may keep from being enqueued.
 
 Since KubeRay 1.5 the RayJob owns its PodGroup, which therefore outlives the pods. 1.5 never cleans it up. 1.6.1 to 1.7
 empty it, but do not retry an update that conflicts with one of Volcano. Volcano then enqueues it again. It takes no
 node, so only the limits of ``enqueue`` count it.
+
+The model lets a Pending PodGroup whose pods are unknown finish once it is enqueued. If they never come, it leaks too.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof._aliases import moved_names
+from gangproof.analysis.conditions import EMPTY_GROUPS_FINISH, RAYJOBS_DELETED, Condition
 from gangproof.analysis.proofs.prover import Prover
 from gangproof.analysis.verification.budget import Budget
 from gangproof.analysis.verification.inventory import may_stay
@@ -22,35 +25,60 @@ from reference.cluster.status import Lifetime
 from reference.dynamics import Model
 from reference.errors import sample
 
+_DOUBTS = {
+    RAYJOBS_DELETED: "KubeRay may leave the PodGroup of {} holding quota until the RayJob is deleted",
+    EMPTY_GROUPS_FINISH: "nothing in the input creates the missing pods of {}, which may hold quota for ever",
+}
+
+
+def possible_leaks(model: Model) -> dict[str, Condition]:
+    """Return the gangs whose PodGroup may keep its quota without pods, each with the condition that rules this out."""
+    found = {}
+    for gang in model.cluster.statuses:
+        if gang.state is GangState.FINISHED:
+            continue
+        own = model.snapshot.gangs.get(gang.name)
+        if gang.controller is not None and gang.controller.may_leak_group:
+            found[gang.name] = RAYJOBS_DELETED
+        elif own and model.workloads[own.workload].awaits_admission:
+            found[gang.name] = EMPTY_GROUPS_FINISH
+    return found
+
 
 def leak_caveats(model: Model, counting: Callable[[], Prover | None]) -> Iterator[Caveat]:
     """Name the gangs that may find no quota beside the leaks and the work that ``counting`` does not prove to end."""
     cluster, settings = model.cluster, model.cluster.settings.volcano
     gangs = [each for each in cluster.statuses if each.state is not GangState.FINISHED]
-    if settings is None or "enqueue" not in settings.actions or not any(map(_may_leak, gangs)):
+    if settings is None or "enqueue" not in settings.actions or not (leaks := possible_leaks(model)):
         return
     prover, blockers = counting(), dict[str, set[str]]()
     while True:  # a blocked gang still counts for the shares of queues, which can leave further gangs enqueued
-        found = blockers | _blockers(cluster, settings, gangs, _kept_for_good(model, gangs, prover, {*blockers}))
+        kept = _kept_for_good(model, gangs, leaks, prover, {*blockers})
+        found = blockers | _blockers(cluster, settings, gangs, leaks, kept)
         if found.keys() == blockers.keys():
             break
         blockers = found
     for name, jobs in sorted(found.items()):
-        text = f"KubeRay may leave the PodGroup of {sample(sorted(jobs))} holding quota until the RayJob is deleted"
-        yield Caveat.of(CaveatCode.LEAKED_GROUP, text, name, effects=Effect.BLOCKS_LATER)
+        for condition, doubt in _DOUBTS.items():
+            if own := sorted(job for job in jobs if leaks[job] is condition):
+                yield Caveat.of(CaveatCode.LEAKED_GROUP, doubt.format(sample(own)), name, effects=Effect.BLOCKS_LATER)
 
 
 def _blockers(
-    cluster: Cluster, settings: VolcanoSettings, gangs: list[GangStatus], kept: Mapping[str, Resources]
+    cluster: Cluster,
+    settings: VolcanoSettings,
+    gangs: list[GangStatus],
+    leaks: Collection[str],
+    kept: Mapping[str, Resources],
 ) -> dict[str, set[str]]:
-    """Return the gangs that exceed a limit beside what the others keep, each with the RayJobs among those."""
+    """Return the gangs that exceed a limit beside what the others keep, each with the ``leaks`` among those."""
     exposed, found = _may_need_enqueue(cluster, settings), dict[str, set[str]]()
     for queues, limit in _limits(cluster, settings):
         members = [each for each in gangs if each.definition.queue in queues]
         taken = total(kept[each.name] for each in members)
         for name, most in limit.items():
             asking = [each for each in members if _reservation(each).amount(name)]
-            jobs = {each.name for each in asking if _may_leak(each)}
+            jobs = {each.name for each in asking if each.name in leaks}
             for gang in (each for each in asking if each.name in exposed):
                 if _reservation(gang).amount(name) + taken.amount(name) - kept[gang.name].amount(name) > most:
                     found.setdefault(gang.name, set()).update(jobs - {gang.name})
@@ -58,7 +86,7 @@ def _blockers(
 
 
 def _kept_for_good(
-    model: Model, gangs: list[GangStatus], prover: Prover | None, blocked: set[str]
+    model: Model, gangs: list[GangStatus], leaks: Collection[str], prover: Prover | None, blocked: set[str]
 ) -> dict[str, Resources]:
     """Return the quota that each gang may never give back, because it leaks, does not end or does not start."""
     state, unused = model.snapshot, Budget(0, 0)  # only the solver spends a budget
@@ -71,13 +99,9 @@ def _kept_for_good(
         if gang.name in staying:
             size = total(group.pod_resource * group.max_pods for group in gang.definition.task_groups)
             return Resources({name: max(least.amount(name), size.amount(name)) for name in (*least, *size)})
-        return least if gang.hold or _may_leak(gang) or gang.name in waiting else NOTHING
+        return least if gang.hold or gang.name in leaks or gang.name in waiting else NOTHING
 
     return {each.name: kept(each) for each in gangs}
-
-
-def _may_leak(gang: GangStatus) -> bool:
-    return gang.controller is not None and gang.controller.may_leak_group
 
 
 def _reservation(gang: GangStatus) -> Resources:

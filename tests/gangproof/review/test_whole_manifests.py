@@ -166,6 +166,11 @@ def left_over(phase: str, cpu: int = 4) -> list[dict]:
     return [job, {**group, "spec": group["spec"] | {"minResources": {"cpu": str(cpu)}}, "status": {"phase": phase}}]
 
 
+def empty_group(cpu: int) -> dict:
+    (group,) = volcano_group("empty", 1, 0)
+    return {**group, "spec": group["spec"] | {"minResources": {"cpu": str(cpu)}}, "status": {"phase": "Pending"}}
+
+
 # The initials of the verdicts on deadlock, minimum, quota and start, and the outlook of each pending gang.
 CASES = {
     "a gated gang holds a part": (
@@ -261,6 +266,13 @@ CASES = {
         "HHHV",
         ["external", "stuck"],
     ),
+    "a PodGroup may never get its pods": (
+        [*VOLCANO, empty_group(4), volcano_job("g", 2)],
+        "HHHU",
+        ["external", "unknown"],
+    ),
+    "a small one leaves enough": ([*VOLCANO, empty_group(2), volcano_job("g", 2)], "HHHH", ["external"]),
+    "one above the limit is never enqueued": ([*VOLCANO, empty_group(99), volcano_job("g", 2)], "HHHV", ["never"]),
     "a finished Job's PodGroup need not start": ([*VOLCANO, left_over("Pending", 99)], "HHHH", []),
     "a completed PodGroup reserves nothing": ([*VOLCANO, left_over("Completed"), volcano_job("g", 2)], "HHHH", []),
     "a framework plugin counts all replicas": (
