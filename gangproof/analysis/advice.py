@@ -40,14 +40,15 @@ def tried(orders: int) -> str:
 def probably_holds(orders: int, gap: str, limit: str, *, is_probable: bool = True) -> str:
     """Return the summary of a verdict without a violation and without a proof."""
     evidence = f"it holds in {tried(orders)}"
-    evidence = f"probably: {evidence}" if is_probable else f"{evidence}, but too few end one job at a time"
+    evidence = f"probably: {evidence}" if is_probable else f"{evidence}, but there are too few sample runs to judge"
     return f"{evidence}. There is no proof ({gap}), and {limit}"
 
 
 def probably(sentence: str, orders: int, limit: str, *, starts: bool = True, is_probable: bool = True) -> str:
     """Return the advice for an outlook that rests on some runs. Runs that end many jobs at once say little."""
     if not is_probable:
-        return f"Unknown. {sentence} That is so in {tried(orders)}, but too few end one job at a time, and {limit}."
+        outcome = sentence[0].lower() + sentence[1:] if sentence.startswith(("It ", "Its ")) else sentence
+        return f"Unknown: {limit}, and there are too few sample runs to judge. In {tried(orders)}, {outcome}"
     return f"Probably{'' if starts else ' not'}. {sentence} That is so in {tried(orders)}, but {limit}."
 
 

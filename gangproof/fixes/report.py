@@ -27,8 +27,12 @@ def describe(fix: Fix, *, verbose: bool = True) -> str:
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = [lasting_text(fix.lasting)] if fix.lasting else []
+    if fix.edits_workloads and fix.lasting and fix.lasting.verdict is Verdict.HOLDS:
+        lasts = ["It lasts if new gangs get the same change."]
     if fix.lasts_for:
         own = series(fix.lasts_for, 3)
+        if fix.edits_workloads:
+            own += " with the same change"
         lasts = [f"It lasts for any number of gangs like {own}, and other gangs were not examined."]
     effects = "; ".join(_effects(fix)) or "it resolves the problem"
     if fix.assumptions:
@@ -157,9 +161,7 @@ def _about_waiting(fixes: Fixes) -> list[str]:
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
         lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
     if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
-        lines.append(
-            f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
-        )
+        lines.append(f"Waiting is not sure to help {series(unknown, 3)}. To search for a fix, add --gang NAME.")
     return lines
 
 

@@ -67,6 +67,8 @@ class Fix:
     """What the new settings cost from then on."""
     assumptions: tuple[str, ...] = ()
     """For one of ``Problem.suggestions``: what its effects depend on, and the input does not show."""
+    edits_workloads: bool = False
+    """Whether it changes workloads. ``lasting`` is then about gangs that have the same change."""
 
     @property
     def worsens(self) -> tuple[Question, ...]:

@@ -357,7 +357,14 @@ class Trials:
                 return replace(fix, lasting=known.lasting)
         after = (trial.part or trial).after
         found = next(iter(lasting(after.cluster, [after.result(question)], time_limit=self._seconds)), None)
-        if not (found and trial.part and found.verdict is Verdict.HOLDS):
+        if found is None or found.verdict is not Verdict.HOLDS:
+            return replace(fix, lasting=found)
+        if deleted := sorted({name for each in trial.plan.changes for name in each.deletes}):
+            text = f"the fix deletes {sample(deleted)}, and another such gang may bring the problem back"
+            return replace(fix, lasting=Result(question, Verdict.UNKNOWN, text))
+        if fix.edits_workloads:
+            found = replace(found, summary=f"if new gangs get the same change: {found.summary}")
+        if not trial.part:
             return replace(fix, lasting=found)
         gangs = tuple(after.cluster.gangs())
         text = f"it holds for gangs like {sample(list(gangs), 3)} ({found.summary}), but other gangs were not examined"
@@ -401,6 +408,7 @@ class Trials:
             deleted_pods=len(self._deleted_pods(trial)),
             prices=tuple(dict.fromkeys(each.price for each in plan.changes if each.price)),
             assumptions=tuple(c.launch.assumption for c in plan.changes if c.launch and c.launch.assumption),
+            edits_workloads=any(each.edits_workloads for each in plan.changes),
         )
 
     def _in_resolved_checks(self, trial: Trial) -> set[str]:

@@ -113,7 +113,8 @@ def _labelled(scope: Scope, nodes: Sequence[Node], pairs: Mapping[str, str], cou
     names, fields = [node.name for node in nodes[:count]], scope.source.collection.node_fields
     edits = (assign(fields[name], ("metadata", "labels", key), value) for name in names for key, value in pairs.items())
     stated = ", ".join(f"{key}={value}" for key, value in pairs.items())
-    return Change(f"label {_nodes(names)} with {stated}", Risk.CAUSE, tuple(edits))
+    price = f"every pod that selects {stated} can then use these nodes, so the label must be true of them"
+    return Change(f"label {_nodes(names)} with {stated}", Risk.CAUSE, tuple(edits), price=price)
 
 
 def taints(scope: Scope, groups: Sequence[TaskGroup]) -> Iterator[Setting]:

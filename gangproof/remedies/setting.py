@@ -83,6 +83,11 @@ class Change:
     """What it costs from then on, as a clause. The verdicts and outlooks of one snapshot do not show that."""
     launch: Launch | None = None
 
+    @property
+    def edits_workloads(self) -> bool:
+        """Whether it changes what a workload asks for, which a restart alone does not."""
+        return bool(self.edits and (self.risk is Risk.WORKLOAD or self.resubmits or self.requeues))
+
 
 @dataclass(frozen=True, slots=True)
 class Setting:

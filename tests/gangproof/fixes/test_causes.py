@@ -332,3 +332,13 @@ def test_a_pod_that_fits_an_empty_node_names_what_holds_the_room(tmp_path, cpu, 
     web = stored(pod("web", "default-scheduler", owner, cpu=2, nodeName="n1"))
     problem = find_fixes(saved(tmp_path, [node(4), web, volcano_job("x", 1, cpu=cpu)])).problems[0]
     assert (problem.unplaceable, problem.occupants) == (("default/x",), expected)
+
+
+def test_deleting_an_orphan_is_not_said_to_last(tmp_path):
+    orphan = obj("scheduling.volcano.sh/v1beta1", "PodGroup", "orphan")
+    orphan |= {"spec": {"minMember": 3, "minResources": {"cpu": "3"}}, "status": {"phase": "Inqueue"}}
+    problem = find_fixes(
+        saved(tmp_path, [node(4), volcano_queue("default"), stored(orphan), volcano_job("x", 2)])
+    ).problems[0]
+    (fix,) = (each for each in problem.fixes if each.changes[0].startswith("delete PodGroup"))
+    assert fix.lasting.verdict.value == "unknown"
