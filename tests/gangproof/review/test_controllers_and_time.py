@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 
 import pytest
 from lost_pod_objects import kueue_queues
@@ -738,6 +739,9 @@ def test_a_gang_behind_work_that_may_stay_is_named_as_doubtful(tmp_path):
 def test_no_fix_raises_a_minimum_above_the_resource_quota(tmp_path):
     jobs = [volcano_job(name, task("w", 6), minAvailable=3) for name in "ab"]
     found = find_fixes(written(tmp_path / "cluster.json", [node(8), resource_quota(4), queue("a"), *jobs]))
-    changes = [change for problem in found.problems for fix in problem.fixes for change in fix.changes]
+    changes = [" ".join(fix.changes) for problem in found.problems for fix in problem.fixes]
     assert changes
-    assert not [each for each in changes if "from 3 to 6" in each]
+    for text in (each for each in changes if "from 3 to 6" in each):
+        quota = re.search(r"ResourceQuota default/q from 4 to (\d+)", text)
+        assert quota
+        assert int(quota[1]) >= 6
