@@ -146,7 +146,7 @@ def _kind(app: Application) -> str:
 
 def _fits_a_node(app: Application, cluster: Cluster) -> bool:
     (pods,) = app.task_groups
-    return any(n.admits(pods.constraints) and n.counted(pods.pod_resource).fits_in(n.capacity) for n in cluster.nodes)
+    return any(node.can_hold(pods.pod_resource, pods.constraints) for node in cluster.nodes)
 
 
 def _as_own_workload(app: Application, number: int) -> Application:

@@ -192,8 +192,8 @@ class ForeignPods:
 
     def _may_take_room(self, pod: Pod) -> bool:
         shape = self._shape(pod)
-        request, nodes = with_one_pod(shape.request), (node for node in self._nodes if node.admits(shape.constraints))
-        return bool(self._placeholders_of(pod)) or any(node.counted(request).fits_in(node.capacity) for node in nodes)
+        request = with_one_pod(shape.request)
+        return bool(self._placeholders_of(pod)) or any(n.can_hold(request, shape.constraints) for n in self._nodes)
 
 
 def _claim_doubts(pod: Pod) -> Effect:
