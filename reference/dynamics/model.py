@@ -261,9 +261,12 @@ class Model:
 
     def cycles(self, state: State) -> Iterator[State]:
         """Yield the state after each run of the scheduler and the controllers' reaction to it. The last one is idle."""
+        return self._cycles_of(state, self.cycle)
+
+    def _cycles_of(self, state: State, decide: Callable[[State], Cycle]) -> Iterator[State]:
         loops, state = LoopDetector(self.caveats), self._before_cycle(state)
         while True:
-            cycle = self.cycle(state)
+            cycle = decide(state)
             loops.record(state, self._visible_key(state), _victims(cycle))
             state = self._after_cycle(state, cycle)
             if not state.is_idle:
@@ -304,6 +307,24 @@ class Model:
                 early = self._decisions.apply(state, replace(cycle, placement=Placement((), (), evictions=evictions)))
                 if len(early.pods) < len(state.pods) - len(evictions):
                     yield replace(early.changed(), broken=early.broken)
+                if raced := self._after_quick_replacements(state, cycles[0]):
+                    yield raced
+
+    def _after_quick_replacements(self, state: State, cycle: Cycle) -> State | None:
+        """Return the idle state of the run in which victims are always replaced before their preemptors are bound.
+
+        Volcano reserves nothing for a preemptor, so a replacement can take the freed room and be evicted again.
+        Return None if no victim of ``cycle`` is replaced.
+        """
+        victims = _victims(cycle)
+        losers = {name for name, gang in state.gangs.items() if any(pod.name in victims for pod in gang.pods)}
+        state = self._after_cycle(state, _without_preemptors(cycle))
+        if not any(gang.left for name, gang in state.gangs.items() if name in losers):
+            return None
+        *_, state = self._cycles_of(state, lambda each: _without_preemptors(self.cycle(each)))
+        cause = Reason("the replacements of evicted pods take the freed room first", ReasonCode.QUEUE_ORDER)
+        overtaken = {name: cause for name, gang in state.gangs.items() if gang.left and name not in state.causes}
+        return replace(state, causes=with_causes(state.causes, overtaken)) if state.looping else state
 
     def before_evictions(self, state: State) -> State | None:
         """Return the state in which the next cycle has done all but evict, if work can end before it does."""
@@ -487,6 +508,21 @@ def _observe(state: State, workloads: Collection[str]) -> State:
     names = tuple(gang.name for gang in gangs)
     state = replace(state, absent={name: own for name, own in state.absent.items() if name not in workloads})
     return state.with_gangs(gangs).changed(Step(Event.OBSERVE, names, f"the scheduler sees {listed(names)}"))
+
+
+def _without_preemptors(cycle: Cycle) -> Cycle:
+    """Return a cycle whose victims are evicted, but whose preemptors are not bound yet."""
+    part = cycle.next_part
+    placement = part.placement
+    if not (preemptors := {each.preemptor for each in placement.evictions if each.preemptor}):
+        return cycle
+    placement = replace(
+        placement,
+        assignments=tuple(each for each in placement.assignments if each.application not in preemptors),
+        partial=tuple(each for each in placement.partial if each.application not in preemptors),
+        admitted=tuple(name for name in placement.admitted if name not in preemptors),
+    )
+    return replace(part, placement=placement)
 
 
 def _victims(cycle: Cycle) -> set[str]:

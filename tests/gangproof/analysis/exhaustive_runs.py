@@ -79,6 +79,8 @@ class State(NamedTuple):
     has_timed_out: bool = False
     without_first: frozenset[str] = frozenset()
     """The gangs that have outlived their first pod, which YuniKorn evicts last."""
+    replaces_first: bool = False
+    """Whether victims are replaced before Volcano binds their preemptors, until it is idle."""
 
     @property
     def pods(self) -> tuple[Pod, ...]:

@@ -165,6 +165,10 @@ class Volcano(Sessions):
         super().__init__(cluster, may_evict=bool({"preempt", "reclaim"} & set(self.settings.actions)))
 
     def scheduler_steps(self, state: State) -> Iterator[State]:
+        if state.replaces_first:
+            after = self.without_preemptors(state, self.decisions(*self.visible(state, ""), Choice()))
+            yield after._replace(replaces_first=after != state)
+            return
         lacking = [job for job in state.jobs if job.lacks]
         is_enqueued = "enqueue" not in self.settings.actions or all(job.enqueued for job in lacking)
         may_act = (
@@ -182,6 +186,12 @@ class Volcano(Sessions):
             for decisions in self.outcomes(*self.visible(state, "")):
                 yield self.applied(state, decisions)._replace(is_busy=not self.is_free)
                 yield from [self.applied(state, decisions, binds=False)] if self.is_free and self.may_evict else ()
+                if self.is_free and decisions.evicted:
+                    yield self.without_preemptors(state, decisions)._replace(replaces_first=True)
+
+    def without_preemptors(self, state: State, decisions: Decisions) -> State:
+        bound = tuple(pod for pod in decisions.bound if pod.gang not in decisions.preemptors)
+        return self.applied(state, decisions._replace(bound=bound))
 
     def draw_orders(
         self, jobs: tuple[Job, ...], ending: tuple[Pod, ...], winners: tuple[str, ...] = ()
