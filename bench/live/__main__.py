@@ -7,9 +7,14 @@ from pathlib import Path
 
 import click
 
-from bench.live import record, score
+from bench.live import findings, record, score
 
 _SEEDS = 10_000
+
+
+def _require_programs(system: str, programs: Path) -> None:
+    if missing := [name for name in record.PROGRAMS[system] if not (programs / name).exists()]:
+        raise click.UsageError(f"{programs} lacks {', '.join(missing)}")
 
 
 @click.group()
@@ -31,8 +36,7 @@ def record_command(
     system: str, file: Path, programs: Path, first: int, count: int, workers: int, mode: str | None, worker: int | None
 ) -> None:
     """Append recordings to FILE. PROGRAMS is the directory with the system's programs."""
-    if missing := [name for name in record.PROGRAMS[system] if not (programs / name).exists()]:
-        raise click.UsageError(f"{programs} lacks {', '.join(missing)}")
+    _require_programs(system, programs)
     if mode and system == "ray":
         raise click.UsageError(f"--{mode} needs a Kubernetes system")
     if worker is None:
@@ -40,6 +44,25 @@ def record_command(
         sys.exit(not record.run_isolated([[*command, f"--worker={each}"] for each in range(workers)]))
     record.require_isolation()
     record.record(system, programs.absolute(), range(first + worker, first + _SEEDS, workers), file, count, mode or "")
+
+
+@main.command("findings")
+@click.argument("system", type=click.Choice(list(record.SYSTEMS)))
+@click.argument("names", nargs=-1)
+@click.option("--programs", required=True, type=click.Path(exists=True, file_okay=False, path_type=Path))
+@click.option("--runs", default=1, type=click.IntRange(1), help="How often to run each finding.")
+@click.option("--worker", is_flag=True, hidden=True)
+def findings_command(system: str, names: tuple[str, ...], programs: Path, runs: int, *, worker: bool) -> None:
+    """Run the commands on the pages of all findings, or of NAMES. Exit with 1 if an output differs."""
+    _require_programs(system, programs)
+    folders = {folder.name: folder for folder in findings.folders(system)}
+    if unknown := [name for name in names if name not in folders]:
+        raise click.UsageError(f"no manifests for {', '.join(unknown)}; choose from {', '.join(folders)}")
+    if not worker:
+        sys.exit(not record.run_isolated([[sys.executable, "-m", "bench.live", *sys.argv[1:], "--worker"]]))
+    record.require_isolation()
+    with record.installed(system, programs.absolute()) as cluster:
+        sys.exit(not findings.reproduce(cluster, [folders[name] for name in names or folders] * runs))
 
 
 @main.command("score")

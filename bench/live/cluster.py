@@ -26,8 +26,14 @@ from gangproof.api.snapshot.kubectl import Kubectl
 CONTROLLER = "system:serviceaccount:kube-system:controller"
 """YuniKorn's admission controller lets only such users create pods for others."""
 USERS = ("ann", "bob", CONTROLLER)
-_CONTROLLERS = "job,deployment,replicaset,statefulset,resourcequota,garbagecollector"
-_WORKLOADS = (("apps/v1", "Deployment"), ("apps/v1", "StatefulSet"), ("apps/v1", "ReplicaSet"), ("batch/v1", "Job"))
+_CONTROLLERS = "job,deployment,replicaset,statefulset,daemonset,resourcequota,garbagecollector"
+_WORKLOADS = (
+    ("apps/v1", "DaemonSet"),
+    ("apps/v1", "Deployment"),
+    ("apps/v1", "StatefulSet"),
+    ("apps/v1", "ReplicaSet"),
+    ("batch/v1", "Job"),
+)
 
 
 def work_of(obj: Object, items: list[Object]) -> str:
@@ -200,6 +206,9 @@ class LiveCluster(ABC):
         def is_empty() -> bool:
             left = list(workloads())
             self.delete(obj for obj in left if "deletionTimestamp" not in obj["metadata"])
+            for pod in self.kubelet.pods.copy().values():
+                if pod.stops_slowly:
+                    self.client.if_present("DELETE", pod.path, {"gracePeriodSeconds": 0})
             return not left
 
         until(is_empty, "the workloads to go")

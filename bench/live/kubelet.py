@@ -27,6 +27,8 @@ class Pod:
     role: str
     gpus: int
     containers: tuple[str, ...]
+    stops_slowly: bool = False
+    """A pod with a preStop hook keeps terminating until it is deleted by force."""
 
     @property
     def name(self) -> str:
@@ -54,6 +56,7 @@ def _observe(obj: Object) -> Pod:
         tags.get(ROLE, ""),
         sum(int(each.get("resources", {}).get("requests", {}).get(GPU, 0)) for each in containers),
         tuple(each["name"] for each in containers),
+        any("preStop" in each.get("lifecycle", {}) for each in containers),
     )
 
 
@@ -87,7 +90,7 @@ class Kubelet:
         self.changed = time.monotonic()
 
     def _sync(self, uid: str, pod: Pod) -> None:
-        if not pod.node:
+        if not pod.node or (pod.is_deleted and pod.stops_slowly):
             return
         if pod.is_deleted and pod.phase in ("Pending", "Running"):
             self._set_phase(uid, pod, "Failed")

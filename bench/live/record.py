@@ -14,6 +14,7 @@ import sys
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 from random import Random
 
@@ -62,6 +63,17 @@ def require_isolation() -> None:
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
+@contextmanager
+def installed(system: str, programs: Path) -> Iterator[LiveCluster]:
+    """Start a control plane with a system on it, and put kubectl on the PATH."""
+    places = (str(programs), os.environ.get("GANGPROOF_KUBERNETES_BIN"))
+    os.environ["GANGPROOF_KUBERNETES_BIN"] = os.pathsep.join(filter(None, places))
+    with ControlPlane(gangs=SYSTEMS[system].has_pod_groups, users=USERS, flags=_LIGHT) as plane:
+        kubectl = Path(find_program("kubectl") or "kubectl")
+        os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
+        yield SYSTEMS[system](plane, programs)
+
+
 def append(file: Path, line: Object) -> None:
     """Add a line to a file that other workers also write."""
     with file.open("a") as stream:
@@ -105,12 +117,7 @@ def _record_despite_crashes(
 def _record_on_kubernetes(
     system: str, programs: Path, seeds: Iterator[int], mode: str
 ) -> Iterator[tuple[int, Object | UnusableError]]:
-    places = (str(programs), os.environ.get("GANGPROOF_KUBERNETES_BIN"))
-    os.environ["GANGPROOF_KUBERNETES_BIN"] = os.pathsep.join(filter(None, places))
-    with ControlPlane(gangs=SYSTEMS[system].has_pod_groups, users=USERS, flags=_LIGHT) as plane:
-        kubectl = Path(find_program("kubectl") or "kubectl")
-        os.environ.update(PATH=f"{kubectl.parent}{os.pathsep}{os.environ['PATH']}", HOME=str(plane.directory))
-        cluster = SYSTEMS[system](plane, programs)
+    with installed(system, programs) as cluster:
         for seed in seeds:
             rng = Random(f"{system}-{seed}")
             situation = cluster.draw(rng)
@@ -125,7 +132,7 @@ def _record_on_kubernetes(
             except UnusableError as error:
                 yield seed, error
             except RuntimeError:
-                log = plane.log(str(programs / cluster.programs[0])).read_text()
+                log = cluster.plane.log(str(programs / cluster.programs[0])).read_text()
                 if not (panic := re.search(r"^panic: .*(\n.*){0,40}", log, re.MULTILINE)):
                     raise
                 yield seed, UnusableError(f"the scheduler crashed\n{panic[0]}")

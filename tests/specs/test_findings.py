@@ -33,8 +33,22 @@ def test_the_index_lists_every_page_by_its_title() -> None:
     assert listed == {(text(n).splitlines()[0][2:], path.relative_to(ROOT).as_posix()) for n, path in PAGES.items()}
 
 
+def test_only_findings_with_manifests_are_listed_for_a_complete_system() -> None:
+    index = (ROOT / "docs/designers/findings.md").read_text(encoding="utf-8")
+    complete = set(re.findall(r"/([\w-]+)\.md\) \|.*\| complete", index))
+    assert complete == {name for name, path in PAGES.items() if path.with_suffix("").is_dir()}
+
+
 def test_every_page_has_what_a_maintainer_needs() -> None:
-    parts = ("Confirmed: ", "Assessment:", "## Steps", "## Observed", "## Impact", "## Suggested fix")
+    parts = (
+        "Confirmed: ",
+        "Assessment:",
+        "## Steps",
+        "## Observed",
+        "## On a complete system",
+        "## Impact",
+        "## Suggested fix",
+    )
     assert [(name, part) for name in PAGES for part in parts if part not in text(name)] == []
     assert [name for name in PAGES if name not in RAY and "tests/data/" not in text(name)] == []
 

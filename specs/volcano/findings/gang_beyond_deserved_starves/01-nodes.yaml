@@ -1,0 +1,11 @@
+apiVersion: v1
+kind: Node
+metadata:
+  name: n1
+  labels: {kubernetes.io/hostname: n1}
+  annotations: {kwok.x-k8s.io/node: fake}
+status:
+  capacity: {cpu: 3, memory: 16Gi, pods: 110}
+  allocatable: {cpu: 3, memory: 16Gi, pods: 110}
+  conditions:
+  - {type: Ready, status: 'True'}

@@ -1,0 +1,21 @@
+# Replaces the scheduler's configuration. Use a throwaway cluster.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: volcano-scheduler-configmap
+  namespace: volcano-system
+data:
+  volcano-scheduler.conf: |
+    actions: enqueue, allocate, reclaim, backfill
+    tiers:
+    - plugins:
+      - {name: priority}
+      - {name: gang, enablePreemptable: false}
+      - {name: conformance}
+    - plugins:
+      - {name: overcommit}
+      - {name: drf, enablePreemptable: false}
+      - {name: predicates}
+      - {name: capacity}
+      - {name: nodeorder}
+      - {name: binpack}

@@ -1,0 +1,36 @@
+apiVersion: batch.volcano.sh/v1alpha1
+kind: Job
+metadata: {name: a, namespace: default}
+spec:
+  schedulerName: volcano
+  queue: borrower
+  minAvailable: 1
+  tasks:
+  - name: left
+    replicas: 2
+    minAvailable: 0
+    template:
+      metadata: {labels: {app: a}}
+      spec:
+        nodeSelector: {kubernetes.io/hostname: n1}
+        restartPolicy: Never
+        containers:
+        - name: main
+          image: registry.k8s.io/pause:3.10
+          resources:
+            requests: {cpu: 4, nvidia.com/gpu: 4}
+            limits: {nvidia.com/gpu: 4}
+  - name: right
+    replicas: 2
+    minAvailable: 0
+    template:
+      metadata: {labels: {app: a}}
+      spec:
+        nodeSelector: {kubernetes.io/hostname: n2}
+        restartPolicy: Never
+        containers:
+        - name: main
+          image: registry.k8s.io/pause:3.10
+          resources:
+            requests: {cpu: 4, nvidia.com/gpu: 4}
+            limits: {nvidia.com/gpu: 4}
