@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import stat
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from gangproof.errors import FileError
@@ -23,6 +24,39 @@ def check_file(file: Path, taken: Sequence[Path]) -> None:
         raise FileError(f"{file}: cannot be written: {error.strerror}") from None
     if os.path.realpath(file) in map(os.path.realpath, taken):
         raise FileError(f"{file} would be written twice")
+
+
+def check_empty_directory(directory: Path, taken: Iterable[Path] = ()) -> None:
+    """Raise FileError unless ``directory`` is new or empty, can be written, and will get none of ``taken``."""
+    try:
+        if os.path.lexists(directory) and any(directory.iterdir()):
+            raise FileError(f"{directory} is not empty; name a new or empty directory")
+        if not directory.parent.is_dir():
+            raise FileError(f"{directory}: cannot be written: the directory {directory.parent} does not exist")
+        if not os.access(directory if directory.exists() else directory.parent, os.W_OK | os.X_OK):
+            raise FileError(f"{directory}: cannot be written: Permission denied")
+    except OSError as error:
+        raise FileError(f"{directory}: cannot be written: {error.strerror}") from None
+    for other in taken:
+        if Path(os.path.realpath(other)).is_relative_to(os.path.realpath(directory)):
+            raise FileError(f"{directory} must be empty, but this command also writes {other}")
+
+
+def write_directory(directory: Path, texts: Mapping[str, str]) -> None:
+    """Write all these files into a new or empty directory, or none. Raises FileError."""
+    check_empty_directory(directory)
+    is_new = not directory.exists()
+    make_directory(directory)
+    try:
+        for name, text in texts.items():
+            write_text(directory / name, text)
+    except BaseException:
+        with contextlib.suppress(OSError):
+            for name in texts:
+                (directory / name).unlink(missing_ok=True)
+            if is_new:
+                directory.rmdir()
+        raise
 
 
 def make_directory(directory: Path) -> bool:

@@ -9,10 +9,11 @@ from pathlib import Path
 import model.explore
 from gangproof._notebook import short_repr
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
-from gangproof.api.specs import Spec, machine, source_files, takes_parameters
+from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
 from gangproof.api.stored import machine_to_resume
 from gangproof.errors import UsageError
-from gangproof.files import check_file, write_text
+from gangproof.files import check_empty_directory, check_file, write_text
+from gangproof.reproduction.result import Manifests
 from model.explore import Progress, Saving
 from model.explore.search.checkpoint import check_target
 from model.language import Machine
@@ -26,6 +27,8 @@ class Checked(Verdict):
 
     checkpoint: Path | None = None
     """The checkpoint that this run wrote."""
+    manifests: Manifests | None = None
+    """What the option ``manifests`` wrote and found."""
 
     def __bool__(self) -> bool:
         return is_true_with_warning(self.outcome)
@@ -51,6 +54,8 @@ def check(
     resume: StrPath | None = None,
     spill: StrPath | None = None,
     html: StrPath | None = None,
+    manifests: StrPath | None = None,
+    manifests_for: str | None = None,
     threads: int | None = None,
     coverage: bool = True,
     saving: Saving | None = None,
@@ -64,6 +69,7 @@ def check(
 
     ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
     ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
+    ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
@@ -71,6 +77,11 @@ def check(
     built, notes = (built, ()) if resume is None else machine_to_resume(spec, Path(resume))
     if html is not None:
         check_file(Path(html), [*source_files(built), *(Path(each) for each in (checkpoint, resume) if each)])
+    if manifests is not None:
+        check_properties(built, [manifests_for])
+        check_empty_directory(Path(manifests), [Path(each) for each in (html, checkpoint, spill) if each])
+    elif manifests_for is not None:
+        raise UsageError("`manifests_for` needs `manifests`")
     if checkpoint is not None or checkpoint_every is not None:
         if (target := checkpoint or resume) is None:
             raise UsageError("`checkpoint_every` needs `checkpoint`")
@@ -114,11 +125,16 @@ def check(
         from gangproof.views.page import check_page
 
         write_text(Path(html), check_page(built, verdict))
-    return Checked(**fields_of(verdict), checkpoint=written)
+    folder = None
+    if manifests is not None:
+        from gangproof.reproduction.folder import write_manifests
+
+        folder = write_manifests(built, verdict, manifests_for, Path(manifests), time_limit)
+    return Checked(**fields_of(verdict), checkpoint=written, manifests=folder)
 
 
 def _explained(built: Machine, verdicts: tuple[PropertyVerdict, ...]) -> tuple[PropertyVerdict, ...]:
-    if all(each.outcome is not Outcome.VIOLATED for each in verdicts):
+    if all(each.trace is None for each in verdicts):
         return verdicts
     from model.explain.evidence import with_evidence
 

@@ -12,7 +12,7 @@ import gangproof
 from gangproof.ci.options import Reports, with_reports
 from gangproof.commands.options import Count, Seconds
 from gangproof.commands.terminal import Bar, Interrupts, print_answer, warn
-from gangproof.files import check_file, write_text
+from gangproof.files import check_empty_directory, check_file, write_text
 from gangproof.render.text import paragraph
 
 if TYPE_CHECKING:
@@ -51,6 +51,12 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
     help="Spill states to temporary files in DIR when memory runs out.",
 )
 @click.option("--html", type=_FILE, help="Write a page that steps through each counterexample.")
+@click.option(
+    "--manifests",
+    type=click.Path(file_okay=False, path_type=Path),
+    metavar="DIR",
+    help="Write a counterexample as manifests to a new or empty DIR, and try them on the reference scheduler.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print JSON.")
 @with_reports
 def command(
@@ -86,6 +92,8 @@ def command(
         check_file(
             trace_file, [*filter(None, (checkpoint, resume, options["html"])), Path(spec.rpartition(":")[0] or spec)]
         )
+        if options["manifests"]:
+            check_empty_directory(options["manifests"], [trace_file])
     instance = Instance.parse(spec, parameters)
     machine = instance.machine if resume is None else machine_to_resume(instance, resume)[0]
     check_properties(machine, [shown])
@@ -94,6 +102,7 @@ def command(
         verdict = gangproof.check(
             instance,
             **options,
+            manifests_for=shown if options["manifests"] else None,
             saving=Saving(target, required=False, own_name=resume is None, always=False, warn=_warn),
             progress=bar.update,
             mutant_progress=lambda tried, left: bar.show(f"{tried:,} mutants tried  {left:,} properties left"),
@@ -111,6 +120,11 @@ def command(
         from gangproof.render.verdict import verdict_text
 
         click.echo(verdict_text(machine, verdict, shown))
+    if verdict.manifests and not as_json:
+        click.echo("\n" + "\n".join(map(paragraph, str(verdict.manifests).splitlines())), err=only_trace)
+        other, first = verdict.manifests.property, verdict.first_violation
+        if shown is None and first and other != first.name:
+            click.echo(f"To see that run, add --property {other}.", err=only_trace)
     if trace_file is not None:
         write_trace(machine, verdict, shown, form or "table", trace_file)
     if reports:
@@ -119,7 +133,9 @@ def command(
         reports.write(lambda: of_check(instance.words, machine, verdict))
     unfinished = not verdict.coverage.complete or any(p.outcome is Outcome.UNKNOWN for p in verdict.properties)
     if (saved := verdict.checkpoint) and unfinished:
-        click.echo(f"checkpoint of {saved.stat().st_size:,} bytes: {saved}\nto resume: {_resume(saved)}", err=True)
+        done = ["manifests"] if verdict.manifests and verdict.manifests.files else []
+        again = _resume(saved, *done)
+        click.echo(f"checkpoint of {saved.stat().st_size:,} bytes: {saved}\nto resume: {again}", err=True)
     elif verdict.coverage.budget == INTERRUPTED or (checkpoint is not None and not verdict.coverage.complete):
         click.echo("there is no checkpoint of this run", err=True)
     return verdict.outcome.exit_status
@@ -144,15 +160,15 @@ def write_trace(machine: Machine, verdict: Verdict, shown: str | None, form: str
         write_text(file, text)
 
 
-def _resume(checkpoint: Path) -> str:
-    """Return this command with ``--resume``, and without its limits."""
+def _resume(checkpoint: Path, *done: str) -> str:
+    """Return this command with ``--resume``, and without its limits and the options that are ``done``."""
     context = click.get_current_context()
     words = ["gangproof", "check", context.params["spec"], *context.params["parameters"]]
     for option in context.command.params:
         value = context.params.get(option.name or "")
         if (
             isinstance(option, click.Option)
-            and option.name not in _OMITTED_ON_RESUME
+            and option.name not in (*_OMITTED_ON_RESUME, *done)
             and value not in (None, False, ())
         ):
             words += [option.opts[0]] if option.is_flag else [option.opts[0], str(value)]

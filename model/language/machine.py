@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import functools
 import inspect
 import itertools
 import sys
@@ -62,6 +63,8 @@ class Machine(DataDeclarations, Displayed):
     _audit: Audit = field(default_factory=Audit, init=False)
     rebuild: Callable[[bool], Machine | None] | None = field(default=None, init=False)
     """Calls the spec's function again; with True, on the bundled specs of version 0.1. None if the call fails."""
+    origin: functools.partial[Machine] | None = field(default=None, init=False)
+    """The call of a bundled spec that built this machine, or the one that it is a variation of."""
 
     def __post_init__(self) -> None:
         self._note_scope()

@@ -50,6 +50,7 @@ def versioned(spec: Callable[P, Machine]) -> Callable[P, Machine]:
     @functools.wraps(spec)
     def build(*arguments: P.args, **keywords: P.kwargs) -> Machine:
         m = spec(*arguments, **keywords)
+        m.origin = m.origin or functools.partial(spec, *arguments, **keywords)
         if LEGACY not in keywords:
             m.rebuild = functools.partial(rebuild, functools.partial(spec, *arguments, **keywords))
         return m

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
 from gangproof.render.answers.views import View, each
+from gangproof.reproduction.result import ManifestsJson
 from model.json_types import (
     CertificateJson,
     EnablingJson,
@@ -42,15 +43,20 @@ class CheckAnswer(VerdictJson):
     """transitions counts the enabled steps of all states, and depth is the distance to the farthest state.
 
     trace is the shortest counterexample; a lasso repeats the steps after loop_start. checkpoint is the file that this
-    run wrote for --resume.
+    run wrote for --resume. manifests is the result of --manifests.
     """
 
     checkpoint: str | None
+    manifests: ManifestsJson | None
 
 
 def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
     """Write the answer of ``check``."""
-    return {**result.to_json(shown), "checkpoint": None if result.checkpoint is None else str(result.checkpoint)}
+    return {
+        **result.to_json(shown),
+        "checkpoint": None if result.checkpoint is None else str(result.checkpoint),
+        "manifests": None if result.manifests is None else result.manifests.to_json(),
+    }
 
 
 def walks_answer(result: Simulation, shown: str | None = None) -> WalksJson:

@@ -1,0 +1,130 @@
+"""Chooses a counterexample, and writes its folder."""
+
+from __future__ import annotations
+
+import tempfile
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Final
+
+from gangproof.analysis.verification.budget import Budget, Exhausted
+from gangproof.editing.text import as_yaml
+from gangproof.files import write_directory
+from gangproof.render.text import counted, paragraph
+from gangproof.reproduction.plan import Plan, plan_of
+from gangproof.reproduction.result import Manifests
+from gangproof.reproduction.runs import Designs, NotExpressible
+from gangproof.reproduction.translation import NAMESPACE, File, manifest
+from gangproof.reproduction.trial import tried
+from model.language import Machine
+from model.verdict import Outcome, PropertyVerdict, Verdict, typed
+from reference.manifests import load
+
+_SECONDS: Final = 60
+_MAX_STEPS: Final = 5_000
+_WARNING: Final = "# Use a throwaway cluster: this replaces the scheduler's configuration."
+_README: Final = """\
+# A counterexample to {property}
+
+Spec: `{spec}`
+
+{summary}
+
+Use a new cluster for each folder. It needs:
+
+- {requires}
+- a stand-in for the kubelets of the new nodes, such as KWOK without the
+  stage that ends the pods of Jobs at once (`kubectl delete stage pod-complete`)
+
+Run these commands in this folder:
+
+```sh
+{commands}
+```
+"""
+
+
+def write_manifests(
+    machine: Machine, verdict: Verdict, name: str | None, directory: Path, time_limit: float | None
+) -> Manifests:
+    """Write the counterexample of the property ``name``, or else the first whose fault the pods show."""
+    asked = verdict if name is None else replace(verdict, properties=(verdict[name],))
+    if not (violated := list(_violations(asked))):
+        is_open = not verdict.coverage.complete or any(each.outcome is Outcome.UNKNOWN for each in asked.properties)
+        text = "No counterexample was found, but one may exist." if is_open else "There is no counterexample."
+        return Manifests("no_counterexample", text, name)
+    budget = Budget(time_limit or _SECONDS, _MAX_STEPS)
+    try:
+        plan = _best_plan(Designs(machine, budget), violated)
+    except NotExpressible as error:
+        return Manifests("not_expressible", str(error), violated[0].name, error.step)
+    except Exhausted as error:
+        return Manifests("unknown", f"The run was not followed to its end: {error}.", violated[0].name)
+    files = _files(plan)
+    texts = {path: "---\n".join(map(as_yaml, file.objects)) for path, file in files.items()}
+    texts["00-config.yaml"] = f"{_WARNING}\n{texts['00-config.yaml']}"
+    with tempfile.TemporaryDirectory() as draft:  # the directory stays empty until the README is known too
+        write_directory(Path(draft), texts)
+        cluster = load(draft).cluster
+    status, summary, needs_race = tried(cluster, plan, budget)
+    commands = tuple(_commands(plan, files, needs_race))
+    texts["README.md"] = _README.format(
+        property=plan.property,
+        spec=" ".join([verdict.spec, *(f"{key}={typed(value)}" for key, value in verdict.parameters.items())]),
+        summary=paragraph(summary),
+        requires=plan.run.requires,
+        commands="\n".join(commands),
+    )
+    write_directory(directory, texts)
+    return Manifests(status, summary, plan.property, None, directory, tuple(files), commands)
+
+
+def _violations(verdict: Verdict) -> Iterator[PropertyVerdict]:
+    while first := verdict.first_violation:
+        yield first
+        verdict = replace(verdict, properties=tuple(each for each in verdict.properties if each is not first))
+
+
+def _best_plan(designs: Designs, violated: list[PropertyVerdict]) -> Plan:
+    plans, refusals = [], []
+    for each in violated:
+        try:
+            plans.append(plan_of(designs, each))
+        except NotExpressible as error:
+            refusals.append(error)
+        else:
+            if plans[-1].fault:
+                return plans[-1]
+    if not plans:
+        raise refusals[0]
+    return plans[0]
+
+
+def _files(plan: Plan) -> dict[str, File]:
+    """Number the files in the order in which they are applied."""
+    files = [*plan.run.setup(), File("namespace", [manifest("v1", "Namespace", NAMESPACE, None)])]
+    files += [File(gang, plan.run.workload(gang), ()) for inputs in plan.rounds for gang in inputs.submitted]
+    return {f"{number:02}-{file.stem}.yaml": file for number, file in enumerate(files)}
+
+
+def _commands(plan: Plan, files: dict[str, File], needs_race: bool) -> Iterator[str]:
+    names = {file.stem: name for name, file in files.items()}
+    yield _WARNING
+    yield from (command.format(name) for name, file in files.items() for command in file.commands)
+    for inputs in plan.rounds:
+        deletions = [f"kubectl delete -f {names[gang]}" for gang in inputs.finished]
+        new = [names[gang] for gang in inputs.submitted]
+        if needs_race or len(deletions) + len(new) == 1:
+            yield from deletions
+            if new:
+                yield f"kubectl apply -f {','.join(new)}"
+        else:
+            yield "# The scheduler must see the next changes together."
+            yield f"kubectl cordon -l pool={NAMESPACE}"
+            for command in (*deletions, *(f"kubectl apply -f {name}" for name in new)):
+                yield from (command, "sleep 5")
+            yield f"kubectl uncordon -l pool={NAMESPACE}"
+        yield from (f"# Wait until {gang} has {counted(n, 'pod')} bound." for gang, n in inputs.running.items())
+        yield "sleep 10"
+    yield f"kubectl get pods -n {NAMESPACE} -o wide"
