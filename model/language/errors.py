@@ -8,6 +8,7 @@ import enum
 import functools
 import linecache
 import os
+import re
 import sys
 from collections.abc import Iterator
 from contextvars import ContextVar
@@ -72,6 +73,21 @@ def nodes_at(at: Location) -> list[ast.expr | ast.stmt]:
         return []
     nodes = (node for node in ast.walk(tree) if isinstance(node, (ast.expr, ast.stmt)))
     return [node for node in nodes if node.lineno <= at.line <= (node.end_lineno or node.lineno)]
+
+
+def precedence_hint(at: Location | None) -> str:
+    """Return advice to append to an error if its line is like ``a == b & c < d``, and otherwise nothing."""
+    for node in nodes_at(at) if at else ():
+        if isinstance(node, ast.Compare):
+            *bare, last = node.comparators
+            # An operand in parentheses does not reach the edge of the comparison.
+            if (node.left.lineno, node.left.col_offset) == (node.lineno, node.col_offset):
+                bare.append(node.left)
+            if (last.end_lineno, last.end_col_offset) == (node.end_lineno, node.end_col_offset):
+                bare.append(last)
+            if any(isinstance(each, ast.BinOp) and isinstance(each.op, ast.BitAnd | ast.BitOr) for each in bare):
+                return ". Python applies & and | before comparisons, so add parentheses: (a == b) & (c < d)"
+    return ""
 
 
 def is_language(code: CodeType) -> bool:
@@ -152,4 +168,16 @@ def explained(error: BaseException) -> str:
         return f"{error.obj.__name__} has no member {error.name}; it has {names or 'none'}"
     if isinstance(error, AttributeError) and type(error.obj).__module__.startswith("model.language"):
         return f"{error.obj!r} has no attribute {error.name}"
+    if (name := _missing_name(error)) in sys.modules["model.language"].__all__:
+        return f"{type(error).__name__}: {error}; write: from model.language import {name}"
+    if type(error) is TypeError:
+        return f"{type(error).__name__}: {error}{precedence_hint(raised_at(error.__traceback__))}"
     return str(error) if isinstance(error, UserError) else f"{type(error).__name__}: {error}"
+
+
+def _missing_name(error: BaseException) -> str | None:
+    """Return the name that was not imported, or that was looked for in ``gangproof``."""
+    if type(error) is NameError or (type(error) is AttributeError and error.obj is sys.modules["gangproof"]):
+        return error.name
+    found = re.match(r"cannot import name '(\w+)' from 'gangproof'", str(error))
+    return found[1] if found else None

@@ -15,7 +15,7 @@ import itertools
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, Any, Final, TypeAlias
 
-from model.language.errors import Location, SpecError, standing_at, where
+from model.language.errors import Location, SpecError, precedence_hint, standing_at, where
 from model.language.origins import STAGE, Site, note_built
 from model.language.per_element import refuse_text
 from model.language.refused import NoPythonValue
@@ -387,7 +387,13 @@ def compare(op: str, left: object, right: object) -> Expr:
 
 def logic(op: str, *operands: object) -> Expr:
     """A boolean operator: ``& | ~ =>``."""
-    return Op(op, BOOL, *(boolean(x, f"'{op}'") for x in operands))
+    try:
+        checked = [boolean(x, f"'{op}'") for x in operands]
+    except SpecError as error:
+        if hint := precedence_hint(error.at):
+            raise SpecError(error.message + hint, error.at) from None
+        raise
+    return Op(op, BOOL, *checked)
 
 
 def ite(condition: Operand, then: Operand, otherwise: Operand) -> Expr:

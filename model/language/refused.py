@@ -12,7 +12,7 @@ from types import FrameType
 from typing import TYPE_CHECKING, NoReturn
 
 from model.language import bytecode
-from model.language.errors import SpecError, user_frame, where
+from model.language.errors import SpecError, precedence_hint, user_frame, where
 
 _NO_TRUTH = (
     "an expression has no truth value while the spec is read. Instead of if/and/or/not, 'in', 0 < x < k or a filter "
@@ -50,7 +50,7 @@ class NoPythonValue:
                 f"compare it; of two values write {name}_(a, b), over all elements {name}_(... for a in App)",
                 where(),
             )
-        raise SpecError(f"{self!r}: {_NO_TRUTH}", where())
+        raise SpecError(f"{self!r}: {_NO_TRUTH}{precedence_hint(where())}", where())
 
     def __hash__(self) -> int:
         # x in {A, B} and {A: 1}[x] would look up the object instead of its value.
