@@ -63,6 +63,7 @@ if TYPE_CHECKING:
         QueueTree,
         Resources,
         TaskGroup,
+        TopologyConstraint,
     )
     from reference.cluster.features import Feature
     from reference.external.errors import InvalidPlacement, PolicyError
@@ -77,7 +78,7 @@ __all__ = [
     "Application", "Assignment", "Cluster", "CompositeGroup", "Context", "Eviction", "EvictionRule", "Feature",
     "History", "InvalidPlacement",
     "Node", "NodeType", "Outcome", "Placement", "Policy", "PolicyError", "Queue", "QueueTree", "Resources", "Spec",
-    "TaskGroup", "UserError", "allocation_curves",
+    "TaskGroup", "TopologyConstraint", "UserError", "allocation_curves",
     "check", "check_slice", "compare", "conform", "diff", "example", "examples", "explain",
     "explain_pending", "export", "fuzz", "lint", "list_mutants", "list_specs", "load", "machine", "mutants", "place",
     "prove", "replay", "review_cluster", "run", "scenario", "schedule", "show", "simulate", "simulate_cluster",
@@ -119,7 +120,7 @@ _MODULES: Final = {
     "model.verdict": ("Outcome",),
     "reference.cluster": (
         "Application", "Cluster", "CompositeGroup", "Node", "NodeType", "Queue", "QueueTree", "Resources", "TaskGroup",
-        "Assignment", "Eviction", "EvictionRule", "Placement",
+        "Assignment", "Eviction", "EvictionRule", "Placement", "TopologyConstraint",
     ),
     "reference.cluster.features": ("Feature",),
     "reference.external.errors": ("InvalidPlacement", "PolicyError"),

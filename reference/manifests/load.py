@@ -15,6 +15,7 @@ from reference.manifests.assembly.queue_system import System
 from reference.manifests.collect import Collection
 from reference.manifests.native.read import note_places
 from reference.manifests.notices import Place, PlaceOf
+from reference.manifests.resource_names import cpu_name_warning, resource_warnings
 from reference.manifests.sources import read_files
 from reference.manifests.systems import read_cluster
 from reference.manifests.yunikorn.queues import DEFAULT_QUEUE
@@ -81,6 +82,7 @@ def load(
         if require_applications and not cluster.applications:
             raise ManifestError("the input has no waiting pod or workload", "", first)
         _check(cluster, collection, first)
+        _warn_of_resources(cluster, collection, first)
     except InputError as error:
         error.warnings = collection.notices.result()
         raise
@@ -95,6 +97,17 @@ def load(
         _system(cluster.system),
         notices.result(findings_only=True),
     )
+
+
+def _warn_of_resources(cluster: Cluster, collection: Collection, file: str) -> None:
+    notices, is_native = collection.notices, collection.native is not None
+    if is_native and (text := cpu_name_warning(cluster)):
+        notices.add_general(text, file)
+    for each in resource_warnings(cluster, is_native=is_native):
+        if (source := notices.source(each.of, each.name)) is not None:
+            notices.add(source, each.text)
+        else:
+            notices.add_general(each.text)
 
 
 def _tables(collection: Collection) -> tuple[Table | None, Table | None]:
