@@ -116,3 +116,8 @@ def left_out(proven: bool) -> str:
     return (
         "no placement holds it together with all admitted gangs" if proven else "left out of the best placement found"
     )
+
+
+def is_left_out(why: str) -> bool:
+    """Return whether the solver's reason is only that it chose other gangs."""
+    return why in (left_out(proven=True), left_out(proven=False))

@@ -21,7 +21,7 @@ from reference.cluster import Cluster, Placement
 from reference.cluster.features import Feature, features, reduce_to, refuse
 from reference.errors import InputError
 from reference.validate import validate
-from solver_placement.answer import Objective, Phase, Solution, Status, left_out
+from solver_placement.answer import Objective, Phase, Solution, Status, is_left_out, left_out
 from solver_placement.classes.contradictions import contradictions
 from solver_placement.classes.launches import Offer, offer
 from solver_placement.classes.one_per_node import as_resources
@@ -318,7 +318,9 @@ def _best_of(cluster: Cluster, best: Placement, phases: Sequence[Phase], starts:
 
     if (chosen := max((best, *starts), key=values)) is not best:
         why = left_out(values(chosen)[0] == phases[0].bound)
-        best = replace(chosen, pending=dict.fromkeys(sorted(weights.keys() - set(chosen.admitted)), why))
+        causes = {name: cause for name, cause in best.pending.items() if not is_left_out(cause)}
+        pending = sorted(weights.keys() - set(chosen.admitted))
+        best = replace(chosen, pending={name: causes.get(name, why) for name in pending})
     return best, tuple(replace(phase, value=abs(value)) for phase, value in zip(phases, values(best), strict=False))
 
 

@@ -8,17 +8,19 @@ from pathlib import Path
 
 from gangproof.api.about import AboutCluster
 from gangproof.api.arguments import StrPath, fields_of, names_of, with_checked_limits
+from gangproof.api.dropped_rules import SOLVER, DroppedRule, dropped_for_all
 from gangproof.api.inputs import Input, policy_name, reading
 from gangproof.api.place import objectives_of
 from gangproof.files import make_directory
 from gangproof.systems import default_policy, run_scheduler
 from reference.cluster import Caveat, Cluster, Effect, Placement
-from reference.cluster.features import Feature, reduce_with_caveats
+from reference.cluster.features import RULES, Feature, reduce_with_caveats
 from reference.cluster.flavor_quota import needs_flavors
 from reference.framework import Policy as PolicyRecord
 from reference.framework import PolicyLike, PolicyRun, get_policy, policy_names
 from reference.framework.policy import with_gangs_on_hold
 from reference.framework.registry import EXEC, is_external, without_validation
+from solver_placement.answer import is_left_out
 from solver_placement.comparison.compaction import compaction as fewest_nodes
 from solver_placement.comparison.compare import Comparison
 from solver_placement.comparison.compare import compare as compare_with_optimum
@@ -38,6 +40,17 @@ class Compared:
     caveats: tuple[Caveat, ...]
     runs: Mapping[str, PolicyRun] = field(repr=False)
     policies: Mapping[str, Policy] = field(repr=False)
+    dropped_rules: tuple[DroppedRule, ...] = field(default=(), kw_only=True)
+    """The rules of the input that neither the policies nor the optimum keep."""
+
+    @property
+    def unplaceable(self) -> dict[str, str]:
+        """The gangs that presolve has shown not to fit beside the running pods even alone, with the cause."""
+        pending = self.comparison.solution.placement.pending
+        # A policy with other evictions than the first has other room.
+        admitted = {name for each in self.comparison.policies if not each.refusals for name in each.placement.admitted}
+        names = (app.name for app in self.cluster.applications if app.weight > 0 and app.name not in admitted)
+        return {name: str(pending[name]) for name in names if name in pending and not is_left_out(pending[name])}
 
 
 def compare_policies(
@@ -69,11 +82,15 @@ def compare_policies(
         text = f"beside {summing[0]}, kueue runs on summed quotas and does not predict Kueue: compare it alone"
         caveats.append(Caveat("--policy", text, effects=Effect.NONE))
     # Without --objective, priorities are either used or all equal.
-    engines["the solver"] = supported_features(objectives or ("priority",))
+    engines[SOLVER] = supported_features(objectives or ("priority",))
+    lacking: dict[Feature, list[str]] = {}
     for who, known in engines.items():
         # A policy that cannot share devices takes whole ones, which is valid for the question and counts in its gap.
         cluster, dropped = reduce_with_caveats(cluster, known | {Feature.DEVICES}, who)
         caveats += dropped
+        for feature in dict.fromkeys(Feature(each.subject) for each in dropped):
+            if feature in RULES:
+                lacking[feature] = [name for name in engines if name == who or feature not in engines[name]]
     runs: dict[str, PolicyRun] = {}
 
     def runner(name: str) -> Policy:
@@ -95,7 +112,8 @@ def compare_policies(
     best = replace(found.solution, placement=with_gangs_on_hold(cluster, found.solution.placement))
     caveats += [caveat for run in runs.values() for caveat in run.caveats]
     caveats += reservation_caveats(cluster, {name for run in runs.values() for name in run.placement.released})
-    return Compared(cluster, replace(found, solution=best), chosen, tuple(dict.fromkeys(caveats)), runs, runners)
+    found, rules = replace(found, solution=best), dropped_for_all(lacking, names, options)
+    return Compared(cluster, found, chosen, tuple(dict.fromkeys(caveats)), runs, runners, dropped_rules=rules)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -8,12 +8,16 @@ from fractions import Fraction
 from typing import Literal
 
 from gangproof.api.about import AboutCluster
+from gangproof.api.dropped_rules import DroppedRule, dropped_for_one
 from gangproof.api.simulate import Simulated
 from gangproof.api.simulation_input import SimulationInput
 from reference.cluster import Caveat, Cluster
-from reference.cluster.features import Feature, features
+from reference.cluster.features import RULES, Feature, features
 from reference.simulation import Metrics
 from reference.simulation.estimates import Estimate
+
+_LIMITING = frozenset({Feature.TOPOLOGY, Feature.RESERVED, Feature.USER_LIMITS, Feature.POD_AFFINITY, Feature.SPREAD})
+"""The rules without which a policy has an easier problem."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,6 +57,8 @@ class PolicyOverTime:
     queued: Estimate | None = None
     own_options: tuple[str, ...] = ()
     """The names of the options that were given to this policy alone."""
+    dropped_rules: tuple[DroppedRule, ...] = ()
+    """The rules of the input that this policy ignores. Other rows may keep them."""
 
     @property
     def label(self) -> str:
@@ -98,9 +104,10 @@ def compared(
     for first, samples in runs:
         # A policy that drops the topology solves an easier problem.
         if optimum and Feature.TOPOLOGY not in features(optimum[0].cluster) - features(first.cluster):
-            rows.append(_row(first, list(map(_with_gap, samples, optimum[1]))))
+            row = _row(first, list(map(_with_gap, samples, optimum[1])))
         else:
-            rows.append(_row(first, samples))
+            row = _row(first, samples)
+        rows.append(replace(row, dropped_rules=_dropped_rules(read, first)))
     best = next((row for row in rows if row.first.status), None)
     bound = _estimate(each.completion_bound for each in best.samples) if best else None
     return ComparedOverTime(
@@ -113,6 +120,16 @@ def compared(
         tuple(dict.fromkeys((*warnings, *(each for first, _ in runs for each in first.warnings)))),
         read.skipped_rows,
     )
+
+
+def _dropped_rules(read: SimulationInput, run: Simulated) -> tuple[DroppedRule, ...]:
+    cluster = read.cluster
+    # Beside a trace, the gangs of the input may not be among the jobs.
+    if read.trace is not None:
+        jobs = {job.name for job in run.run.jobs} & {app.name for app in run.cluster.applications}
+        cluster = replace(cluster, applications=tuple(app for app in cluster.applications if app.name in jobs))
+    kept = features(run.cluster) & RULES
+    return dropped_for_one(run.policy, (features(cluster) - kept) & _LIMITING, kept)
 
 
 def _with_gap(sample: Sample, best: Sample) -> Sample:

@@ -35,7 +35,13 @@ UNPROVED = 3
 )
 @policy_options
 @objective_option
-@click.option("--time-limit", type=Seconds(), default=60.0, show_default=True, help="Total time limit in seconds.")
+@click.option(
+    "--time-limit",
+    type=Seconds(),
+    default=60.0,
+    show_default=True,
+    help="Total time limit in seconds. Compiling the solver, on its first use, takes extra time.",
+)
 @click.option("--plots", metavar="DIR", help="Write SVG plots to this directory.")
 @click.option(
     "--compaction",
@@ -53,7 +59,8 @@ def command(paths: tuple[str, ...], as_json: bool, **options: Any) -> int:
     Both sides have the same quotas, user limits and evictions. If gangs differ in priority, the default objective is
     priority, otherwise admission.
 
-    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time.
+    Exit status: 0 proved, 1 placement validation failed, 2 bad input, 3 the optimum is not proved in time. A final
+    objective nodes only breaks ties, and needs no proof.
     """
     from gangproof.render.comparison import comparison_text
     from gangproof.render.owners import showing_owners

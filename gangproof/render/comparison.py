@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Iterator
 from typing import Final
 
 from gangproof.api.compare import ComparisonReport
 from gangproof.render.amounts import show_limit
 from gangproof.render.gap import gap_cell, gap_text, objective_rows
 from gangproof.render.metrics import compaction_text, metrics_text
-from gangproof.render.text import paragraph, percent, table
+from gangproof.render.placement import cut
+from gangproof.render.text import counted, paragraph, percent, table
 from gangproof.render.witness import free, left_out, whole_request
+from reference.errors import series
 
 _BETWEEN_CLAUSES: Final = re.compile(r"; (?![^(]*\))")
 
@@ -41,6 +44,9 @@ def comparison_text(result: ComparisonReport) -> str:
         )
     )
     parts = [table(["policy", "weight", "gangs", "nodes", "gap", "seconds"], rows)]
+    parts += map(paragraph, table_notes(result))
+    if causes := unplaceable_rows(result):
+        parts.append(cut(["gangs", "cause"], causes))
     if result.has_several_objectives:
         parts.append(table(*objective_rows(comparison.policies)))
         if any(each.gap is None for policy in comparison.policies for each in policy.objective_gaps):
@@ -69,3 +75,36 @@ def comparison_text(result: ComparisonReport) -> str:
     if queue_rows:
         parts.append(table(["queue", "maximum"], queue_rows))
     return "\n\n".join(parts)
+
+
+def table_notes(result: ComparisonReport) -> Iterator[str]:
+    """Yield what the table alone would hide. The last note introduces ``unplaceable_rows``, if there are any."""
+    yield from (each.text for each in result.dropped_rules)
+    phases = result.comparison.solution.phases
+    decisive = (phase for each in result.comparison.policies for phase in each.standing.best)
+    if unproved := next((phase for phase in decisive if not phase.proven), None):
+        yield (
+            f"The optimum is not proved: in {unproved.name}, the best placement found has {unproved.value:,} and the "
+            f"bound is {unproved.bound:,}. The gaps may be overstated; raise --time-limit."
+        )
+    elif len(phases) > 1 and not phases[-1].proven and all(phase.proven for phase in phases[:-1]):
+        *proved, last = phases
+        names = series(list(dict.fromkeys(phase.name.partition(" ")[0] for phase in proved)))
+        yield (
+            f"The optimum is proved in {names}. Its status is FEASIBLE only because the fewest {last.name}, which "
+            f"break ties, were not proved in time: {last.value:,} found, at least {last.bound:,} needed."
+        )
+    if count := len(result.unplaceable):
+        where = " beside the running pods" if result.cluster.running else ""
+        if count == len(result.cluster.applications):
+            yield f"No gang can be placed{where}, even alone, so this input cannot tell policies apart:"
+        else:
+            yield f"{counted(count, 'gang')} cannot be placed{where}, even alone:"
+
+
+def unplaceable_rows(result: ComparisonReport) -> list[tuple[str, str]]:
+    """Return the gangs that cannot be placed even alone, with one row for each cause."""
+    gangs: dict[str, list[str]] = {}
+    for name, cause in result.unplaceable.items():
+        gangs.setdefault(cause, []).append(name)
+    return [(series(names, 3), cause) for cause, names in gangs.items()]

@@ -107,6 +107,7 @@ def _gap_cell(row: PolicyOverTime) -> str:
 
 def notes(result: ComparedOverTime) -> Iterator[str]:
     """Yield how to read the table."""
+    yield from dict.fromkeys(each.text for row in result.rows for each in row.dropped_rules)
     if len(result.seeds) > 1:
         yield "Figures are means over the seeds, with 95 % confidence intervals."
     if len({row.unfinished.mean for row in result.rows}) > 1:

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
 WIDTH = 80
 
-
+_JOINED_PERCENT = "\N{NO-BREAK SPACE}%"
 _MIN_WIDTH = 16
 _MIN_WIDTH_OF_TWO = 40
 """The minimum width of the last column: of any table, and of one with two columns."""
@@ -34,7 +34,7 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
             lines.append(row[0])
             row[0] = ""
         left = "".join(f"{x:<{w}}  " for x, w in zip(row[:-1], widths[:-1], strict=True))
-        first, *rest = textwrap.wrap(row[-1], last, break_on_hyphens=False, break_long_words=False) or [""]
+        first, *rest = _wrap(row[-1], last) or [""]
         lines.append((left + first).rstrip())
         lines += [" " * indent + more for more in rest]
     return "\n".join(lines)
@@ -42,9 +42,14 @@ def table(head: Sequence[str], rows: Sequence[Sequence[object]], width: int = WI
 
 def paragraph(text: str, width: int = WIDTH, indent: str = "") -> str:
     """Wrap ``text``, and indent all lines but the first."""
-    return textwrap.fill(
-        with_owners(text), width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False
-    )
+    return "\n".join(_wrap(with_owners(text), width, indent))
+
+
+def _wrap(text: str, width: int, indent: str = "") -> list[str]:
+    """Break at spaces, but not before a percent sign."""
+    joined = text.replace(" %", _JOINED_PERCENT)
+    lines = textwrap.wrap(joined, width, subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+    return [line.replace(_JOINED_PERCENT, " %") for line in lines]
 
 
 def counted(number: int, noun: str, plural: str = "") -> str:

@@ -9,6 +9,7 @@ from fractions import Fraction
 from typing import TYPE_CHECKING
 
 from gangproof.api.compare import compare_policies
+from gangproof.api.dropped_rules import DroppedRule
 from gangproof.render.gap import GapJson, gap_json, gap_text
 from reference.cluster import Caveat, Cluster, Placement
 from reference.errors import InputError
@@ -48,6 +49,12 @@ class Placed:
     run: PolicyRun | None = None
     """Like ``result``, None for Ray's autoscaler."""
     caveats: tuple[Caveat, ...] = ()
+    dropped_rules: tuple[DroppedRule, ...] = ()
+
+    @property
+    def dropped_text(self) -> str:
+        """The rules that neither placement keeps. Pods above a group's minimum do not change what is admitted."""
+        return " ".join(each.text for each in self.dropped_rules if each.feature != "elastic")
 
     @property
     def proven(self) -> bool:
@@ -113,6 +120,7 @@ def place(
         result=row,
         run=found.runs[row.name],
         caveats=found.caveats,
+        dropped_rules=found.dropped_rules,
     )
 
 

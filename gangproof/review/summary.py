@@ -140,6 +140,10 @@ def headline(review: Review, problems: int) -> str:
 
 def placement_summary(review: Review) -> str:
     """Compare the scheduler with the best placement, and say what that placement is free to ignore."""
+    return f"{_admission_summary(review)} {review.placed.dropped_text}".strip()
+
+
+def _admission_summary(review: Review) -> str:
     placed, best = review.placed, review.placed.solution
     if placed.refusals:
         return "A placement failed validation."

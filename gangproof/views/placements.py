@@ -57,6 +57,7 @@ def optimum(result: Placed) -> Iterator[Block]:
 
 def comparison(result: ComparisonReport) -> Iterator[Block]:
     """Yield a row for each policy, their placements beside the optimum, and the witness."""
+    from gangproof.render.comparison import table_notes, unplaceable_rows
     from gangproof.render.gap import gap_cell, gap_text, objective_rows
     from gangproof.render.metrics import compaction_text, metrics_text
 
@@ -74,6 +75,9 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
     ]
     rows.append((label, best.objective.weight, _admitted(best.placement), best.objective.nodes, percent(best.gap)))
     yield Table(("policy", "weight", "gangs", "nodes", "gap"), rows, limit=None)
+    yield from table_notes(result)
+    if causes := unplaceable_rows(result):
+        yield Table(("gangs", "cause"), causes)
     if result.has_several_objectives:
         yield Table(*objective_rows(found.policies), limit=None)
     refusals = [(p.name, each) for p in found.policies for each in p.refusals]

@@ -163,6 +163,12 @@ def _witness(
         proven=first.standing.proven,
         cost=first.seconds + solution.seconds,
     )
+    if witness is None and not seconds:
+        return None, (
+            "the time limit was reached before the search began. Raise --time-limit, or run again if this was the "
+            "first run on this machine, which also compiles the solver"
+        )
     if witness is None:
-        return None, f"no part of the input on which {first.name} provably falls short was found within {seconds:.0f} s"
+        limit = f"{seconds:.0f} s" if seconds >= 1 else "the rest of the time limit"
+        return None, f"no part of the input on which {first.name} provably falls short was found within {limit}"
     return witness, ""

@@ -88,7 +88,7 @@ _POLICY = View(
     "PolicyOverTime",
     "The means of one policy over the seeds. A margin is half of the 95 % confidence interval. "
     "The gap to the optimum is between least_gap and gap.",
-    "policy order strict first.options label never_started unfinished gap least_gap bounded_slowdown",
+    "policy order strict first.options label never_started unfinished gap least_gap bounded_slowdown dropped_rules",
     completion_ms="completion",
     wait_ms="wait",
     queued_ms="queued",

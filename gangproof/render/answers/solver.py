@@ -100,8 +100,9 @@ _WITNESS = View(
 )
 COMPARE = View(
     "CompareAnswer",
-    "Policies beside the optimum.",
-    "objectives comparison.witness_note warnings release owners",
+    """Policies beside the optimum. dropped_rules are ignored or simplified for every policy and for the optimum.
+    unplaceable has the cause for each gang that is known not to fit beside the running pods, even alone.""",
+    "objectives comparison.witness_note warnings release owners dropped_rules unplaceable",
     At(_compared_snapshot, SNAPSHOT),
     policies=each(_policies, _POLICY),
     optimal=At("comparison", _OPTIMUM),
