@@ -61,7 +61,7 @@ def samples_in_words(samples: Sequence[PoolSamples]) -> Iterator[str]:
     """Yield one sentence for each pool in which a gang was left waiting or evicted, or else one for all."""
 
     def gangs(counts: Mapping[str, int]) -> str:
-        return series([f"{name} (in {count})" for name, count in counts.items()], _MAX_SAMPLED_GANGS)
+        return series([f"{name} (in {counted(count, 'run')})" for name, count in counts.items()], _MAX_SAMPLED_GANGS)
 
     eventful = [each for each in samples if each.left_waiting or each.evicted]
     for each in eventful:
