@@ -55,6 +55,7 @@ COVERED_RACES: Final = frozenset(
 )
 """The races of schedulers that the proofs allow for. With any other, only a complete search decides."""
 _MIN_ROUNDS: Final = 2
+_MAX_FIRST_PARTS: Final = 8
 _SHARED_CARDS: Final = Caveat(Feature.DEVICES.value, "the analysis does not know which card a share of a device is on")
 _UNSETTLED: Final = Caveat.of(
     CaveatCode.PREEMPTION_LOOP,
@@ -330,6 +331,12 @@ class Facts:
             rounds = unlimited.share(max(_MIN_ROUNDS, effort(model, state, with_victims=False) // 4))
             try:
                 cycles = model.cycles(state)
+                # The parts of the first cycle are no further rounds. With random victims, they rarely come to an end.
+                with unlimited.charged():
+                    for _ in range(0 if model.scheduler.chooses_victims else _MAX_FIRST_PARTS):
+                        if state.is_idle or not model.cycle(model.controllers.create(state)).first_part:
+                            break
+                        state = next(cycles)
                 while not state.is_idle:
                     with (rounds if state.evictions else unlimited).charged():
                         state = next(cycles)

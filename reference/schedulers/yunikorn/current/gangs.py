@@ -372,7 +372,10 @@ class Gangs:
         gang, name = self._gang_of.get(pod.key), self._pod_names.pop(pod.key, "")
         preemptor = self._gang_of[pod.preemptor].application.name if pod.preemptor else ""
         if preemptor and pod.application in self._first_bindings:
-            self.new_victims[pod.application] = self._first_bindings[pod.application]
+            earlier = self._first_bindings[pod.application]
+            # A lost placeholder ends no start. It matters only if it was held during the first preemption delay.
+            if not pod.placeholder or earlier == 0:
+                self.new_victims[pod.application] = earlier
         if gang and preemptor:
             text = f"a {pod_of(pod.task_group)} is preempted for {preemptor}"
             gang.preempted = Reason(text, ReasonCode.PREEMPTED, task_group=pod.task_group, preemptor=preemptor)
