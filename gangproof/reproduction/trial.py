@@ -106,9 +106,6 @@ def tried(cluster: Cluster, plan: Plan, budget: Budget) -> Trial:
     _, end = (same or ends[False]).state
     if doubt := _doubt(facts, end):
         return Trial("unknown", f"{_UNKNOWN}: {doubt}. In the spec, {fault}.")
-    if not same and plan.fault.looping:
-        text = "the cluster model never lets the replacement of a victim overtake its preemptor, as a real cluster can"
-        return Trial("unknown", f"{_UNKNOWN}: {text}. In the spec, {fault}.")
     if not same:
         instead = planned.symptoms(end).text(plan.run.minimum)
         text = f"The fault does NOT appear in any run of the reference scheduler. In the spec, {fault}."

@@ -107,10 +107,9 @@ def test_a_loop_of_unlucky_ties_does_not_appear(tmp_path):
     assert found.status == "not_reproduced"
 
 
-def test_an_eviction_loop_that_volcano_has_is_not_denied(tmp_path):
+def test_an_eviction_loop_appears(tmp_path):
     found = manifests("volcano_reclaim gang=false width=2,1 room=2 nodes=1 size=1", tmp_path)
-    assert found.status in ("reproduced", "unknown")
-    assert found.files
+    assert found.status == "reproduced"
 
 
 @pytest.mark.parametrize(
