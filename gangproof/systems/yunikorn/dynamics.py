@@ -146,9 +146,10 @@ class YuniKornScheduler(Scheduler):
         else:
             run.keep(kept)
         whole = self._result(run, cluster, kept, memory, dropped)
-        if not run.new_victims:
+        limit = min(run.new_victims.values(), default=None)
+        if limit in (None, max_preemptions):  # one step of the core can both evict and bind, and cannot be split
             return whole
-        fresh, limit = Kept(), min(run.new_victims.values())
+        fresh = Kept()
         fresh.choices = self.choices
         first = self._until_idle(cluster, fresh, memory, passes_delay=passes_delay, max_preemptions=limit).next_part
         return whole if first.changes_nothing else replace(whole, first_part=first)

@@ -2,6 +2,7 @@
 
 import dataclasses
 from dataclasses import replace
+from pathlib import Path
 from random import Random
 
 import pytest
@@ -17,6 +18,7 @@ from reference.cluster.controller import Controller, PodLoss
 from reference.cluster.settings.volcano import STOCK_TIERS, PluginSettings, PodGroupStatus, VolcanoSettings
 from reference.cluster.status import Lifetime, remainder
 from reference.dynamics import Action, Event, Gang, Model, State, Transitions
+from reference.manifests import load
 
 SYSTEMS = ["yunikorn", "volcano", "kubernetes"]
 
@@ -244,3 +246,8 @@ def test_the_order_of_questions_changes_no_verdict_and_no_caveat(system, seed):
     forward = verify(found, max_states=100).results
     assert any(each.caveats for each in forward)
     assert verify(found, questions=reversed(Question), max_states=100).results == forward[::-1]
+
+
+def test_a_cycle_that_cannot_be_split_further_is_applied_whole():
+    folder = Path(__file__).parents[3] / "specs/yunikorn/current/findings/accepted_with_a_real_pod"
+    assert verify(load([folder]).cluster, max_states=500)[Question.NEVER_STARTS].verdict is Verdict.VIOLATED
