@@ -10,7 +10,7 @@ from collections import Counter
 from dataclasses import replace
 
 from gangproof.analysis.verification.bounds import Claim, Room
-from reference.cluster import Application, Resources, TaskGroup
+from reference.cluster import Application, Resources, TaskGroup, total
 
 
 def reachable_nodes(room: Room, app: Application, group: TaskGroup) -> frozenset[str]:
@@ -34,6 +34,7 @@ class Headroom:
             self._sizes[pod.node][pod.resources] += 1
         for pod in (each for each in cluster.foreign if each.node in self._nodes):
             self._supply[pod.node] += self._nodes[pod.node].counted(pod.resources)
+        self._held = {name: total(size * count for size, count in own.items()) for name, own in self._sizes.items()}
         waiting = Counter[tuple[frozenset[str], Resources]]()
         for app in room.inventory.left.values():
             for group in app.task_groups:
@@ -50,18 +51,18 @@ class Headroom:
         if shape.neighbours is not None:
             return False
         own = Counter({shape.request: count})
-        return any(
-            _leaves_room(self._supply[name], self._sizes[name] - own, self._nodes[name].counted(shape.request * count))
-            for name in self._room.slots_of(shape)[0]
-        )
+        nodes = self._room.slots_of(shape)[0]
+        return any(self._leaves_room(node, self._sizes[node] - own, shape.request * count) for node in nodes)
 
-
-def _leaves_room(supply: Resources, others: Counter[Resources], request: Resources) -> bool:
-    for name, amount in request.items():
-        used = min((max_usage(name, others, limit, most) for limit, most in supply.items() if most > 0), default=0)
-        if used + amount > supply.amount(name):
-            return False
-    return True
+    def _leaves_room(self, node: str, others: Counter[Resources], request: Resources) -> bool:
+        supply, held = self._supply[node], self._held[node]
+        # Running pods can hold more than the node offers, for example after a GPU has failed.
+        limits = {name: max(amount, held.amount(name)) for name, amount in supply.items() if amount > 0}
+        for name, amount in self._nodes[node].counted(request).items():
+            used = min((max_usage(name, others, limit, most) for limit, most in limits.items()), default=0)
+            if used + amount > supply.amount(name):
+                return False
+        return True
 
 
 def max_usage(resource: str, sizes: Counter[Resources], limit: str, supply: int) -> int:

@@ -274,15 +274,14 @@ def note_executor_quota(builder: ClusterBuilder) -> None:
 
     spark = [pod for pod in builder.pods if pod.is_active and "spark-role" in pod.labels]
     served = {application(pod) for pod in spark if pod.labels.raw["spark-role"] == "executor"}
-    drivers = [pod for pod in spark if pod.is_bound and application(pod) not in served]
+    drivers = [pod for pod in spark if (pod.is_bound or not pod.is_template) and application(pod) not in served]
     namespaces = {pod.namespace for pod in drivers}
     quotas = [_Quota(builder, each) for each in builder.index.of(CORE, "ResourceQuota") if each.namespace in namespaces]
     for quota in quotas:
-        unserved = [each for each in drivers if quota.covers(each) and quota.refusals(each)]
+        unserved = [each for each in drivers if quota.may_refuse(each)]
         for pod in unserved:
             pod.has_failing_peer = True  # at worst it waits for ever, and keeps its room from any gang
-        if unserved:
-            first = unserved[0]
+        if first := next((pod for pod in unserved if pod.is_bound), None):
             text = f"ResourceQuota {quota.name} may have no room for an executor of the driver {first.full_name}"
             builder.notices.namespace_caveat(first.namespace, first.source, Caveat("executor quota", text))
 
@@ -359,6 +358,12 @@ class _Quota(_Limits):
 
     def amounts(self, pod: Pod) -> Resources:
         return Resources({key: self.usage(pod, key) for key in self.hard})
+
+    def may_refuse(self, pod: Pod) -> bool:
+        """Return whether another such pod may be refused. Under an unknown scope, the usage is unknown too."""
+        if self.hard and any(scope.key not in _SCOPES for scope in self.scopes):
+            return pod.namespace == self.namespace
+        return self.covers(pod) and bool(self.refusals(pod))
 
     def refusals(self, pod: Pod) -> list[tuple[int, Reason]]:
         """Return how many replicas each exceeded limit still allows, with the reason."""

@@ -452,6 +452,27 @@ def test_an_urgent_daemon_needs_no_victim_if_the_gpus_leave_enough_cpus(cpu, exp
     assert (verify(cluster)[Question.BELOW_MINIMUM].verdict is Verdict.HOLDS) == (expected is Outlook.WAIT)
 
 
+@pytest.mark.parametrize(("cpu", "expected"), [(14, Verdict.UNKNOWN), (15, Verdict.HOLDS)])
+def test_pods_keep_their_cpus_after_their_gpus_have_failed(cpu, expected, tmp_path):
+    node = host("n0", cpu)
+    node["status"]["allocatable"]["nvidia.com/gpu"] = "1"
+    old = volcano_group("old", 4, 4, nodeName="n0", **requesting(cpu="2", **{"nvidia.com/gpu": "1"}))
+    daemon = stray("logs", "DaemonSet", priority=9, **on_node("n0"), **requesting(cpu="3"))
+    cluster = read(tmp_path, "volcano", node, queue("a"), old, volcano_group("g", 4, 4), daemon)
+    assert verify(cluster)[Question.BELOW_MINIMUM].verdict is expected
+
+
+@pytest.mark.parametrize("system", ["kubernetes", "volcano", "kueue"])
+@pytest.mark.parametrize(
+    "driver",
+    [driver_without_quota("etl", ""), [quota_with_unknown_scope("etl"), driver_without_quota("etl", "n1")[1]]],
+    ids=["pending", "unknown-scope"],
+)
+def test_no_start_is_promised_behind_a_driver_that_may_get_no_executor(system, driver, tmp_path):
+    assert outlook(read(tmp_path, system, *busy(system, 2, 3, 3), *driver)) is Outlook.WAIT
+    assert outlook(read(tmp_path, system, *busy(system, 2, 3, 4), *driver)) is Outlook.UNKNOWN
+
+
 @given(st.lists(st.tuples(st.integers(0, 9), st.integers(0, 3)), max_size=6), st.integers(0, 6))
 def test_no_pods_that_fit_a_node_use_more_than_the_bound(pods, gpus):
     sizes = Counter(Resources({"cpu": cpu, "gpu": gpu}) for cpu, gpu in pods)
