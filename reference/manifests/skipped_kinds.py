@@ -58,7 +58,7 @@ class SkippedKinds:
 
     def report(self) -> None:
         """Warn once about all kinds that may matter."""
-        for field, caveat in policy_caveats(self._policies):
+        for field, caveat in policy_caveats(self._policies, self._index):
             self._notices.caveat(field, caveat)
         pods = self._index.of(CORE, "Pod") if self._controllers else ()
         owners = {each.get("uid") for pod in pods for each in pod.metadata.mappings_of("ownerReferences")}

@@ -121,6 +121,7 @@ class ClusterBuilder:
         message: str = "",
         outlives_owner: bool = False,
         counts_succeeded: bool = True,
+        lifetime: Lifetime | None = None,
     ) -> GangStatus:
         """Add a gang in whatever state it is.
 
@@ -128,7 +129,7 @@ class ClusterBuilder:
         puts the gang on hold. ``pods`` are all of its pods, including those that are in no part. ``minimum`` is how
         many must run in all, by default the sum of the parts' minima. With ``outlives_owner``, a group without pods
         still counts after its workload has finished. Without ``counts_succeeded``, the waiting pods must reach the
-        minimum again, however many have succeeded.
+        minimum again, however many have succeeded. ``lifetime`` is by default that of the pods.
         """
         field, kind = _field(source), _kind(source)
         if isinstance(header.queue, Reason):
@@ -156,7 +157,7 @@ class ClusterBuilder:
         if state is not GangState.FINISHED and not counts_succeeded:
             note_last_pods(self.notices, field, gang.name, pods, least)
         self._mark_losses(gang, state, census)
-        lifetime = self._gang_lifetime(gang.name, pods, census.bound)
+        lifetime = lifetime or self._gang_lifetime(gang.name, pods, census.bound)
         if gang.queue and census.bound:
             self._run_members(gang, parts, census.bound)
         controller = gang_controller(parts, pods)

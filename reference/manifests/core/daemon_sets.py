@@ -11,6 +11,7 @@ from reference.cluster.gang import with_one_pod
 from reference.manifests.core.admission import admitted, rejection
 from reference.manifests.core.constraints import read_constraints, with_name_label
 from reference.manifests.core.index import Index
+from reference.manifests.core.neighbours import read_host_ports
 from reference.manifests.core.objects import Object, owners_of
 from reference.manifests.core.pods import DEFAULT_SCHEDULER, Pod, read_pod
 from reference.manifests.core.requests import effective_request
@@ -23,14 +24,15 @@ _TOLERATED: Final = {
     **dict.fromkeys(("disk-pressure", "memory-pressure", "pid-pressure", "unschedulable"), "NoSchedule"),
 }
 """The controller adds these tolerations."""
+_REQUIRED: Final = "requiredDuringSchedulingIgnoredDuringExecution"
 _Hosted = Mapping[str, list[tuple[Pod, Resources]]]
 
 
 def daemon_pods(manifests: Sequence[Object], nodes: Mapping[str, Node], pods: Sequence[Pod], index: Index) -> list[Pod]:
-    """Return a pod for each DaemonSet and each node that it selects and that lacks one with the same requests.
+    """Return a pod for each DaemonSet and each node that it selects, unless one has the same requests and ports.
 
     A pod ``may_come_later`` if it replaces another, or if the API server or the kubelet refuses it now. Any other pod
-    of kube-scheduler is bound if its node has room.
+    of kube-scheduler is bound if its node has the room and the ports, and it has no gate and no rule about other pods.
     """
     hosted: _Hosted = {name: [] for name in nodes}
     for pod in pods:
@@ -52,20 +54,22 @@ def _pods_of(obj: Object, nodes: Sequence[Node], hosted: _Hosted, index: Index) 
     spec = _with_tolerations(section(template, "spec"))
     request, rules = with_one_pod(effective_request(spec)), read_constraints(spec, index.notices)
     only_node, refusal = text_at(spec, "nodeName"), rejection(spec, obj.namespace, index)
-    is_bound_at_once = bool(only_node) or text_at(spec, "schedulerName") in ("", DEFAULT_SCHEDULER)
+    ports, is_bound_at_once = read_host_ports(spec), bool(only_node) or _needs_only_room(spec)
     for node in nodes:
         existing = {pod: amounts for pod, amounts in hosted[node.name] if _is_of(pod, obj)}
         is_selected = only_node in ("", node.name) and not node.why_not_selected(rules)
-        if is_selected and request in existing.values():
+        if is_selected and any(own == request and read_host_ports(pod.spec) == ports for pod, own in existing.items()):
             continue
         for pod in existing:
             pod.is_rolling_out = True
         if not (is_selected and node.admits(rules)):
             continue
         used = total([request, *(amounts for _, amounts in hosted[node.name])])
-        has_room = node.counted(used).fits_in(node.available)
+        taken = (port for pod, _ in hosted[node.name] for port in read_host_ports(pod.spec)) if ports else ()
+        has_ports = not any(port.conflicts(other) for other in taken for port in ports)
+        has_room = has_ports and node.counted(used).fits_in(node.available)
         if refusal or existing or (only_node and not has_room):
-            why = refusal or ("they replace pods with other requests" if existing else "their node has no room")
+            why = refusal or ("they replace different pods" if existing else "their node has no room")
             text = f"the pods of DaemonSet {obj.name} are not placed: {why}"
             index.notices.caveat(obj.field, Caveat("DaemonSet", text, effects=Effect.NONE))
             yield replace(_pod(obj, template, node, _waiting_for(node.name, spec)), may_come_later=True)
@@ -75,6 +79,12 @@ def _pods_of(obj: Object, nodes: Sequence[Node], hosted: _Hosted, index: Index) 
             yield pod
         else:
             yield _pod(obj, template, node, _waiting_for(node.name, spec))
+
+
+def _needs_only_room(spec: Field) -> bool:
+    if text_at(spec, "schedulerName") not in ("", DEFAULT_SCHEDULER) or spec.list_of("schedulingGates"):
+        return False
+    return not any(section(spec, "affinity", kind).list_of(_REQUIRED) for kind in ("podAffinity", "podAntiAffinity"))
 
 
 def _pod(obj: Object, template: Field, node: Node, spec: Field) -> Pod:
@@ -91,7 +101,7 @@ def _pod(obj: Object, template: Field, node: Node, spec: Field) -> Pod:
 def _waiting_for(node: str, spec: Field) -> Field:
     """The controller replaces the required node affinity with the name of the node."""
     term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
-    required = {"requiredDuringSchedulingIgnoredDuringExecution": {"nodeSelectorTerms": [term]}}
+    required = {_REQUIRED: {"nodeSelectorTerms": [term]}}
     return patched(spec, nodeName="", affinity=mapping_at(spec, "affinity") | {"nodeAffinity": required})
 
 

@@ -26,12 +26,13 @@ from reference.cluster.settings.kueue import (
     PreemptionPolicy,
     Workload,
 )
+from reference.cluster.status import Lifetime
 from reference.manifests.assembly.builder import ClusterBuilder, replicas, short_of_pods
 from reference.manifests.assembly.gangs import Part, split_by_shape, workload_parts
 from reference.manifests.assembly.queue_system import Groups, by_workload
 from reference.manifests.core.admission import admitted
 from reference.manifests.core.objects import CORE, Object, is_stored, texts, timestamp, whole_number
-from reference.manifests.core.pods import Pod, PodState
+from reference.manifests.core.pods import LASTING, Pod, PodState, read_pod
 from reference.manifests.core.requests import effective_request
 from reference.manifests.core.templates import patched, section, text_at
 from reference.manifests.fields import pod_caveats
@@ -188,6 +189,7 @@ class WorkloadReader:
             holds_quota=holds_quota,
             finished=is_finished,
             message=_refusal_message(each),
+            lifetime=None if pods else _lifetime_without_pods(each),
         )
         if each.has_condition("Admitted") and not is_finished and not workload.is_evicted:
             self._note_suspended(each, status, pods)
@@ -432,6 +434,17 @@ def _with_status(
         uid=each.metadata.optional("uid", Field.string, ""),
     )
     return with_readiness(workload, each)
+
+
+def _lifetime_without_pods(workload: Object) -> Lifetime:
+    """Only the end of its job finishes a Workload. One that is written by hand, without an owner, stands for a job."""
+    owners = tuple(workload.owners())
+    if not owners and (is_stored(workload.field) or _JOB_UID in workload.labels().raw):
+        return Lifetime.UNCERTAIN
+    templates = (section(each, "template") for each in workload.spec.list_of("podSets"))
+    pods = (read_pod(patched(each, metadata={"name": workload.name}), workload.number) for each in templates)
+    may_stay = all(replace(pod, owners=owners).lifetime in LASTING for pod in pods)
+    return Lifetime.UNCERTAIN if may_stay else Lifetime.UNKNOWN
 
 
 def _refusal_message(each: Object) -> str:
