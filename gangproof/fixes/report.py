@@ -23,7 +23,9 @@ _OBJECT: Final = re.compile(r"\b[A-Z]\w+ [\w.-]+/[\w.-]+|\b(?:queue|node|Cluster
 
 def describe(fix: Fix, *, verbose: bool = True) -> str:
     """Return the harm that a fix does, the change, its effects, and whether it lasts. Cautions need ``verbose``."""
-    basis = f"Not proved ({counted(fix.orders_tried, 'order')} tried)" if fix.orders_tried else "Verified"
+    basis = (
+        f"Not proved, but seen in {counted(fix.orders_tried, 'order')} of events" if fix.orders_tried else "Verified"
+    )
     parts = list(_in_short(fix.changes))
     changes = ", and ".join(parts) if len(parts) <= 2 else "; ".join(parts)
     lasts = [lasting_text(fix.lasting)] if fix.lasting else []
@@ -161,7 +163,9 @@ def _about_waiting(fixes: Fixes) -> list[str]:
         own = "gang only waits and needs" if waiting == 1 else "gangs only wait and need"
         lines.append(f"{waiting:,} {own} no fix. To ask how one could start now, add --gang NAME.")
     if unknown := [each.name for each in fixes.problems if each.is_outlook_unknown]:
-        lines.append(f"Waiting is not sure to help {series(unknown, 3)}. To search for a fix, add --gang NAME.")
+        lines.append(
+            f"Whether waiting helps is unknown for {series(unknown, 3)}. To search for a fix, add --gang NAME."
+        )
     return lines
 
 

@@ -161,7 +161,7 @@ class Scope:
 
 def _lower_guarantee(mapping: Field, key: str, text: str, amount: int) -> Change:
     change = quantity(mapping, key, base_name(key), Risk.GUARANTEE)(text, amount)
-    return replace(change, price=guarantee_price(key, amount))
+    return replace(change, price=guarantee_price(amount))
 
 
 def _request(gang: Application) -> Resources:

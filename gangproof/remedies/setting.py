@@ -117,11 +117,11 @@ def priced(setting: Setting, price: str) -> Setting:
     return replace(setting, at=lambda step: replace(setting.at(step), price=price))
 
 
-def guarantee_price(resource: str, amount: int) -> str:
+def guarantee_price(amount: int) -> str:
     """Say what it costs to lower a queue's guarantee to this amount."""
     if amount:
         return "a queue with a lower guarantee can count on less when the cluster is full"
-    return f"a queue whose guarantee is lowered to 0 can count on no {resource} at all when the cluster is full"
+    return "a guarantee of 0 is no guarantee, so such a queue can count on none of that resource in a full cluster"
 
 
 def unit_of(resource: str) -> int:

@@ -5,7 +5,6 @@ import json
 import math
 import subprocess
 import sys
-import time
 
 import pytest
 from fix_objects import (
@@ -25,7 +24,7 @@ from fix_objects import (
 )
 from test_steps import more_nodes, trials_of
 
-from gangproof.analysis.verification.budget import Budget, Exhausted, OutOfTime, interrupted_at
+from gangproof.analysis.verification.budget import Budget, Exhausted, OutOfTime, clock, interrupted_at
 from gangproof.systems.yunikorn.dynamics import YuniKornScheduler
 from reference.dynamics import Action, Event
 
@@ -79,7 +78,7 @@ def test_the_orders_between_two_steps_are_listed_only_as_far_as_the_budget_goes(
 
 def test_a_shared_deadline_interrupts_a_search_and_leaves_no_answer_behind(tmp_path):
     interrupted, fresh = (trials_of(tmp_path, busy("yunikorn", 2))[0].before for _ in range(2))
-    with pytest.raises(OutOfTime), interrupted_at(time.monotonic()):
+    with pytest.raises(OutOfTime), interrupted_at(clock()):
         interrupted.diagnosis("default/g1")
     assert interrupted.diagnosis("default/g1") == fresh.diagnosis("default/g1")
 

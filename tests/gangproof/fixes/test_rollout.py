@@ -160,7 +160,7 @@ def test_a_fix_whose_steps_cannot_be_followed_is_only_likely(tmp_path, monkeypat
     (folder := tmp_path / "fixes").mkdir()
     write_fixes(found, folder)
     for text in (describe(fix), (folder / "README.txt").read_text()):
-        assert "Probably" in text
+        assert "Not proved" in text
         assert "Verified" not in text
         assert "no gang is worse off" not in text
     (written,) = fixes_json(found)

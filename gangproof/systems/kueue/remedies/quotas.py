@@ -109,7 +109,7 @@ def _lowered(flavor: str, key: str, quotas: Sequence[_Quota], offered: int) -> S
     text = f"lower the nominalQuota for {key} in flavor {flavor} {parts}, which its nodes offer"
     edits = (assign(each.entry, "nominalQuota", amount) for each, amount in new)
     if is_shared:
-        return switch(text, Risk.GUARANTEE, *edits, price=guarantee_price(key, min(shares)))
+        return switch(text, Risk.GUARANTEE, *edits, price=guarantee_price(min(shares)))
     return switch(text, Risk.LIMIT, *edits)
 
 
