@@ -16,6 +16,7 @@ import os
 import re
 import signal
 import sys
+import traceback
 from collections.abc import Iterable
 from typing import Any, NamedTuple
 
@@ -212,9 +213,6 @@ def run(arguments: list[str] | None = None) -> int:
     except MemoryError:
         print_message("error: out of memory, so the answer is unknown; allow more, or use a smaller input")
         return UNKNOWN
-    except RecursionError:
-        print_message("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_")
-        return BAD_INPUT
     except Exception as error:  # noqa: BLE001 - anything but a user error is reported as a bug
         if isinstance(error, UserError):
             from gangproof.api.example import missing_example_hint
@@ -223,6 +221,9 @@ def run(arguments: list[str] | None = None) -> int:
                 print_message(f"warning: {warning}")
             print_message(f"error: {error}{missing_example_hint(str(error))}")
             return error.exit_status
+        if isinstance(error, RecursionError) and _is_from_a_spec(error):
+            print_message("error: the spec nests expressions too deeply; combine values with sum_, all_ or any_")
+            return BAD_INPUT
         if isinstance(error, OSError) and error.filename is None and error.errno in _OUTPUT_IS_FULL:
             _report_output_error(f"error: the output cannot be written: {error.strerror}")
             return BAD_INPUT
@@ -235,6 +236,11 @@ def run(arguments: list[str] | None = None) -> int:
                 err=True,
             )
         return INTERNAL_ERROR
+
+
+def _is_from_a_spec(error: Exception) -> bool:
+    modules = (frame.f_globals.get("__name__", "") for frame, _ in traceback.walk_tb(error.__traceback__))
+    return any(name.startswith("model.") for name in modules)
 
 
 def _in_one_line(error: click.ClickException) -> str:

@@ -15,6 +15,7 @@ import jsonschema
 import pytest
 from command_line import EXAMPLE, TOY, answer
 
+import gangproof
 from gangproof.cli import run
 
 
@@ -24,6 +25,20 @@ def test_list_names_every_shipped_spec(capsys: pytest.CaptureFixture[str]) -> No
     names = {s["name"] for s in parsed["specs"]}
     assert {"gang", "yunikorn", "autoscaled_gang"} <= names
     assert all(s["actions"] and s["properties"] and s["mutants"] for s in parsed["specs"])
+
+
+def test_show_lists_every_action_and_property(capsys):
+    assert run(["show", "gang"]) == 0
+    text, machine = capsys.readouterr().out, gangproof.machine("gang")
+    assert [each.name for each in (*machine.actions, *machine.properties) if each.name not in text] == []
+
+
+@pytest.mark.parametrize(("module", "status"), [("model.lowering", 2), ("reference.dynamics", 70)])
+def test_only_a_recursion_in_the_model_checker_is_blamed_on_the_spec(monkeypatch, module, status):
+    scope = {"__name__": module}
+    exec("def main(*arguments, **options): main()", scope)
+    monkeypatch.setattr("click.Command.main", scope["main"])
+    assert run(["list"]) == status
 
 
 def test_list_as_text_fits_80_columns(capsys: pytest.CaptureFixture[str]) -> None:
