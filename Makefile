@@ -10,7 +10,7 @@
 #   test-part        Run the part of the slow tests that this commit selects, or PART
 #   test-newest      Run a review, the language tests and a binding on the newest Python
 #   test-page        Test the review page and the page of --html (needs Chromium)
-#   test-snapshot    Test `snapshot` on a local API server (needs micromamba)
+#   test-snapshot    Test `snapshot` and `check --manifests` on a local API server (needs micromamba)
 #   test-live        Compare the answers with a complete SYSTEM, whose programs are in PROGRAMS
 #   test-peers       Check the exports with Spin and TLC (needs spin, gcc, java)
 #   test-clusters    Run sweeps on local Ray and Dask clusters
@@ -153,7 +153,8 @@ $(VENV)/kubernetes/bin/kubectl: | $(READY)
 	micromamba create -q -y -p $(abspath $(VENV))/kubernetes -c conda-forge kubernetes-server=1.34 kubernetes-client=1.34 etcd
 
 test-snapshot: $(READY) $(KUBERNETES_BIN)/kubectl
-	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshot
+	GANGPROOF_KUBERNETES_BIN=$(abspath $(KUBERNETES_BIN)) $(BIN)/python -m pytest -q tests/gangproof/snapshot \
+		tests/gangproof/reproduction/test_manifests_real.py
 
 SYSTEM     ?= volcano
 SITUATIONS ?= 10
