@@ -9,7 +9,7 @@ from reference.cluster import Caveat, Effect
 from reference.manifests.core.index import Index
 from reference.manifests.core.templates import section, text_at
 from reference.manifests.workloads import ADAPTERS
-from reference.parsing.document import Field
+from reference.parsing.document import Field, ManifestError
 
 _POLICIES: Final = ("ValidatingAdmissionPolicy", "MutatingAdmissionPolicy")
 POLICY_KINDS: Final = (*_POLICIES, *(f"{kind}Binding" for kind in _POLICIES))
@@ -32,19 +32,27 @@ def policy_caveats(objects: Sequence[tuple[Field, str]], index: Index) -> Iterat
         if kind not in _POLICIES:
             continue
         name = text_at(policy, "metadata", "name")
-        bindings = (section(each, "spec") for each, other in objects if other == f"{kind}Binding")
-        actions = [_strings(each, "validationActions") for each in bindings if text_at(each, "policyName") == name]
-        only_reports = bool(actions) and all(each and "Deny" not in each for each in actions)
-        rules = section(policy, "spec", "matchConstraints").list_of("resourceRules")
-        of_core = (rule for rule in rules if _strings(rule, "apiGroups") & {"", "*"})
-        resources = {resource for rule in of_core for resource in _strings(rule, "resources")}
-        if (resources & _OF_PODS or any(_matches(rule, kinds) for rule in rules)) and not only_reports:
-            effects = Effect.BLOCKS
-            if resources & _OF_BINDINGS:
-                effects |= Effect.EVICTS  # one refused binding leaves a gang below its minimum
+        try:
+            effects = _effects(policy, name, [each for each, other in objects if other == f"{kind}Binding"], kinds)
+        except ManifestError:  # for example, a template with variables
+            effects = Effect.BLOCKS | Effect.EVICTS
+        if effects:
             if kind == "MutatingAdmissionPolicy":
                 effects |= Effect.ADMITS
-            yield policy, Caveat(kind, f"{kind} {name} applies to workloads, and is not evaluated", effects=effects)
+            yield policy, Caveat(kind, f"{kind} {name} may apply to workloads, and is not evaluated", effects=effects)
+
+
+def _effects(policy: Field, name: str, bindings: Sequence[Field], kinds: Sequence[tuple[str, str]]) -> Effect:
+    specs = (section(each, "spec") for each in bindings)
+    actions = [_strings(each, "validationActions") for each in specs if text_at(each, "policyName") == name]
+    if actions and all(each and "Deny" not in each for each in actions):
+        return Effect.NONE  # it only reports
+    rules = section(policy, "spec", "matchConstraints").list_of("resourceRules")
+    of_core = (rule for rule in rules if _strings(rule, "apiGroups") & {"", "*"})
+    resources = {resource for rule in of_core for resource in _strings(rule, "resources")}
+    if resources & _OF_BINDINGS:
+        return Effect.BLOCKS | Effect.EVICTS  # one refused binding leaves a gang below its minimum
+    return Effect.BLOCKS if resources & _OF_PODS or any(_matches(rule, kinds) for rule in rules) else Effect.NONE
 
 
 def _matches(rule: Field, kinds: Sequence[tuple[str, str]]) -> bool:

@@ -473,6 +473,12 @@ def test_no_start_is_promised_behind_a_driver_that_may_get_no_executor(system, d
     assert outlook(read(tmp_path, system, *busy(system, 2, 3, 4), *driver)) is Outlook.UNKNOWN
 
 
+def test_an_unreadable_admission_policy_is_a_doubt_and_no_error(tmp_path):
+    spec = {"matchConstraints": {"resourceRules": "${RULES}"}}
+    policy = obj("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", "p", spec=spec)
+    assert outlook(read(tmp_path, "volcano", *busy("volcano", 1, 0, 2), policy)) is Outlook.UNKNOWN
+
+
 @given(st.lists(st.tuples(st.integers(0, 9), st.integers(0, 3)), max_size=6), st.integers(0, 6))
 def test_no_pods_that_fit_a_node_use_more_than_the_bound(pods, gpus):
     sizes = Counter(Resources({"cpu": cpu, "gpu": gpu}) for cpu, gpu in pods)
