@@ -36,7 +36,7 @@ def test_show_lists_every_action_and_property(capsys):
 @pytest.mark.parametrize(("module", "status"), [("model.lowering", 2), ("reference.dynamics", 70)])
 def test_only_a_recursion_in_the_model_checker_is_blamed_on_the_spec(monkeypatch, module, status):
     scope = {"__name__": module}
-    exec("def main(*arguments, **options): main()", scope)
+    exec("def main(*arguments, **options): main()", scope)  # noqa: S102
     monkeypatch.setattr("click.Command.main", scope["main"])
     assert run(["list"]) == status
 
