@@ -124,7 +124,8 @@ def command(
         click.echo("\n" + "\n".join(map(paragraph, str(verdict.manifests).splitlines())), err=only_trace)
         other, first = verdict.manifests.property, verdict.first_violation
         if shown is None and first and other != first.name:
-            click.echo(f"To see that run, add --property {other}.", err=only_trace)
+            hint = f"That is not the counterexample above. To print it, add --property {other}."
+            click.echo(paragraph(hint), err=only_trace)
     if trace_file is not None:
         write_trace(machine, verdict, shown, form or "table", trace_file)
     if reports:

@@ -23,7 +23,7 @@ from reference.manifests import load
 
 _SECONDS: Final = 60
 _MAX_STEPS: Final = 5_000
-_WARNING: Final = "# Use a throwaway cluster: this replaces the scheduler's configuration."
+_WARNING: Final = "# Use a throwaway cluster: this can replace the scheduler's configuration."
 _README: Final = """\
 # A counterexample to {property}
 
@@ -68,6 +68,7 @@ def write_manifests(
         write_directory(Path(draft), texts)
         cluster = load(draft).cluster
     status, summary, needs_race = tried(cluster, plan, budget)
+    summary = " ".join([summary, *plan.run.remarks()])
     commands = tuple(_commands(plan, files, needs_race))
     texts["README.md"] = _README.format(
         property=plan.property,

@@ -23,7 +23,7 @@ from specs.kubernetes.parameters import Cycle, Edition, Scoring
 class Kubernetes(Translation):
     """A group is a Job, or single Pods in the order of the run if their requests differ."""
 
-    requires = "Kubernetes 1.37 with the feature gate GenericWorkload and the API scheduling.k8s.io/v1beta1"
+    requires = "Kubernetes; for PodGroups, 1.37 with the feature gate GenericWorkload and scheduling.k8s.io/v1beta1"
     submits = ("create_pod",)
     bookkeeping = ("judged",)
     urgent = ("bind", "victims_leave")
@@ -40,6 +40,14 @@ class Kubernetes(Translation):
     @property
     def _is_ranked(self) -> bool:
         return self.parameters["ranked"] and self.parameters["cycle"] is Cycle.POD_GROUP and len(self.gangs) > 1
+
+    def remarks(self) -> Iterator[str]:
+        if self.parameters["cycle"] is Cycle.POD_BY_POD:
+            yield (
+                "The files have plain Jobs, which cannot state a minimum. The spec assumes that each needs "
+                f"{self.parameters['min_count']} of its {self.parameters['pods']} pods at once. "
+                "`review` does not know that, so it may not confirm the fault."
+            )
 
     def setup(self) -> Iterator[File]:
         profile: Object = {"schedulerName": "default-scheduler"}

@@ -68,6 +68,10 @@ class Translation(ABC):
     def workload(self, gang: str) -> list[Object]:
         """Return the objects that a user submits."""
 
+    def remarks(self) -> Iterator[str]:
+        """Yield the sentences that a reader needs in order to match the files with the run."""
+        return iter(())
+
     def name(self, name: Name) -> str:
         """Return the Kubernetes name of a gang of the scene."""
         return "-".join(elements(name)[: self.name_parts])

@@ -88,7 +88,7 @@ def tried(cluster: Cluster, plan: Plan, budget: Budget) -> Trial:
     """Return whether some run of the reference scheduler ends in the plan's fault."""
     if plan.fault is None:
         text = "Only waiting gangs and evictions are compared, and they do not show this violation"
-        return Trial("unknown", f"{_UNKNOWN}. {text}. The files have the inputs of the run.")
+        return Trial("unknown", f"{_UNKNOWN}. {text}. The files have the run's objects, but not its timing.")
     facts = Facts(cluster, default_policy(cluster))
     planned = _Planned(facts.model, plan)
     ends, limit = dict[bool, Node[_Point, Action]](), ""  # the likeliest with the fault, and without it

@@ -7,7 +7,7 @@ from typing import Any, ClassVar, Final
 
 from gangproof.editing.text import as_json, as_yaml
 from gangproof.reproduction.translation import POOL, File, Object, Translation, amounts, job, manifest, template
-from model.scene import Name
+from model.scene import Name, PodState
 from specs.yunikorn.current.parameters import Recovery, Style
 from specs.yunikorn.parameters import Timers
 from specs.yunikorn.seed.parameters import Gate, Policy
@@ -45,6 +45,12 @@ class YuniKorn(Translation):
             return {"repaired": False, "recovery": Recovery.KEPT}
         policy = Policy.FAIR if parameters["policy"] is Policy.FAIR else Policy.FIFO
         return {"gate": Gate.NONE, "reject_fair": True, "strict_order": False, "policy": policy}
+
+    def remarks(self) -> Iterator[str]:
+        if self.count(self.scenes[-1], PodState.PLACEHOLDER):
+            yield "Bound pods include placeholders, which stay until their timeout."
+        if (reals := self.parameters.get("reals")) and reals < max(self.minimum.values()):
+            yield f"As in the spec with reals={reals}, each Job has fewer pods than its gang has placeholders."
 
     def setup(self) -> Iterator[File]:
         root = {"name": "root", "submitacl": "*", "queues": list(self._queues_below(None))}

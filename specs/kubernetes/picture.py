@@ -41,6 +41,8 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
             cluster.note(f"{g} has no PodGroup object yet")
         if s.misfit[g] != "NONE":
             cluster.note(f"A pod of {g} has another {s.misfit[g].lower().replace('_', ' ')}")
+    if scope.cycle is Cycle.POD_BY_POD:
+        cluster.note("Each pod is scheduled on its own")
     if scope.cycle is Cycle.POD_GROUP and scope.ranked and scope.groups > 1:
         cluster.note(f"Priority: {' < '.join(s.PodGroup)}")
 

@@ -51,6 +51,8 @@ def picture(scope: Scope, s: Any, cluster: Scene) -> None:
         if stage:
             cluster.pods(workers, None, **{stage: 1})
     cluster.note(f"min_workers {scope.min_workers}, max_workers {s.most}{' in each group' if scope.types > 1 else ''}")
+    if not scope.repaired and any(s.status[i] == "RAY_STOP_REQUESTED" for i in s.Instance):
+        cluster.note("Ray's autoscaler still counts a worker that it has asked to drain")
     if scope.max_nodes:
         cluster.note(f"At most {scope.max_nodes} in all groups together")
     if s.constraint:
