@@ -1,4 +1,4 @@
-"""A spec as a user writes it."""
+"""A spec as a user writes it, a browser, and the clock of cluster searches."""
 
 from __future__ import annotations
 
@@ -7,7 +7,14 @@ import shutil
 from pathlib import Path
 
 import pytest
+from analysis.step_clock import step_clock
 from command_line import TOY
+
+
+@pytest.fixture(autouse=True)
+def searches_count_steps():
+    with step_clock():
+        yield
 
 
 @pytest.fixture
