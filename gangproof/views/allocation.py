@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from statistics import fmean
 from typing import TYPE_CHECKING
 
+from gangproof.render.text import counted
 from gangproof.views.blocks import Block, Table, caveats, figure
 from gangproof.views.figures.canvas import COLOURS, canvas, label, to_svg
 
@@ -17,8 +18,8 @@ def curves(result: AllocationCurves) -> Iterator[Block]:
     """Yield the final allocation of each policy, and the curves."""
     names = [*result.curves, *(("optimal", "bound") if result.optima else ())]
     rows = [(name, *(f"{of(result.allocated(name)):.2f} %" for of in (fmean, min, max))) for name in names]
-    seeds = len(result.seeds)
-    yield f"GPUs allocated after all requests, of {result.capacity / 1000:,g}, with {seeds} seed{'s' * (seeds > 1)}."
+    seeds = counted(len(result.seeds), "seed")
+    yield f"GPUs allocated after all requests, of {result.capacity / 1000:,g}, with {seeds}."
     yield Table(("policy", "mean", "lowest", "highest"), rows)
     if result.curves:
         yield from figure("The GPUs that each policy leaves unallocated as requests arrive", lambda: _drawn(result))
