@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any, Literal, TypedDict
+from typing import TYPE_CHECKING, Any, Literal, NotRequired, TypedDict
 
 from gangproof.render.answers.views import View, each
 from gangproof.reproduction.result import ManifestsJson
@@ -47,7 +47,7 @@ class CheckAnswer(VerdictJson):
     """
 
     checkpoint: str | None
-    manifests: ManifestsJson | None
+    manifests: NotRequired[ManifestsJson | None]
 
 
 def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
