@@ -68,10 +68,11 @@ def _user_frames(frame: FrameType, stop: CodeType) -> Iterator[FrameType]:
 
 def _contents(names: dict[str, Any]) -> dict[str, tuple[object, object]]:
     """For each name, its value and the identities of the value's contents."""
-    return {name: (value, _inside(value)) for name, value in names.items() if not name.startswith("__")}
+    return {name: (value, identities_inside(value)) for name, value in names.items() if not name.startswith("__")}
 
 
-def _inside(value: object) -> object:
+def identities_inside(value: object) -> object:
+    """Return what identifies the contents of a mutable Python container or object, or None for any other value."""
     if isinstance(value, list):
         return tuple(map(id, value))
     if isinstance(value, dict):

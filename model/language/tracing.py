@@ -172,7 +172,7 @@ class Recording:
     """The variables that ``pending`` will write in this stage."""
     aliases: list[Alias] = field(default_factory=list)
     written_aliases: list[tuple[Alias, bool]] = field(default_factory=list, kw_only=True)
-    """The second names that are written, and whether their function also goes on using the first."""
+    """The second names that are written, and whether the way in which each is given and used suggests a copy."""
     passed: list[object] = field(default_factory=list, kw_only=True)
     """The arguments of replaced helpers, which count as used."""
     _names: set[str] = field(default_factory=set)

@@ -13,14 +13,14 @@ from collections.abc import Iterable, Iterator, MappingView
 from types import CodeType, FrameType, FunctionType, GeneratorType, MethodType, ModuleType
 
 from model.language import bytecode
-from model.language.blocks import is_read
+from model.language.blocks import identities_inside, is_read
 from model.language.data.base import Handle
-from model.language.errors import Location, definition, is_language, line_of
+from model.language.errors import Location, is_language, line_of
 from model.language.expressions import Expr, Read
 from model.language.indexing import Selection
 from model.language.refused import NoPythonValue
 from model.language.slips import working_copies
-from model.language.slips.working_copies import WRITING
+from model.language.slips.working_copies import WRITING, assignment
 from model.language.tracing import Alias, Recording, record
 from model.language.traps import operand_before, static_attribute
 from model.language.variables import VariableBase
@@ -33,25 +33,23 @@ def note_aliases(recording: Recording, frame: FrameType) -> None:
     """Record the second names that outlive the open stage, which ``frame`` is ending."""
     frames = list(_running(frame))
     finder = _Finder(recording, frames)
-    for each in frames:
+    for depth, each in enumerate(frames):
         code, own = each.f_code, dict(each.f_locals)
         for name, value in own.items():
             has_twin = sum(other is value for other in own.values()) > 1
-            is_outer = name in code.co_freevars or finder.is_declared_as(name, value)
+            is_outer = name in code.co_freevars
             if (is_outer and not has_twin) or not (variables := list(finder.variables(value))):
                 continue
             if any(_targets(code, name, _depth(value))):
                 for variable in variables:
-                    if variable.name != name or name in code.co_names:
-                        alias = Alias(name, variable, 0, _assignment(each, name))
-                        working_copies.note_copy(recording, each, alias, value)
-            if name in code.co_freevars:
+                    working_copies.note_copy(recording, frames[depth:], name, variable, finder.is_python_copy(value))
+            if is_outer or (finder.is_declared_as(name, value) and not has_twin):
                 continue
             found = finder.variables(_only_read(code, name, value))
             # A helper may take a variable under the variable's own name, unless it also reaches it in another way.
             others = [variable for variable in found if variable.name != name or has_twin or name in code.co_names]
             if others and is_read(code, each.f_lasti, name):
-                _note(recording, name, others, _assignment(each, name))
+                _note(recording, name, others, assignment(each, name))
         for value in _waiting_operands(each):
             if isinstance(value, Expr | Handle):
                 _note(recording, "an operand", finder.variables(value), line_of(each))
@@ -92,11 +90,20 @@ class _Finder:
         outside += [each.__self__ for each in outside if isinstance(each, MethodType)]
         owners = (each for each in outside if not isinstance(each, type | ModuleType))
         parts = [part for each in owners for part in _attributes(each).values()]
-        self._older = set(map(id, (*outside, *parts)))
+        self._older = {id(each): each for each in (*outside, *parts)}
         """The objects in which the spec keeps its variables."""
 
     def is_declared_as(self, name: str, value: object) -> bool:
         return any(name in scope and scope[name] is value for scope in self._scopes)
+
+    def is_python_copy(self, value: object) -> bool:
+        """Return whether ``value`` is a new container with the same contents as another, like ``dict(pools)``."""
+        contents = identities_inside(value)
+        if not contents or id(value) in self._older:
+            return False
+        others = (*self._older.values(), *(each for names in self._locals for each in names.values()))
+        alike = (each for each in others if type(each) is type(value) and each is not value)
+        return any(identities_inside(each) == contents for each in alike)
 
     def variables(self, value: object) -> Iterator[VariableBase]:
         todo, seen = [value], set[int]()
@@ -195,16 +202,6 @@ def _depth(value: object, limit: int = 4) -> int:
         return 0
     inside = value.values() if isinstance(value, dict) else value
     return 1 + min((_depth(each, limit - 1) for each in inside), default=0)
-
-
-def _assignment(frame: FrameType, name: str) -> Location:
-    """Return the line that has set ``name``."""
-    found, i = bytecode.executing(frame)
-    stores = [each for each in found if each.opname == "STORE_LOCAL" and each.argval == name]
-    earlier = [each for each in stores if each.offset < found[i].offset]
-    for each in earlier[-1:] or stores[:1]:
-        return Location(frame.f_code.co_filename, bytecode.line_at(frame.f_code, each.offset))
-    return definition(frame.f_code)
 
 
 def _waiting_operands(frame: FrameType) -> Iterator[object]:

@@ -1,8 +1,10 @@
 """Finds a second name through which a variable is written, although its author takes it for a copy: ``left = free``.
 
-A second name is also a correct way to write a variable, as in ``take(free)`` or ``pool = s.free``. So a write alone
-is no slip. The action must also treat the two names as two values, in one of these ways:
+A second name is also a correct way to write a variable, as in ``take(free)``, ``free = s.free`` or
+``pool = gpus if on_gpu else cpus``. So a write alone is no slip. One of these must also be true:
 
+- The name is read after the write, and there is no other reason for it: it only renames the variable, or holds a
+  Python copy of a container of variables.
 - One function gives the name, and goes on using both names after a write.
 - An expression makes sense only for two values, such as ``free - left`` or ``free.next = left``.
 """
@@ -11,17 +13,17 @@ from __future__ import annotations
 
 import functools
 import itertools
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from types import CodeType, FrameType
 from typing import NamedTuple
 
 from model.language import bytecode
 from model.language.blocks import is_read, reachable
 from model.language.bytecode import Instruction
-from model.language.errors import Location
+from model.language.errors import Location, definition
 from model.language.expressions import Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
 from model.language.tracing import Alias, Recording, Stage
-from model.language.traps import static_attribute
+from model.language.traps import operand_before, static_attribute
 from model.language.variables import VariableBase
 from model.language.walking import in_scope, walk
 
@@ -29,7 +31,7 @@ WRITING = {"add", "append", "assign", "clear", "discard", "expire", "receive", "
 """The methods that change a set, a queue, a record, a channel or a timer."""
 
 _LOADS = ("LOAD_LOCAL", "LOAD_GLOBAL")
-_UNPACKING = ("STORE_LOCAL", "SWAP", "UNPACK_SEQUENCE", "BUILD_TUPLE")
+_UNPACKING = ("STORE_LOCAL", "COPY", "SWAP", "UNPACK_SEQUENCE", "BUILD_TUPLE")
 _COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 
 
@@ -40,16 +42,42 @@ class _Mention(NamedTuple):
     is_write: bool
 
 
-def note_copy(recording: Recording, frame: FrameType, alias: Alias, value: object) -> None:
-    """Record that the running function ``frame`` writes through ``alias``, which is its name for ``value``."""
-    instructions = bytecode.instructions(frame.f_code)
-    stores = [i for i, each in enumerate(instructions) if each.opname == "STORE_LOCAL" and each.argval == alias.name]
-    if any(_source(instructions, store).opname == "FOR_ITER" for store in stores):
+def note_copy(
+    recording: Recording, frames: Sequence[FrameType], name: str, variable: VariableBase, is_python_copy: bool
+) -> None:
+    """Record that the function ``frames[0]`` writes ``variable`` through ``name``. The other frames have called it."""
+    frame = frames[0]
+    code = frame.f_code
+    value = frame.f_locals[name]
+    instructions = bytecode.instructions(code)
+    stores = _stores(code, name)
+    if any(instructions[_end_of_source(instructions, store)].opname == "FOR_ITER" for store in stores):
         return  # in a loop over several variables, one of them is bound to meet itself
-    is_written = alias.variable.name in recording.written_later
-    is_written |= any(update.variable is alias.variable for update in recording.updates)
-    is_mixed = is_written and _is_plain(instructions, stores) and _uses_both(frame, alias.name, value, stores[0])
-    recording.written_aliases.append((alias, is_mixed))
+    is_written = variable.name in recording.written_later
+    is_written |= any(update.variable is variable for update in recording.updates)
+    # A copy that is never read would be useless, so the variable is meant.
+    may_be_copy = is_written and _is_read_later(frame, name, value)
+    if variable.name != name or name in code.co_names:
+        is_mixed = may_be_copy and _is_plain(code, name) and _uses_both(frame, name, value)
+        recording.written_aliases.append((Alias(name, variable, 0, assignment(frame, name)), is_mixed))
+    if not may_be_copy:
+        return
+    for holder in frames:
+        for own, held in holder.f_locals.items():
+            if held is value and _stores(holder.f_code, own):
+                if is_python_copy or _only_renames(holder.f_code, own, variable):
+                    recording.written_aliases.append((Alias(own, variable, 0, assignment(holder, own)), True))
+
+
+def assignment(frame: FrameType, name: str) -> Location:
+    """Return the line that has set ``name``."""
+    code = frame.f_code
+    instructions, current = bytecode.executing(frame)
+    stores = _stores(code, name)
+    earlier = [store for store in stores if store < current]
+    for store in earlier[-1:] or stores[:1]:
+        return Location(code.co_filename, bytecode.line_at(code, instructions[store].offset))
+    return definition(code)
 
 
 def findings(recording: Recording, kept: set[int]) -> Iterator[tuple[Location, str]]:
@@ -60,39 +88,70 @@ def findings(recording: Recording, kept: set[int]) -> Iterator[tuple[Location, s
     if not recording.written_aliases:
         return
     confused = {id(variable) for variable in _met_by_themselves(recording)} - kept
-    for alias, is_mixed in recording.written_aliases:
-        if is_mixed or id(alias.variable) in confused:
+    for alias, is_taken_for_copy in recording.written_aliases:
+        if is_taken_for_copy or id(alias.variable) in confused:
             problem = f"{alias.name} is not a copy of {alias.variable.label}, so a write to one changes both"
             yield alias.at, f"{problem}; for a working copy, use local()"
 
 
-# ---- both names in one function
+# ---- how a function gives and uses a name
 
 
-def _source(instructions: list[Instruction], store: int) -> Instruction:
-    """Return the instruction that computes the right side of an assignment, or its last item."""
-    return next(each for each in reversed(instructions[:store]) if each.opname not in _UNPACKING)
+def _stores(code: CodeType, name: str) -> list[int]:
+    """Return the indices of the instructions that assign ``name``."""
+    instructions = bytecode.instructions(code)
+    return [i for i, each in enumerate(instructions) if each.opname == "STORE_LOCAL" and each.argval == name]
 
 
-def _is_plain(instructions: list[Instruction], stores: list[int]) -> bool:
+def _end_of_source(instructions: list[Instruction], store: int) -> int:
+    """Return the index of the instruction that computes the right side of an assignment, or its last item."""
+    return next(i for i in reversed(range(store)) if instructions[i].opname not in _UNPACKING)
+
+
+def _is_plain(code: CodeType, name: str) -> bool:
     """Return whether the name always stands for the same variable, unlike ``pool = gpus if on_gpu else cpus``."""
-    if len(stores) != 1 or any(each.target == stores[0] for each in instructions):
-        return False
-    # The items of a tuple are stored one after the other.
-    is_unpacked = any(instructions[stores[0] + side].opname in _UNPACKING for side in (-1, 1))
-    return is_unpacked or _source(instructions, stores[0]).opname in (*_LOADS, "LOAD_ATTR")
+    instructions = bytecode.instructions(code)
+    joins = {each.target for each in instructions}
+    sources: set[object] = set()
+    for store in _stores(code, name):
+        end = _end_of_source(instructions, store)
+        if end + 1 in joins or instructions[end + 1].opname == "UNPACK_SEQUENCE":
+            return False
+        # The items of a tuple are stored one after the other.
+        is_item = any(instructions[store + side].opname in _UNPACKING for side in (-1, 1))
+        if not is_item and instructions[end].opname not in (*_LOADS, "LOAD_ATTR"):
+            return False
+        path = tuple(instructions[i].argval for i in operand_before(instructions, end + 1))
+        sources.add(store if is_item else path)
+    return len(sources) == 1
 
 
-def _uses_both(frame: FrameType, name: str, value: object, store: int) -> bool:
+def _only_renames(code: CodeType, name: str, variable: VariableBase) -> bool:
+    """Return whether ``name`` is given as in ``left = free``, and is not just shorter, as in ``pool = s.pool``."""
+    return name != variable.name and name not in code.co_names and _is_plain(code, name)
+
+
+def _is_read_later(frame: FrameType, name: str, value: object) -> bool:
     code = frame.f_code
     if not is_read(code, frame.f_lasti, name):
         return False
+    instructions = bytecode.instructions(code)
+    # A helper that the function has defined earlier may be called later.
+    helpers = (i for i, each in enumerate(instructions) if _is_helper(each.argval))
+    places = {*reachable(code, frame.f_lasti), *helpers}
+    return _Mention((name,), is_write=False) in _mentions(code, places, {name: value}, value)
+
+
+def _is_helper(constant: object) -> bool:
+    return isinstance(constant, CodeType) and constant.co_name != "<genexpr>"
+
+
+def _uses_both(frame: FrameType, name: str, value: object) -> bool:
+    code = frame.f_code
     names = {**frame.f_globals, **frame.f_locals}
-    later = list(_mentions(code, reachable(code, frame.f_lasti), names, value))
-    if _Mention((name,), is_write=False) not in later:
-        return False  # a copy that is never read would be useless, so the variable is meant
-    since_assignment = _mentions(code, range(store, len(bytecode.instructions(code))), names, value)
-    writes = [mention for mention in since_assignment if mention.is_write]
+    later = _mentions(code, reachable(code, frame.f_lasti), names, value)
+    since_assignment = range(_stores(code, name)[0], len(bytecode.instructions(code)))
+    writes = (mention for mention in _mentions(code, since_assignment, names, value) if mention.is_write)
     return any(mention.path != (name,) for mention in (*later, *writes))
 
 

@@ -77,7 +77,7 @@ def body_from(random, has_locals=True):
 
 
 def working_copy_from(random):
-    """Return a body that plans on a second name for a variable, and then uses the first name again."""
+    """Return a body that plans on a second name for a variable, and then reads it, with or without the first name."""
     writer, scope = _Writer(random, has_locals=True), {"symbol": ["k"]}
     variable, change, endings = random.choice(_WORKING_COPIES)
     lines = writer.block(scope, "", random.choice([0, 0, 1])) + writer.then(scope, "")
@@ -104,6 +104,8 @@ _WORKING_COPIES = [
             "y.next += ite(left < x, 1, 2)",
             "require(left < 2)\ny.next += x",
             "x.next += 1\nthen()\ny.next += left",
+            "y.next += left",
+            "require(between(2, left) > 0)",
         ],
     ),
     (
@@ -112,6 +114,8 @@ _WORKING_COPIES = [
         [
             "y.next += total() - sum_(left[n] for n in Job)",
             "y.next += held[k] + left[<<symbol>>]",
+            "y.next += total() + left[k]",
+            "require(left[<<symbol>>] < 3)",
             "for n in Job:\n    held[n] = left[n]",
         ],
     ),

@@ -173,6 +173,8 @@ def test_other_names_keep_their_value(spec, body):
 PLAN = "for j in in_order(Job):\n  with when(left > 0):\n    left.next -= 1\n"
 PLAN_ARRAY = "left = running\nfor j in in_order(Job):\n  left[j] = ~any_(left[i] for i in Job)\n"
 PLAN_HELPER = f"def plan(left):\n{textwrap.indent(PLAN, '  ')}  return left\n"
+PLAN_ITEM = PLAN.replace("left", "left[0]")
+TAKE = PLAN.replace("left", "pool")
 
 
 @pytest.mark.parametrize(
@@ -194,6 +196,20 @@ PLAN_HELPER = f"def plan(left):\n{textwrap.indent(PLAN, '  ')}  return left\n"
         f"{PLAN_ARRAY}for j in Job:\n  running[j] = left[j]",
         f"{PLAN_ARRAY}t = choose(Team)\ncharged.next = count_(left[k] & (team_of[k] == t) for k in Job) - _used(t)",
         "left = line\nfor j in in_order(Job):\n  left.remove(j)\ncharged.next = line.length() - left.length()",
+        f"left = free\n{PLAN}",
+        f"left = rest = free\n{PLAN}",
+        f"left = free\n{PLAN}left = free\n{PLAN}",
+        f"left = free\nrequire(free > 0)\nbefore = let(free)\n{PLAN}charged.next = before - left",
+        f"def used():\n  return 2 - free\nleft = s.pool\n{PLAN}charged.next = used()",
+        f"def fits():\n  return left > 0\nleft = free\n{PLAN.replace('left > 0', 'fits()')}",
+        f"left = free\ndef plan():\n{textwrap.indent(PLAN, '  ')}plan()",
+        "left = free\n_place(left)",
+        f"def plan(free):\n{textwrap.indent(PLAN.replace('left', 'free'), '  ')}left = free\nplan(left)",
+        PLAN_ARRAY,
+        f"pools = [free]\nleft = pools\n{PLAN_ITEM}",
+        f"pools = [free]\nleft = pools[:]\n{PLAN_ITEM}",
+        f"pools = {{0: free}}\nleft = dict(pools)\n{PLAN_ITEM}",
+        f"import copy\nleft = copy.copy(s)\n{PLAN.replace('left', 'left.pool')}",
     ],
 )
 def test_a_working_copy_that_is_the_variable_is_a_slip(spec, body):
@@ -203,11 +219,16 @@ def test_a_working_copy_that_is_the_variable_is_a_slip(spec, body):
 @pytest.mark.parametrize(
     "body",
     [
-        f"left = free\n{PLAN}charged.next = 2 - left",
-        f"left = free\nrequire(free > 0)\nbefore = let(free)\n{PLAN}charged.next = before - left",
-        f"left = free\ntotal = local(2)\nrequire(free > 0)\n{PLAN}charged.next = total - left",
+        f"pool = s.pool\n{TAKE}charged.next = 2 - pool",
+        f"pool = s.pool\nrequire(free > 0)\nbefore = let(free)\n{TAKE}charged.next = before - pool",
+        f"pool = s.pool\ntotal = local(2)\nrequire(free > 0)\n{TAKE}charged.next = total - pool",
+        f"pool = [free, charged][0]\n{TAKE}charged.next = 2 - free",
+        f"pools = [free, charged]\npool, bill = pools\n{TAKE}bill.next = 2 - pool",
+        f"if jobs > 1:\n  left = free\nelse:\n  left = charged\n{PLAN}charged.next = 2 - left",
+        f"left = [free]\n{PLAN_ITEM}charged.next = 2 - left[0]",
+        "left = free\nrequire(left > 0)\nleft.next -= 2\nthen()\ncharged.next = 2 - free",
         f"left = free if jobs > 1 else charged\n{PLAN}charged.next = 2 - free",
-        f"def used():\n  return 2 - free\nleft = s.pool\n{PLAN}charged.next = used()",
+        f"def used():\n  return 2 - free\npool = s.pool\n{TAKE}charged.next = used()",
         f"{PLAN_HELPER}before = let(free)\nplan(free)\ncharged.next = before - free",
         f"for left in (free,):\n{textwrap.indent(PLAN, '  ')}  charged.next = 2 + free - left",
         "left = free\nfor j in in_order(Job):\n  with when(free > 0):\n    left.next -= 1\ncharged.next = 2 - free",
