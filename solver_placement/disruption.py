@@ -15,8 +15,8 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from reference.cluster import Cluster, RunningPod, total
-from reference.framework.neighbourhood import selects_labels
+from reference.cluster import Cluster, DisruptionBudget, RunningPod, total
+from reference.cluster.budgets import guarding_budgets
 from reference.validate import validate
 from solver_placement.answer import Phase, Solution, Status
 from solver_placement.classes.movers import NO_QUEUE
@@ -75,13 +75,12 @@ def with_moves(cluster: Cluster, solve: Callable[[Cluster, float], Solution], ti
 
 
 def _budgets(cluster: Cluster) -> list[_Budget]:
-    pods = (*cluster.running, *cluster.foreign)
-    return [
-        _Budget(
-            frozenset(p.name for p in pods if selects_labels(each.selector, p.neighbours.labels)), max(each.allowed, 0)
-        )
-        for each in cluster.disruption_budgets
-    ]
+    budgets = cluster.disruption_budgets
+    guarded: dict[DisruptionBudget, set[str]] = {budget: set() for budget in budgets}
+    for pod in (*cluster.running, *cluster.foreign):
+        for budget in guarding_budgets(budgets, pod.name, pod.neighbours.label_map, is_terminating=pod.is_terminating):
+            guarded[budget].add(pod.name)
+    return [_Budget(frozenset(guarded[budget]), max(budget.allowed, 0)) for budget in budgets]
 
 
 def _exceeded(budgets: Sequence[_Budget], solution: Solution) -> Iterator[tuple[_Budget, list[str]]]:

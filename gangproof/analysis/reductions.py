@@ -129,7 +129,8 @@ def _shapes(model: Model, state: State) -> Callable[[str], Hashable]:
     has_rules = has_rules or any(
         g.neighbours.preferred for each in gangs if each.lacks_pods for g in each.definition.task_groups
     )
-    if has_rules or (model.may_evict and state.base.disruption_budgets):  # these tell pods apart by their labels
+    has_budgets = any(budget.affects_preemption for budget in state.base.disruption_budgets)
+    if has_rules or (model.may_evict and has_budgets):  # these tell pods apart by their labels
         return lambda name: name
     if state.base.resource_quotas or state.base.settings.kueue:
         return lambda name: name if state.members.get(name, [True])[0] else _shape(model, state, name)

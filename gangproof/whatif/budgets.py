@@ -7,10 +7,8 @@ from collections.abc import Collection
 from dataclasses import dataclass
 
 from gangproof.editing.source import Source
-from reference.cluster import DisruptionBudget
-from reference.manifests.core.neighbours import NAMESPACE
-from reference.manifests.core.pods import Pod
-from reference.manifests.core.templates import text_at
+from reference.cluster.budgets import guarding_budgets
+from reference.cluster.neighbours import NAMESPACE
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,20 +25,11 @@ def drain_budgets(source: Source, nodes: Collection[str]) -> DrainBudgets:
     evictions = Counter[str]()
     refusing = set[str]()
     for pod in source.collection.pods if budgets else ():
-        if pod.node in nodes and pod.full_name not in source.daemons and _is_checked(pod):
-            own = [budget for budget in budgets if _selects(budget, pod)]
+        if pod.is_bound and pod.node in nodes and pod.full_name not in source.daemons:
+            labels = {**pod.labels.raw, NAMESPACE: pod.namespace}
+            own = guarding_budgets(budgets, pod.full_name, labels, is_terminating=pod.is_terminating)
             evictions.update(budget.name for budget in own)
             # The API evicts no pod that has two budgets, whatever they allow.
             refusing.update(budget.name for budget in own if not budget.allowed or len(own) > 1)
     delaying = {budget.name for budget in budgets if evictions[budget.name] > budget.allowed}
     return DrainBudgets(tuple(sorted(refusing)), tuple(sorted(delaying - refusing)))
-
-
-def _is_checked(pod: Pod) -> bool:
-    """No budget applies to a pod that has not started, has ended, or is being deleted."""
-    return pod.is_bound and not pod.is_terminating and text_at(pod.source, "status", "phase") != "Pending"
-
-
-def _selects(budget: DisruptionBudget, pod: Pod) -> bool:
-    labels = {**pod.labels.raw, NAMESPACE: pod.namespace}
-    return all(requirement.matches(labels) for requirement in budget.selector)

@@ -1,15 +1,16 @@
-"""What controllers do after a patch of a workload that has pods or a PodGroup."""
+"""What controllers do after a patch of a workload that has pods or a PodGroup, or of a disruption budget."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from typing import Final
 
-from gangproof.editing.edits import Edit, delete
+from gangproof.editing.edits import Edit, delete, remove
 from gangproof.editing.source import Source
 from gangproof.whatif.groups import follow_group, pod_group_of
 from reference.cluster import Caveat, Effect
 from reference.manifests import volcano
+from reference.manifests.assembly.budgets import BUDGET
 from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
@@ -22,6 +23,8 @@ _ROLLS_OUT: Final = ("Deployment", "LeaderWorkerSet", "RayService", "StatefulSet
 _ROLLOUT_FIELDS: Final = ("strategy", "updateStrategy", "rolloutStrategy", "paused")
 _GROWS: Final = ("Deployment", "ReplicaSet", "StatefulSet")
 """The reader adds the missing replicas of these."""
+_BUDGET_FIELDS: Final = ("selector", "minAvailable", "maxUnavailable")
+"""The status of a PodDisruptionBudget follows from these."""
 
 
 def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tuple[list[Edit], list[Caveat]]:
@@ -36,6 +39,9 @@ def follow_patches(before: Source, after: Source, *, has_new_work: bool) -> tupl
         new = objects.get((old.group, old.kind, old.full_name), old)
         return None if new.spec.value == old.spec.value else new
 
+    for budget in before.collection.index.of(*BUDGET):
+        if (new := patched(budget)) and any(new.spec.peek(key) != budget.spec.peek(key) for key in _BUDGET_FIELDS):
+            edits.append(remove(new.field, "status"))  # the reader then counts the pods, as the controller would
     for was, pods in _workloads(before):
         old, group, doubt = was.source, pod_group_of(before, was), ""
         if new := patched(old):

@@ -4,7 +4,8 @@ Amounts are integers. A topology domain is a set of nodes that agree on some lab
 label per tier, so every system's topology is the same rule. `features` lets an engine state which rules it supports.
 """
 
-from reference.cluster.cluster import Cluster, DisruptionBudget, RunningPod
+from reference.cluster.budgets import DisruptionBudget
+from reference.cluster.cluster import Cluster, RunningPod
 from reference.cluster.gang import NOBODY, Application, CompositeGroup, GangStyle, TaskGroup, User
 from reference.cluster.neighbours import ALONE, HostPort, InterPodConstraints, PodAffinityTerm, SpreadConstraint
 from reference.cluster.node import (

@@ -8,9 +8,10 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from gangproof._notebook import Viewed
+from reference.cluster.budgets import DisruptionBudget
 from reference.cluster.controller import Controller, ResourceQuota
 from reference.cluster.gang import NOBODY, Application, TaskGroup, User
-from reference.cluster.neighbours import ALONE, InterPodConstraints, Selector
+from reference.cluster.neighbours import ALONE, InterPodConstraints
 from reference.cluster.node import ANYWHERE, DEVICE, Constraints, Node
 from reference.cluster.node_pool import NodePool
 from reference.cluster.node_type import NodeType
@@ -67,15 +68,6 @@ class RunningPod:
     """That of a pod in no task group, if the input has its workload."""
     outlives_first: bool = field(default=False, kw_only=True)
     """Whether the first pod of its application is known to be gone, so that it is not YuniKorn's originator."""
-
-
-@dataclass(frozen=True, slots=True)
-class DisruptionBudget:
-    """A PodDisruptionBudget: ``allowed`` of the pods that ``selector`` matches may be evicted."""
-
-    name: str
-    selector: Selector
-    allowed: int
 
 
 @dataclass(frozen=True, slots=True)

@@ -7,12 +7,20 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from typing import Final
 
 from gangproof._aliases import renamed_attribute
 from reference.cluster.node import Requirement
 
 Selector = tuple[Requirement, ...]
 """A label selector. All requirements must hold, so an empty one selects every pod."""
+NAMESPACE: Final = "kubernetes.io/metadata.namespace"
+"""The label that holds a pod's namespace."""
+
+
+def has_no_labels(labels: Mapping[str, str]) -> bool:
+    """Return whether a pod was read from an object without labels, so that it has only those that gangproof adds."""
+    return NAMESPACE in labels and all(key == NAMESPACE or key.startswith("gangproof.dev/") for key in labels)
 
 
 @dataclass(frozen=True, slots=True)

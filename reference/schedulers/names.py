@@ -18,4 +18,9 @@ def pod_name(app: str, group: str, number: int) -> str:
     return f"{group_name(app, group)}|{number}"
 
 
+def running_name(pod: str) -> str:
+    """Return the name of a bound pod. It has one bar, so it is never the name of a pending pod."""
+    return f"running|{part(pod)}"
+
+
 __all__ = ["group_name", "part", "pod_name"]

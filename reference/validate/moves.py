@@ -2,9 +2,22 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from reference.cluster import PODS, Application, Assignment, Cluster, Placement, Resources, TaskGroup
+from reference.cluster import (
+    PODS,
+    Application,
+    Assignment,
+    Cluster,
+    DisruptionBudget,
+    Placement,
+    Resources,
+    RunningPod,
+    TaskGroup,
+)
+from reference.cluster.budgets import guarding_budgets
 from reference.validate.gangs import Fault
 
 
@@ -35,10 +48,7 @@ def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placemen
             group = TaskGroup("pod", 1, request, pod.constraints, neighbours=pod.neighbours)
             apps.append(Application(f"moved {pod.name}", pod.queue, (group,)))
             assignments.append(Assignment(apps[-1].name, group.name, move.target, 1))
-    for budget in cluster.disruption_budgets:
-        count = sum(all(rule.matches(dict(pod.neighbours.labels)) for rule in budget.selector) for pod in moved)
-        if count > max(budget.allowed, 0):
-            faults.append((budget.name, f"{count} of its pods are moved, but the budget allows {budget.allowed}"))
+    faults += _refused_evictions(cluster.disruption_budgets, moved)
     after = replace(
         cluster,
         nodes=tuple(nodes.values()),
@@ -47,3 +57,15 @@ def as_placed(cluster: Cluster, placement: Placement) -> tuple[Cluster, Placemen
         foreign=tuple(pod for name, pod in staying.items() if name in foreign),
     )
     return after, replace(placement, assignments=tuple(assignments), moves=()), faults
+
+
+def _refused_evictions(budgets: Sequence[DisruptionBudget], moved: Sequence[RunningPod]) -> Iterator[Fault]:
+    evictions = Counter[DisruptionBudget]()
+    for pod in moved:
+        own = guarding_budgets(budgets, pod.name, pod.neighbours.label_map, is_terminating=pod.is_terminating)
+        evictions.update(own)
+        if len(own) > 1:
+            yield pod.name, f"is moved, but {len(own)} budgets select it, so it cannot be evicted"
+    for budget, count in evictions.items():
+        if count > max(budget.allowed, 0):
+            yield budget.name, f"{count} of its pods are moved, but the budget allows {budget.allowed}"

@@ -3,55 +3,116 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
 from typing import Final
 
 from reference.cluster import DisruptionBudget, Operator, Requirement
+from reference.cluster.neighbours import NAMESPACE, Selector
 from reference.manifests.assembly.builder import ClusterBuilder
-from reference.manifests.core.neighbours import NAMESPACE, read_label_selector
-from reference.manifests.core.objects import whole_number
+from reference.manifests.core.neighbours import read_label_selector
+from reference.manifests.core.objects import Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import section, text_at
 from reference.parsing.document import Field
 
+BUDGET: Final = ("policy", "PodDisruptionBudget")
 _WITHOUT_SCALE: Final = ("Job", "DaemonSet")
 """Controllers that are known to have no scale subresource. Volcano's Job has none either."""
 
 
+@dataclass(frozen=True, slots=True)
+class _Status:
+    """``disruptionsAllowed``, ``currentHealthy`` and ``desiredHealthy``."""
+
+    allowed: int = 0
+    healthy: int = 0
+    desired: int = 0
+
+
 def read_budgets(builder: ClusterBuilder) -> tuple[DisruptionBudget, ...]:
     """Return each budget with the disruptions that its status allows, or that its controller would allow."""
-    found: list[DisruptionBudget] = []
-    for each in builder.index.of("policy", "PodDisruptionBudget"):
-        selector, namespace = read_label_selector(each.spec.get("selector")), each.namespace
-        if (stated := each.status.get("disruptionsAllowed")) is not None:
-            allowed = whole_number(stated, 0)
-        else:
-            near = (pod for pod in builder.pods if pod.namespace == namespace and pod.is_active)
-            pods = [pod for pod in near if all(rule.matches(pod.labels.raw) for rule in selector)]
-            allowed = _allowed(each.spec, pods)
-        inside = Requirement(NAMESPACE, Operator.IN, (namespace,))
-        found.append(DisruptionBudget(each.full_name, (*selector, inside), allowed))
-    return tuple(found)
+    objects = builder.index.of(*BUDGET)
+    active: dict[str, list[Pod]] = {budget.namespace: [] for budget in objects}
+    for pod in builder.pods if objects else ():
+        if pod.is_active and pod.namespace in active:
+            active[pod.namespace].append(pod)
+    unready = {name: [pod for pod in pods if pod.is_bound and not _is_ready(pod)] for name, pods in active.items()}
+    return tuple(_read(budget, active[budget.namespace], unready[budget.namespace]) for budget in objects)
 
 
-def _allowed(spec: Field, pods: Sequence[Pod]) -> int:
+def _read(budget: Object, active: Sequence[Pod], unready: Sequence[Pod]) -> DisruptionBudget:
+    """``active`` and ``unready`` are pods of the budget's namespace."""
+    selector = _selector(budget)
+    status = _status(budget, selector, active)
+    own_unready = _selected(selector, unready)
+    unstarted = frozenset(pod.full_name for pod in own_unready if _is_unstarted(pod))
+    always_allows = text_at(budget.spec, "unhealthyPodEvictionPolicy") == "AlwaysAllow"
+    unguarded = own_unready if always_allows or status.healthy >= status.desired > 0 else []
+    disrupted = section(budget.status, "disruptedPods").mapping()
+    return DisruptionBudget(
+        budget.full_name,
+        (*selector, Requirement(NAMESPACE, Operator.IN, (budget.namespace,))),
+        status.allowed,
+        disrupted=frozenset(f"{budget.namespace}/{name}" for name in disrupted),
+        unstarted=unstarted,
+        unguarded=frozenset(pod.full_name for pod in unguarded) - unstarted,
+    )
+
+
+def _selector(budget: Object) -> Selector:
+    """In policy/v1beta1, an empty selector matches nothing, like an absent one."""
+    selector = read_label_selector(budget.spec.get("selector"))
+    if not selector and text_at(budget.field, "apiVersion") == "policy/v1beta1":
+        return read_label_selector(None)
+    return selector
+
+
+def _selected(selector: Selector, pods: Iterable[Pod]) -> list[Pod]:
+    return [pod for pod in pods if all(requirement.matches(pod.labels.raw) for requirement in selector)]
+
+
+def _status(budget: Object, selector: Selector, pods: Sequence[Pod]) -> _Status:
+    """Return the stated status. The controller is about to replace one that is older than the spec."""
+    allowed = budget.status.get("disruptionsAllowed")
+    generation = whole_number(budget.metadata.get("generation"), 0)
+    is_stale = whole_number(budget.status.get("observedGeneration"), generation) < generation
+    if allowed is None or is_stale:
+        return _computed(budget.spec, _selected(selector, pods))
+    healthy = budget.status.get("currentHealthy")
+    desired = budget.status.get("desiredHealthy")
+    # A hand-written status may lack the counts.
+    counted = _Status() if healthy and desired else _computed(budget.spec, _selected(selector, pods))
+    return _Status(
+        allowed=whole_number(allowed, 0),
+        healthy=whole_number(healthy, counted.healthy),
+        desired=whole_number(desired, counted.desired),
+    )
+
+
+def _computed(spec: Field, pods: Sequence[Pod]) -> _Status:
     """All but a whole ``minAvailable`` refer to the scale of the pods' controllers. Without one, nothing is allowed."""
-    most, least = spec.get("maxUnavailable"), spec.get("minAvailable")
+    most = spec.get("maxUnavailable")
+    least = spec.get("minAvailable")
     is_relative = most is not None or (least is not None and isinstance(least.value, str))
-    expected = sum(not pod.is_bare for pod in pods) if is_relative else len(pods)
-    needed = expected - _scaled(most, expected) if most else _scaled(least, expected)
+    expected = sum(pod.count for pod in pods if not (is_relative and pod.is_bare))
+    desired = max(expected - _scaled(most, expected), 0) if most else _scaled(least, expected)
     lacks_scale = any(pod.owners[0][0] in _WITHOUT_SCALE for pod in pods if pod.owners)
-    if not expected or (is_relative and lacks_scale):
-        return 0
-    return max(sum(map(_is_healthy, pods)) - max(needed, 0), 0)
+    if not (expected and (most or least)) or (is_relative and lacks_scale):
+        return _Status()
+    healthy = sum(pod.is_bound and not pod.is_terminating and _is_ready(pod) for pod in pods)
+    return _Status(allowed=max(healthy - desired, 0), healthy=healthy, desired=desired)
 
 
-def _is_healthy(pod: Pod) -> bool:
-    """Hand-written pods have no conditions, so a bound pod counts unless its status says otherwise."""
-    status = section(pod.source, "status")
-    readiness = (text_at(each, "status") for each in status.list_of("conditions") if text_at(each, "type") == "Ready")
-    is_ready = next(readiness, "True") == "True" and text_at(status, "phase") != "Pending"
-    return pod.is_bound and not pod.is_terminating and is_ready
+def _is_ready(pod: Pod) -> bool:
+    """Hand-written pods have no conditions, so a bound pod is ready unless its status says otherwise."""
+    conditions = section(pod.source, "status").mappings_of("conditions")
+    readiness = (condition.get("status") for condition in conditions if condition.get("type") == "Ready")
+    return next(readiness, "True") in ("True", True) and not _is_unstarted(pod)
+
+
+def _is_unstarted(pod: Pod) -> bool:
+    return text_at(pod.source, "status", "phase") == "Pending"
 
 
 def _scaled(field: Field | None, pods: int) -> int:

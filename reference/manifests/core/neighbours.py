@@ -8,13 +8,19 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from reference.cluster.neighbours import HostPort, InterPodConstraints, PodAffinityTerm, Selector, SpreadConstraint
+from reference.cluster.neighbours import (
+    NAMESPACE,
+    HostPort,
+    InterPodConstraints,
+    PodAffinityTerm,
+    Selector,
+    SpreadConstraint,
+)
 from reference.cluster.node import Operator, Requirement
 from reference.manifests.core.constraints import read_requirement, read_weight
 from reference.manifests.core.objects import texts, whole_number
 from reference.parsing.document import Field
 
-NAMESPACE: Final = "kubernetes.io/metadata.namespace"
 NAMESPACE_NAME: Final = "kubernetes.io/metadata.name"
 Namespaces = Mapping[str, Mapping[str, str]]
 """The labels of each namespace."""

@@ -64,7 +64,8 @@ class Tables:
         as a member, as a victim nor as a neighbour is only added to its node's sums.
         """
         cluster, cache, registry = self._cluster, self._scheduler.cache, self._scheduler.registry
-        waiting, registry.budgets = cluster.applications, cluster.disruption_budgets
+        waiting = cluster.applications
+        registry.budgets = tuple(budget.for_scheduler(_bound_name) for budget in cluster.disruption_budgets)
         highest = max((app.priority for app in waiting if app.can_preempt), default=-_INFINITY)
         are_selected = _have_rules(waiting)
         settings = cluster.settings.kubernetes or KubernetesSettings()
@@ -119,4 +120,8 @@ def _bound(pod: RunningPod, app: Application | None, pod_group: str) -> Pod:
     spec = pod_spec(
         pod.resources, pod.neighbours, ANYWHERE, priority, can_preempt=can_preempt, is_terminating=pod.is_terminating
     )
-    return Pod(f"|{part(pod.name)}", spec, pod_group)
+    return Pod(_bound_name(pod.name), spec, pod_group)
+
+
+def _bound_name(pod: str) -> str:
+    return f"|{part(pod)}"

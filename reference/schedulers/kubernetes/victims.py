@@ -7,7 +7,6 @@ import operator
 from collections import Counter
 from collections.abc import Iterable
 
-from reference.framework.neighbourhood import selects
 from reference.schedulers.kubernetes.algorithm import Assignment
 from reference.schedulers.kubernetes.api import Pod
 from reference.schedulers.kubernetes.groups import Phase, Registry, Unit
@@ -107,5 +106,5 @@ class Candidates:
     def _budgets_of(self, pod: Pod) -> list[int]:
         if pod.name not in self._budgets:
             budgets = enumerate(self.registry.budgets)
-            self._budgets[pod.name] = [i for i, each in budgets if selects(each.selector, pod.spec.neighbours)]
+            self._budgets[pod.name] = [i for i, budget in budgets if budget.counts_victim(pod.name, pod.spec.labels)]
         return self._budgets[pod.name]

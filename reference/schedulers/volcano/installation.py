@@ -14,6 +14,7 @@ from reference.cluster import NOTHING, PODS, Cluster, QueueTree, Resources
 from reference.cluster import Queue as ClusterQueue
 from reference.cluster.settings.volcano import PluginSettings, QueueStatus, VolcanoSettings
 from reference.errors import InputError
+from reference.schedulers.names import running_name
 from reference.schedulers.volcano.api import ROOT, Queue
 from reference.schedulers.volcano.options import (
     ACTIONS,
@@ -54,7 +55,7 @@ def installation(cluster: Cluster, options: Options) -> tuple[Configuration, lis
         tuple(map(tuple, tiers)),
         predicate_error_cache=settings.predicate_error_cache and options.predicate_error_cache,
         index=options.index,
-        disruption_budgets=cluster.disruption_budgets,
+        disruption_budgets=tuple(budget.for_scheduler(running_name) for budget in cluster.disruption_budgets),
         updates_status=True,
         rounds_shares=True,
     )

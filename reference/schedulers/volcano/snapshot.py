@@ -24,7 +24,7 @@ from reference.cluster.settings.volcano import PendingPod, PodGroupStatus, pod_i
 from reference.cluster.status import is_whole, required_pods, submitters
 from reference.errors import InputError
 from reference.framework.kept import Kept
-from reference.schedulers.names import part, pod_name
+from reference.schedulers.names import pod_name, running_name
 from reference.schedulers.volcano.api import (
     ROOT,
     Job,
@@ -241,7 +241,7 @@ class Snapshot:
         self.scheduler.add_job(spec)
         job = self.scheduler.jobs[spec.name]
         for pod in pods:
-            name = f"running|{part(pod.name)}"  # one bar, so never the name of a pending pod
+            name = running_name(pod.name)
             if name in self.pods or pod.node not in self.scheduler.nodes:
                 raise InputError(f"pod {pod.name!r} on {pod.node!r}", "each pod once, on a node of the cluster")
             self.pods[name] = pod

@@ -5,6 +5,7 @@ import pytest
 import gangproof
 from reference.cluster import Move, Placement
 from reference.validate import validate
+from tests.helpers.gangproof.budget_objects import NOT_READY
 from tests.helpers.gangproof.fix_objects import node, obj, pod, saved, volcano_job
 
 
@@ -13,8 +14,8 @@ def web(name, where, kind="ReplicaSet", app="web", **spec):
     return pod(name, "", metadata, nodeName=where, **spec) | {"status": {"phase": "Running"}}
 
 
-def budget(most, app="web"):
-    spec = {"selector": {"matchLabels": {"app": app}}, "maxUnavailable": most}
+def budget(most, app="web", **more):
+    spec = {"selector": {"matchLabels": {"app": app}}, "maxUnavailable": most, **more}
     return obj("policy/v1", "PodDisruptionBudget", f"{app}-{most}", spec=spec)
 
 
@@ -33,6 +34,9 @@ def mounts(name):
 NODES = [node(5, "n1", {"zone": "a"}), node(5, "n2", {"zone": "b"})]
 TWO_AND_THREE = [web("a1", "n1"), web("a2", "n1"), *(web(f"b{i}", "n2", app="db") for i in range(3))]
 STAYS = web("b", "n2", "DaemonSet")
+ALWAYS = {"unhealthyPodEvictionPolicy": "AlwaysAllow"}
+UNREADY = web("a", "n1") | {"status": NOT_READY}
+STARTING = web("a", "n1") | {"status": {"phase": "Pending"}}
 
 
 def plan(tmp_path, *objects):
@@ -50,6 +54,11 @@ def plan(tmp_path, *objects):
         ([web("a", "n1"), STAYS], ["a"]),
         ([web("a", "n1"), STAYS, budget(0)], None),
         ([web("a", "n1"), STAYS, budget(1), budget(2)], None),
+        ([web("a", "n1"), STAYS, budget(0, selector={})], None),
+        ([UNREADY, STAYS, budget(0)], None),
+        ([UNREADY, STAYS, budget(0, **ALWAYS)], ["a"]),
+        ([UNREADY, STAYS, budget(0, **ALWAYS), budget(1, **ALWAYS)], None),
+        ([STARTING, STAYS, budget(0), budget(1)], ["a"]),
         ([web("a", "n1", **mounts("v")), *zonal("v", "a"), STAYS], None),
         ([web("a", "n1", **mounts("unknown")), STAYS], None),
         ([web("a", "n1", volumes=[{"name": "d", "hostPath": {"path": "/d"}}]), STAYS], None),

@@ -113,20 +113,6 @@ def test_a_review_names_the_work_that_an_eviction_ends(system, owner, is_lost, t
     assert any("old" in name for name in named) == is_lost
 
 
-@pytest.mark.parametrize(("selector", "evicts"), [({"matchLabels": {"app": "old"}}, False), ({}, True)])
-def test_volcano_ignores_a_budget_with_an_empty_selector(selector, evicts, tmp_path):
-    configuration, own_queue = settings("volcano")
-    data = configuration["data"]
-    data["volcano-scheduler.conf"] = data["volcano-scheduler.conf"].replace(
-        "- name: gang", "- name: gang\n  - name: pdb"
-    )
-    budget = obj("policy/v1", "PodDisruptionBudget", "b", spec={"selector": selector}, status={"disruptionsAllowed": 0})
-    urgent = obj("scheduling.k8s.io/v1", "PriorityClass", "urgent", value=9)
-    gangs = running("volcano", "old", "n1", 2, "ReplicaSet"), gang("volcano", "new", 1, priorityClassName="urgent")
-    path = written(tmp_path / "cluster.json", [node(2), configuration, own_queue, budget, urgent, *gangs])
-    assert bool(gangproof.schedule(path).placement.evictions) is evicts
-
-
 def test_the_pod_group_of_a_completed_job_is_left_over(tmp_path):
     (job,) = gang("volcano", "done", 2)
     owner = {"ownerReferences": [{"apiVersion": job["apiVersion"], "kind": "Job", "name": "done", "controller": True}]}

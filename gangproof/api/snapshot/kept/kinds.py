@@ -27,6 +27,7 @@ from gangproof.api.snapshot.rules import (
     PRESENCE,
     TAG,
     Custom,
+    Map,
     Names,
     Rule,
     Struct,
@@ -104,7 +105,10 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
     **{kind: _HEADER.plus(**rule.members) for kind, rule in claims.KINDS.items()},
     ("policy", "PodDisruptionBudget"): _HEADER.plus(
         spec=fields("minAvailable maxUnavailable unhealthyPodEvictionPolicy", selector=SELECTOR),
-        status=only("disruptionsAllowed currentHealthy desiredHealthy expectedPods"),
+        status=only(
+            "disruptionsAllowed currentHealthy desiredHealthy expectedPods observedGeneration",
+            disruptedPods=Map(NAME, PRESENCE),
+        ),
     ),
     ("karpenter.sh", "NodePool"): _HEADER.plus(
         spec=only("replicas", limits=AMOUNTS, template=only(metadata=only(labels=LABELS), spec=_NEW_NODE)),

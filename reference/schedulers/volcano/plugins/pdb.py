@@ -7,8 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from reference.framework.neighbourhood import selects
-from reference.manifests.core.neighbours import NAMESPACE
+from reference.cluster.neighbours import has_no_labels
 from reference.schedulers.volcano.api import Task
 from reference.schedulers.volcano.plugins.plugin import Plugin
 
@@ -17,11 +16,11 @@ class Pdb(Plugin):
     """Filters the victims of preempt and reclaim."""
 
     def preemptable(self, preemptor: Task, candidates: Sequence[Task]) -> list[Task] | None:
-        spared: set[str] = set()
+        labels = {task.name: task.spec.neighbours.label_map for task in candidates}
+        # Upstream skips a pod without labels instead of accepting it, even if there is no budget.
+        spared = {name for name, own in labels.items() if has_no_labels(own)}
         for budget in self.session.configuration.disruption_budgets:
-            if all(rule.key == NAMESPACE for rule in budget.selector):
-                continue  # unlike the Eviction API, Volcano takes an empty selector to match nothing
-            covered = [task.name for task in candidates if selects(budget.selector, task.spec.neighbours)]
+            covered = [name for name, own in labels.items() if budget.counts_victim(name, own)]
             spared.update(covered[max(budget.allowed, 0) :])
         return [task for task in candidates if task.name not in spared]
 
