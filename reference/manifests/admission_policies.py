@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
@@ -19,6 +19,15 @@ from reference.parsing.document import Field, ManifestError
 _MUTATING: Final = "MutatingAdmissionPolicy"
 _POLICIES: Final = ("ValidatingAdmissionPolicy", _MUTATING)
 POLICY_KINDS: Final = (*_POLICIES, *(f"{kind}Binding" for kind in _POLICIES))
+POLICY_GROUP: Final = "admissionregistration.k8s.io"
+_PLURALS: Final = {
+    "ValidatingAdmissionPolicy": "validatingadmissionpolicies",
+    "ValidatingAdmissionPolicyBinding": "validatingadmissionpolicybindings",
+    "MutatingAdmissionPolicy": "mutatingadmissionpolicies",
+    "MutatingAdmissionPolicyBinding": "mutatingadmissionpolicybindings",
+}
+POLICY_RESOURCES: Final = {f"{name}.{POLICY_GROUP}": kind for kind in POLICY_KINDS for name in (kind, _PLURALS[kind])}
+"""Each kind by the names under which a snapshot records that it could not discover or list it."""
 _WORST: Final = Effect.BLOCKS | Effect.EVICTS
 """One refused binding leaves a gang below its minimum."""
 # Controllers create these kinds for other workloads, so they matter even if the input has none.
@@ -64,6 +73,17 @@ def policy_caveats(
         for (namespace, requests), names in alike.items():
             effects |= dict.fromkeys(names, _effects(policy, bindings, namespace, requests, index))
         yield from ((policy, caveat) for caveat in _caveats(policy, kind, effects))
+
+
+def unlisted_policy_caveats(objects: Sequence[tuple[Field, str]], unlisted: Collection[str]) -> Iterator[Caveat]:
+    """Yield the caveats of the kinds that a snapshot could not list. It takes a policy and a binding to do harm."""
+    possible = {*unlisted, *(kind for _, kind in objects)}
+    for kind in _POLICIES:
+        pair = {kind, f"{kind}Binding"}
+        if pair <= possible and not pair.isdisjoint(unlisted):
+            text = f"a {kind} may apply to workloads: the snapshot could not list the policies or their bindings"
+            effects = _WORST | Effect.PROTECTS_VICTIMS
+            yield Caveat(kind, text, effects=effects | Effect.ADMITS if kind == _MUTATING else effects)
 
 
 def _caveats(policy: Field, kind: str, effects: Mapping[str, Effect]) -> Iterator[Caveat]:

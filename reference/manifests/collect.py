@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Final
 from gangproof._aliases import moved_names
 from reference.cluster import Caveat, Effect
 from reference.cluster.reasons import CaveatCode
-from reference.manifests.admission_policies import POLICY_KINDS
+from reference.manifests.admission_policies import POLICY_KINDS, POLICY_RESOURCES
 from reference.manifests.autoscalers import compute_classes, karpenter
 from reference.manifests.contents import Contents
 from reference.manifests.core.admission import note_node
@@ -184,17 +184,26 @@ class Collection(Contents):
             self.taken_at = max(taken_at, self.taken_at or taken_at)
         missing = metadata.get(NOT_COLLECTED) if metadata else None
         if missing is not None:
-            names = ", ".join(f"{resource} ({reason})" for resource, reason in missing.string_map().items())
-            are_pools = [resource.endswith(f".{karpenter.GROUP}") for resource in missing.mapping()]
-            self.hides_node_pools |= any(are_pools)
-            classes = sum(resource.endswith(f".{compute_classes.GROUP}") for resource in missing.mapping())
-            self.unlisted += (own := [each for each in missing.string_map() if each in _ONLY_FOR_CLAIMS])
-            effects = Effect.NONE if len(own) + classes + sum(are_pools) == len(are_pools) else Effect.BLOCKS
-            self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
+            self._note_unlisted(root, missing.string_map())
         if metadata and metadata.mapping().get("continue"):
             text = f"{root.document.file} has only one page of a longer list, so objects are missing"
             self.notices.caveat(root, Caveat.of(CaveatCode.PARTIAL_LIST, text))
             self.notices.unread_work.add(CaveatCode.PARTIAL_LIST.value)
+
+    def _note_unlisted(self, root: Field, reasons: Mapping[str, str]) -> None:
+        """A resource that a snapshot could not list may block any gang, unless its reader knows which it affects."""
+        effects = Effect.NONE
+        for resource in reasons:
+            if resource.endswith(f".{karpenter.GROUP}"):
+                self.hides_node_pools = True
+            elif resource in _ONLY_FOR_CLAIMS:
+                self.unlisted.append(resource)
+            elif resource in POLICY_RESOURCES:
+                self.unlisted_policies.add(POLICY_RESOURCES[resource])
+            elif not resource.endswith(f".{compute_classes.GROUP}"):
+                effects = Effect.BLOCKS
+        names = ", ".join(f"{resource} ({reason})" for resource, reason in reasons.items())
+        self.notices.caveat(root, Caveat("snapshot", f"the snapshot could not list {names}", effects=effects))
 
     def _add_kindless(self, field: Field, is_named: bool) -> None:
         if at(field, "spec", "containers") or at(field, "status", "allocatable"):

@@ -52,6 +52,8 @@ class Contents:
         """The pods that they add, once a cluster is read."""
         self.admission_policies: list[tuple[Field, str]] = []
         """The policies and their bindings, each with its kind."""
+        self.unlisted_policies: set[str] = set()
+        """The kinds of those that a snapshot could not list."""
         self.hides_node_pools = False
         """Whether a snapshot could not list Karpenter's objects."""
         self.unlisted: list[str] = []

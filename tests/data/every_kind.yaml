@@ -54,7 +54,18 @@
       {storageClassName: late, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}}]
   status: {phase: Pending, resourceClaimStatuses: [{name: two, resourceClaimName: claimant-two}]}
 - {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: guard, namespace: acme, uid: u10},
-   spec: {minAvailable: 1, selector: {matchLabels: {app: billing}}}, status: {}}
+   spec: {minAvailable: 1, selector: {matchLabels: {app: billing}}},
+   status: {disruptionsAllowed: 0, disruptedPods: {billing-0: "2026-01-01T00:00:00Z"}}}
+- {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: acme-audit, uid: u90},
+   spec: {failurePolicy: Fail, paramKind: {apiVersion: rules.acme.example/v1, kind: AcmeRule},
+          matchConstraints: {namespaceSelector: {matchLabels: {acme.example/tier: gold}}, resourceRules: [
+            {apiGroups: [""], operations: [CREATE], resources: [pods/eviction]},
+            {apiGroups: [ml.acme.example, "*"], operations: ["*"], resources: [acmetrainers/status]}]},
+          validations: [{expression: "object.metadata.name != 'ledger'", message: ask alice}],
+          auditAnnotations: [{key: owner, valueExpression: "'finance'"}]}}
+- {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: acme-audit, uid: u91},
+   spec: {policyName: acme-audit, validationActions: [Audit], paramRef: {name: payroll},
+          matchResources: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: acme}}}}}
 - apiVersion: v1
   kind: Pod
   metadata: {name: billing-0, namespace: acme, uid: u11, labels: {app: billing}, annotations: {gpu-fraction: "0.5"},

@@ -17,6 +17,7 @@ from gangproof.api.snapshot.config_maps import InvalidConfiguration
 from gangproof.api.snapshot.kubectl import Kubectl, KubectlError
 from gangproof.api.snapshot.redact import Redact, redacting
 from reference.errors import InputError
+from reference.manifests.admission_policies import POLICY_GROUP, POLICY_KINDS
 from reference.manifests.collect import NOT_COLLECTED, TAKEN_AT, known_kinds
 from reference.manifests.core.objects import CORE
 from reference.manifests.systems import QUEUE_SYSTEMS
@@ -60,6 +61,12 @@ class Snapshot(Viewed):
         yield "\n]}\n"
 
 
+def collected_kinds() -> list[tuple[str, str]]:
+    """Return the API group and kind of every object that a snapshot lists, in that order."""
+    policies = ((POLICY_GROUP, kind) for kind in POLICY_KINDS)
+    return list(dict.fromkeys((*_ESSENTIAL, *known_kinds(), *policies)))
+
+
 def take_snapshot(
     context: str | None = None, *, kubeconfig: Path | str | None = None, timeout: float = 600
 ) -> Snapshot:
@@ -71,7 +78,7 @@ def take_snapshot(
     missing: list[Missing] = []
     taken_at = datetime.now(UTC).replace(microsecond=0)
     with Progress() as progress, redacting() as redact:
-        for group, kind in dict.fromkeys((*_ESSENTIAL, *known_kinds())):
+        for group, kind in collected_kinds():
             resource = served.get((group, kind))
             if resource is None:
                 if group in broken:

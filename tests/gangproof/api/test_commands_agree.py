@@ -3,16 +3,17 @@
 import copy
 import json
 import random
+from itertools import product
 
 import pytest
 import yaml
 
 import gangproof
 from gangproof.api.snapshot import Snapshot
+from gangproof.api.snapshot.collect import collected_kinds
 from gangproof.api.snapshot.redact import redacting
 from gangproof.review.problems import problems
 from gangproof.whatif.results import may_start_now
-from reference.manifests.collect import known_kinds
 from tests.helpers.gangproof.generated_clusters import SYSTEMS, TAKEN_AT, generated
 from tests.helpers.gangproof.review_objects import written
 from tests.helpers.gangproof.step_clock import step_clock
@@ -20,7 +21,7 @@ from tests.helpers.profiles import example_count
 
 SEEDS = range(example_count(3))
 pytestmark = pytest.mark.extended
-every_cluster = pytest.mark.parametrize(("system", "seed"), [(system, seed) for system in SYSTEMS for seed in SEEDS])
+every_cluster = pytest.mark.parametrize(("system", "seed", "has_policy"), list(product(SYSTEMS, SEEDS, (False, True))))
 SECONDS = 0.1
 """Of the step clock."""
 CUT = "cut"
@@ -79,8 +80,8 @@ def changes(cluster, rng, folder):
 
 
 @every_cluster
-def test_what_if_equals_the_edited_objects(system, seed, tmp_path):
-    cluster = generated(system, seed)
+def test_what_if_equals_the_edited_objects(system, seed, has_policy, tmp_path):
+    cluster = generated(system, seed, has_policy=has_policy)
     path = written(tmp_path / "cluster.json", cluster.objects)
     job = written(tmp_path / "job.json", cluster.new_job)
     for change, objects in changes(cluster, random.Random(seed), tmp_path):
@@ -97,8 +98,8 @@ def test_what_if_equals_the_edited_objects(system, seed, tmp_path):
 
 
 @every_cluster
-def test_review_explain_pending_and_schedule_do_not_contradict(system, seed, tmp_path):
-    cluster = generated(system, seed)
+def test_review_explain_pending_and_schedule_do_not_contradict(system, seed, has_policy, tmp_path):
+    cluster = generated(system, seed, has_policy=has_policy)
     path = written(tmp_path / "cluster.json", cluster.objects + cluster.new_job)
     review = gangproof.review_cluster(path, system=system, time_limit=SECONDS * 50, check_time_limit=SECONDS).review
     explained = outlooks(path, system=system)
@@ -128,7 +129,7 @@ def test_review_explain_pending_and_schedule_do_not_contradict(system, seed, tmp
 
 
 def snapshot_of(objects, path):
-    listed = [each for each in objects if (each["apiVersion"].rpartition("/")[0], each["kind"]) in known_kinds()]
+    listed = [each for each in objects if (each["apiVersion"].rpartition("/")[0], each["kind"]) in collected_kinds()]
     with redacting() as redact:
         kept = list(filter(None, map(redact, copy.deepcopy(listed))))
     path.write_text("".join(Snapshot({"all": kept}, (), TAKEN_AT).lines()))
@@ -145,8 +146,8 @@ def folder_of(objects, path):
 
 
 @every_cluster
-def test_a_snapshot_its_objects_and_their_folder_give_the_same_answers(system, seed, tmp_path):
-    cluster = generated(system, seed)
+def test_a_snapshot_its_objects_and_their_folder_give_the_same_answers(system, seed, has_policy, tmp_path):
+    cluster = generated(system, seed, has_policy=has_policy)
     objects = written(tmp_path / "objects.json", cluster.objects)
     forms = snapshot_of(cluster.objects, tmp_path / "snapshot.json"), folder_of(cluster.objects, tmp_path / "folder")
     job = written(tmp_path / "job.json", cluster.new_job)

@@ -10,10 +10,10 @@ from reference.cluster import Constraints, Node, Resources
 from reference.cluster.node import ASSIGNED_NODE
 from tests.helpers.gangproof import claim_objects as claims
 from tests.helpers.gangproof.generated_clusters import SELECTORS, claiming, gang, machine, running, settings
+from tests.helpers.gangproof.policy_objects import PARAMETERS, WARNS, policy
 from tests.helpers.gangproof.review_objects import VOLCANO, node, obj, queue, spec, written, yunikorn_conf
 
 YUNIKORN = "yunikorn.apache.org/"
-ADMISSION = "admissionregistration.k8s.io/v1"
 
 
 @pytest.fixture
@@ -133,21 +133,8 @@ def test_a_reason_names_the_device_selector(models, tmp_path):
     assert any("device selector" in each.text for each in report.explanation.blocking)
 
 
-def policy(resource, operation="CREATE", namespace=None, binding=None, **more):
-    group = "resource.k8s.io" if resource.startswith("resource") else "apps" if resource.endswith("sets") else ""
-    constraints = {"resourceRules": [{"apiGroups": [group], "operations": [operation], "resources": [resource]}]}
-    constraints |= {"namespaceSelector": {"matchLabels": namespace}} if namespace else {}
-    bound = {"policyName": "p", "validationActions": ["Deny"]} | (binding or {})
-    return [
-        obj(ADMISSION, "ValidatingAdmissionPolicy", "p", spec={"matchConstraints": constraints, **more}),
-        obj(ADMISSION, "ValidatingAdmissionPolicyBinding", "b", spec=bound),
-    ]
-
-
 ELSEWHERE = {"kubernetes.io/metadata.name": "shop"}
 BOTH = {"default/plain", "default/claiming"}
-WARNS = {"validationActions": ["Warn"]}
-PARAMETERS = {"paramKind": {"apiVersion": "v1", "kind": "ConfigMap"}}
 NEEDS_PARAMETERS = WARNS | {"paramRef": {"name": "limits", "parameterNotFoundAction": "Deny"}}
 
 

@@ -10,7 +10,9 @@ from datetime import UTC, datetime
 
 import yaml
 
+from reference.manifests.core.neighbours import NAMESPACE_NAME
 from tests.helpers.gangproof import claim_objects as claims
+from tests.helpers.gangproof.policy_objects import PARAMETERS, WARNS, policy
 from tests.helpers.gangproof.review_objects import VOLCANO, obj, queue, spec, yunikorn_conf
 
 SYSTEMS = ("kubernetes", "volcano", "kueue", "yunikorn")
@@ -36,7 +38,7 @@ class Generated:
         return [each for each in self.objects if each["kind"] == kind]
 
 
-def generated(system, seed):
+def generated(system, seed, *, has_policy=False):
     rng = random.Random(f"{system} {seed}")
     cpus = {f"n{number}": rng.choice([2, 3, 4]) for number in range(1, rng.randint(2, 3) + 1)}
     objects = [obj("v1", "Namespace", "default"), *settings(system, rng.choice([6, 99])), claims.device_class()]
@@ -53,8 +55,10 @@ def generated(system, seed):
             objects += running(system, f"on-{name}", name, count, owner=rng.choice(["", "Job", "ReplicaSet"]))
     for number in range(rng.randint(1, 2)):
         objects += _waiting(rng, system, f"job{number}", may_select=rng.random() < 0.4)
-    live = [_live(each, second) for second, each in enumerate(objects)]
-    return Generated(live, _waiting(rng, system, "new", may_select=True))
+    new_job = _waiting(rng, system, "new", may_select=True)
+    if has_policy:
+        objects += _admission_policy(rng)
+    return Generated([_live(each, second) for second, each in enumerate(objects)], new_job)
 
 
 def machine(name, zone, cpu, models, attachments=25):
@@ -138,6 +142,16 @@ def _waiting(rng, system, name, *, may_select):
     if rng.random() < 0.4:
         pod_spec |= {"priorityClassName": "urgent"}
     return objects + gang(system, name, rng.randint(1, 4), **pod_spec)
+
+
+def _admission_policy(rng):
+    """Most of these apply to some gang, and make it unknown."""
+    return policy(
+        rng.choice(["pods", "pods", "pods/binding", "*", "resourceclaims", "persistentvolumeclaims"]),
+        rng.choice(["CREATE", "CREATE", "*", "DELETE"]),
+        rng.choice([None, None, {NAMESPACE_NAME: "default"}, {NAMESPACE_NAME: "kube-system"}]),
+        **rng.choice([{}, {}, {"kind": "MutatingAdmissionPolicy"}, {"binding": WARNS, **PARAMETERS}]),
+    )
 
 
 def _unrelated(rng, nodes):

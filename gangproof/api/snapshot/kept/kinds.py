@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any, Final
 
-from gangproof.api.snapshot.kept import claims, queues, workloads
+from gangproof.api.snapshot.kept import claims, policies, queues, workloads
 from gangproof.api.snapshot.kept.pods import (
     LABELS,
     METADATA,
@@ -110,6 +110,7 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
             disruptedPods=Map(NAME, PRESENCE),
         ),
     ),
+    **{kind: _HEADER.plus(spec=spec) for kind, spec in policies.SPECS.items()},
     ("karpenter.sh", "NodePool"): _HEADER.plus(
         spec=only("replicas", limits=AMOUNTS, template=only(metadata=only(labels=LABELS), spec=_NEW_NODE)),
         status=only(resources=AMOUNTS, conditions=conditions()),

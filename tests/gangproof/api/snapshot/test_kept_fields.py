@@ -14,10 +14,10 @@ import yaml
 from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
+from gangproof.api.snapshot.collect import collected_kinds
 from gangproof.api.snapshot.kept import KINDS, configuration, rule_of
 from gangproof.api.snapshot.redact import redact, redacting
 from gangproof.api.snapshot.rules import PRESENCE, Rule, Struct
-from reference.manifests.collect import known_kinds
 from reference.manifests.fields import TABLE
 from reference.parsing import document
 from reference.parsing.document import Field
@@ -97,7 +97,6 @@ def test_no_reader_looks_up_a_field_that_a_snapshot_drops(monkeypatch: pytest.Mo
 def keys_in_source() -> Iterator[tuple[str, str]]:
     """Yield the literal keys of the readers, which covers the branches that no sample takes."""
     other_inputs = ("native", "dump", "openb", "collect", "sources", "exports", "load", "skipped_kinds")
-    other_inputs += ("admission_policies",)  # a snapshot does not collect these kinds
     for file in (ROOT / "reference/manifests").rglob("*.py"):
         if not any(part.startswith(other_inputs) for part in file.relative_to(ROOT).parts):
             for node in ast.walk(ast.parse(file.read_text())):
@@ -120,7 +119,7 @@ def test_every_key_in_the_source_of_a_reader_is_in_the_keep_list() -> None:
 
 
 def test_every_kind_and_every_modelled_field_has_a_rule() -> None:
-    assert set(known_kinds()) <= KINDS.keys(), HOW
+    assert set(collected_kinds()) <= KINDS.keys(), HOW
     dropped = []
     for kind, row in TABLE.items():
         # A caveat needs the value of PATH=VALUE, and otherwise only the name of the last step.
@@ -145,7 +144,7 @@ def secret_fields(secret: str) -> dict[str, Any]:
 
 USER_KEYED = re.compile(
     r"(?i).*(labels|selector|requests|limits|ReplicaSpecs|minTaskMember|flavors|podFixed|hard|used|allocatable|capacity"
-    r"|capability|deserved|resource|resources|min|max|defaultRequest|overhead)"
+    r"|capability|deserved|resource|resources|min|max|defaultRequest|overhead|disruptedPods)"
 )
 
 

@@ -16,6 +16,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+import gangproof
 from gangproof.api.snapshot import take_snapshot
 from gangproof.api.snapshot.messages import _PHRASES
 from gangproof.api.snapshot.redact import redact, redacting
@@ -28,6 +29,8 @@ from reference.parsing.commands import Command, recognised
 from reference.parsing.document import yaml_fields
 from reference.parsing.pruning import prune
 from tests.helpers.gangproof.live_objects import CONFIGURATION, live_objects, make, template
+from tests.helpers.gangproof.policy_objects import policy
+from tests.helpers.gangproof.review_objects import queue, volcano_job, written
 
 KUBECTL = """#!/bin/sh
 cd "$(dirname "$0")"
@@ -105,6 +108,36 @@ def test_a_denied_resource_becomes_a_caveat(server: Path, capsys: pytest.Capture
     (server / "s.json").write_text(out)
     [caveat] = [each for each in load(server / "s.json").cluster.caveats if each.subject == "snapshot"]
     assert "queues.scheduling.volcano.sh (Forbidden)" in caveat.text
+
+
+POLICIES = "validatingadmissionpolicies.admissionregistration.k8s.io"
+BINDINGS = "validatingadmissionpolicybindings.admissionregistration.k8s.io"
+
+
+@pytest.mark.parametrize(
+    ("listed", "denied", "starts"),
+    [
+        ([], [], True),
+        ([POLICIES], [], True),
+        ([POLICIES, BINDINGS], [], False),
+        ([], [POLICIES, BINDINGS], False),
+        ([POLICIES], [BINDINGS], False),
+        ([BINDINGS], [POLICIES], False),
+        ([], [BINDINGS], True),
+    ],
+)
+def test_a_policy_that_is_listed_or_may_be_hidden_puts_a_new_job_in_doubt(
+    listed: list[str], denied: list[str], starts: bool, server: Path
+) -> None:
+    for resource, obj in zip((POLICIES, BINDINGS), policy("pods"), strict=True):
+        with (server / "api-resources.out").open("a") as rows:
+            rows.write(f"{resource.partition('.')[0]}    {obj['apiVersion']}  false  {obj['kind']}\n")
+        (server / f"{resource}.out").write_text(json.dumps({"kind": "List", "items": [obj] * (resource in listed)}))
+    for resource in denied:
+        (server / f"{resource}.err").write_text(FORBIDDEN)
+    assert [each.resource for each in gangproof.snapshot(server / "s.json").missing] == denied
+    job = written(server / "job.json", [queue("a"), volcano_job("new", 1)])
+    assert ("default/new" in gangproof.explain_pending([server / "s.json", job]).starting) is starts
 
 
 @pytest.mark.parametrize("resource", ["pods", "nodes", "api-resources"])
