@@ -46,6 +46,8 @@ class Steering:
         self._planner = Planner(words, self._situations, random.getrandbits(32))
         self._summary = functools.lru_cache(20_000)(self._summarise)
         self._actions = [each.action.name for each in words.tracker.semantics.instances]
+        """By instance."""
+        self._action_names = tuple(dict.fromkeys(self._actions))
         self._mask = functools.lru_cache(100)(self._mask_of)
         self.round = 1
         self._inputs = 0
@@ -154,7 +156,7 @@ class Steering:
 
     def _search(self, run: Run, first: Mask, rare: tuple[str, ...]) -> list[Step]:
         words = self._words
-        seen = tuple(action for action in dict.fromkeys(self._actions) if self._taken[action])
+        seen = tuple(action for action in self._action_names if self._taken[action])
         query = Query(
             sources={state for state, _ in run.candidates},
             first=first,
@@ -232,7 +234,7 @@ class Steering:
     def _rare_actions(self) -> tuple[str, ...]:
         return tuple(
             action
-            for action in dict.fromkeys(self._actions)
+            for action in self._action_names
             if action not in self._words.unobserved
             and self._taken[action] < _TIMES_TAKEN * self.round
             and self._setbacks[action] < _ACTION_PATIENCE * self.round
