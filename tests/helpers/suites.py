@@ -20,6 +20,11 @@ def suite_of(item: pytest.Item) -> str:
     return next((suite for suite in candidates if item.get_closest_marker(suite)), default)
 
 
+def is_long(item: pytest.Item) -> bool:
+    """Return whether a slow test needs more than the default time limit."""
+    return bool(item.get_closest_marker("slow") and item.get_closest_marker("timeout"))
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--suite", action="append", choices=SUITES, help="run only this suite; may be repeated")
     parser.addoption("--part", default="0/1", metavar="K/N", help="run only part K of N, counted from 0")
@@ -33,4 +38,5 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         is_selected = suite_of(item) in suites and zlib.crc32(item.nodeid.encode()) % parts == part
         (kept if is_selected else dropped).append(item)
     config.hook.pytest_deselected(items=dropped)
-    items[:] = kept
+    # A long test that starts last leaves the other workers idle.
+    items[:] = sorted(kept, key=lambda item: not is_long(item))
