@@ -16,11 +16,15 @@ Selector = tuple[Requirement, ...]
 """A label selector. All requirements must hold, so an empty one selects every pod."""
 NAMESPACE: Final = "kubernetes.io/metadata.namespace"
 """The label that holds a pod's namespace."""
+VARIED_LABELS: Final = "gangproof.dev/varied-labels"
+"""The label of a task group whose pods have labels, but none in common."""
 
 
 def has_no_labels(labels: Mapping[str, str]) -> bool:
     """Return whether a pod was read from an object without labels, so that it has only those that gangproof adds."""
-    return NAMESPACE in labels and all(key == NAMESPACE or key.startswith("gangproof.dev/") for key in labels)
+    if NAMESPACE not in labels or VARIED_LABELS in labels:
+        return False
+    return all(key == NAMESPACE or key.startswith("gangproof.dev/") for key in labels)
 
 
 @dataclass(frozen=True, slots=True)

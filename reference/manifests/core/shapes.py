@@ -19,11 +19,18 @@ from reference.cluster import (
     InterPodConstraints,
     Resources,
 )
+from reference.cluster.neighbours import VARIED_LABELS, has_no_labels
 from reference.cluster.node import interned
 from reference.manifests.core.claimed import NO_CLAIMS, SHARED_VOLUME, Claimed, both
 from reference.manifests.core.constraints import on_node, read_constraints
 from reference.manifests.core.index import Index
-from reference.manifests.core.neighbours import NAMESPACE_NAME, read_host_ports, read_neighbours, selected_keys
+from reference.manifests.core.neighbours import (
+    NAMESPACE_NAME,
+    read_host_ports,
+    read_label_selector,
+    read_neighbours,
+    selected_keys,
+)
 from reference.manifests.core.objects import CORE, texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
@@ -71,6 +78,7 @@ class Shapes:
         self.namespaces = {name: {NAMESPACE_NAME: name} for name in {pod.namespace for pod in pods}}
         for each in index.of(CORE, "Namespace"):
             self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
+        self._budgets = index.of("policy", "PodDisruptionBudget")
         self._shapes: dict[Pod, Shape] = {}
         self._keys: dict[Hashable, Shape] = {}
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}
@@ -113,7 +121,8 @@ class Shapes:
     def key(self, pod: Pod) -> Shape:
         """Return a pod's shape without the labels that no selector reads. Interchangeable pods get the same object."""
         shape = self.of(pod)
-        labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in self._selected) if self._selected else ()
+        selected = self._selected_with_budgets.get(pod.namespace, self._selected)
+        labels = tuple(pair for pair in shape.neighbours.labels if pair[0] in selected) if selected else ()
         key = shape.request, shape.constraints, shape.priority, labels, _rules_of(shape.neighbours)
         if (found := self._keys.get(key)) is None:
             found = self._keys[key] = replace(shape, neighbours=replace(shape.neighbours, labels=labels))
@@ -128,6 +137,8 @@ class Shapes:
         labels = set(shape.neighbours.labels).intersection(*others)
         if len(labels) == len(shape.neighbours.labels):
             return shape
+        if has_no_labels(dict(labels)):
+            labels.add((VARIED_LABELS, ""))
         return replace(shape, neighbours=replace(shape.neighbours, labels=tuple(sorted(labels))))
 
     def constraints(self, spec: Field) -> Constraints:
@@ -146,6 +157,15 @@ class Shapes:
                 with contextlib.suppress(ManifestError):  # reported when the pod's own gang is read
                     keys.update(selected_keys(self.of(pod).neighbours))
         return keys
+
+    @cached_property
+    def _selected_with_budgets(self) -> dict[str, set[str]]:
+        """By namespace, if it has a disruption budget. A waiting pod may be bound, and then be preempted."""
+        found: dict[str, set[str]] = {}
+        for budget in self._budgets:
+            keys = found.setdefault(budget.namespace, set(self._selected))
+            keys.update(requirement.key for requirement in read_label_selector(budget.spec.get("selector")))
+        return found
 
     def _read(self, spec: Field, status: Field | None, labels: dict[str, str], namespace: str) -> Shape:
         raw = spec.mapping()
