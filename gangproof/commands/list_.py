@@ -11,9 +11,11 @@ from gangproof.render.catalogue import overview_text, spec_text
 
 @click.command("list")
 @click.argument("name", required=False)
-@click.option("--json", "as_json", is_flag=True, help="Print JSON.")
+@click.option(
+    "--json", "as_json", is_flag=True, help="Print JSON, which also names the actions, properties and mutants."
+)
 def command(name: str | None, as_json: bool) -> int:
-    """List the bundled specs, or explain the spec NAME with its parameters, actions, properties and mutants."""
+    """List the bundled specs, or explain the spec NAME and each of its parameters."""
     if as_json:
         print_answer(gangproof.list_specs(name))
     elif name is None:

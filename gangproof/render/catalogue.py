@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from enum import Enum
 
 from gangproof.api.specs import SpecInfo, summary_of
-from gangproof.render.text import paragraph, table
+from gangproof.render.text import counted, paragraph, table
 from model.language.parameters import spelled
 from model.verdict import typed
 from specs._support.editions import EDITION
@@ -26,15 +26,19 @@ def overview_text() -> str:
 
 
 def spec_text(entry: SpecInfo) -> str:
-    """Return the parameters, actions, properties and mutants of a spec."""
+    """Return the parameters of a spec, and the commands that show its other parts."""
     lines = [paragraph(f"{entry.name}: {entry.doc}", indent="  "), "", "Parameters:"]
     editions = {m.value: spelled(m) for p in entry.parameters if p.name == EDITION for m in type(p.default)}
     parameters = {parameter.name: parameter for parameter in entry.parameters}
     for names, meaning in meanings(entry.name):
-        lines += [paragraph(f"  {_parameter(parameters[name], editions)}", indent="    ") for name in names]
+        group = "; ".join(_parameter(parameters[name], editions) for name in names)
+        lines.append(paragraph(f"  {group}", indent="  "))
         lines.append(paragraph(f"      {meaning}", indent="      "))
-    for title, parts in (("Actions", entry.actions), ("Properties", entry.properties), ("Mutants", entry.mutants)):
-        lines += ["", paragraph(f"{title}: {', '.join(parts) or 'none'}", indent="  ")]
+    lines += [
+        "",
+        f"`gangproof show {entry.name}` prints its actions and properties.",
+        f"`gangproof mutants {entry.name} --list` lists its {counted(len(entry.mutants), 'mutant')}.",
+    ]
     return "\n".join(lines)
 
 

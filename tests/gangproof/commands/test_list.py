@@ -1,12 +1,17 @@
 """`list` is short, and `list NAME` explains every parameter."""
 
+import re
+import shlex
+
 import pytest
 
+import gangproof
 from gangproof.cli import run
 from specs._support.loading import find_function
 from specs._support.meanings import meanings
 from specs._support.parameters import parameters_of
 from specs.registry import SHIPPED, SOURCE_DESIGNS
+from tests.helpers.paths import ROOT
 
 
 def test_each_spec_has_a_line_or_two_and_the_source_designs_come_first(capsys):
@@ -21,6 +26,23 @@ def test_each_spec_has_a_line_or_two_and_the_source_designs_come_first(capsys):
 def test_every_parameter_has_a_meaning(name):
     explained = [parameter for names, _ in meanings(name) for parameter in names]
     assert sorted(explained) == sorted(parameter.name for parameter in parameters_of(find_function(name)))
+
+
+@pytest.mark.parametrize("name", SHIPPED)
+def test_a_meaning_is_shown_with_all_the_parameters_that_it_is_about(name):
+    """A part of a row would get the text of the other parameters too."""
+    pages = (ROOT / SHIPPED[name].replace(".", "/")).rglob("README.md")
+    rows = {row for page in pages for row in re.findall(r"^\| ([\w, ]+) \|", page.read_text("utf-8"), re.MULTILINE)}
+    assert {", ".join(names) for names, _ in meanings(name)} - {"edition", "legacy"} <= rows
+
+
+def test_the_commands_that_it_names_show_the_other_parts(capsys):
+    assert run(["list", "gang"]) == 0
+    for command in re.findall(r"`gangproof (.*?)`", capsys.readouterr().out):
+        assert run(shlex.split(command)) == 0
+    text = capsys.readouterr().out
+    (entry,) = gangproof.list_specs("gang").specs
+    assert [name for name in (*entry.actions, *entry.properties, *entry.mutants) if name not in text] == []
 
 
 def test_one_spec_is_explained(capsys):
