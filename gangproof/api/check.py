@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import pkgutil
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -35,6 +36,10 @@ class Checked(Verdict):
 
     def __bool__(self) -> bool:
         return is_true_with_warning(self.outcome)
+
+    def __str__(self) -> str:
+        text: str = pkgutil.resolve_name("gangproof.render.verdict:summary_text")(self)
+        return text
 
     __repr__ = short_repr
     _repr_pretty_ = Verdict._repr_pretty_  # IPython would prefer a __repr__ of this class

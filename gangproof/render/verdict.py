@@ -47,6 +47,17 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
     return "\n".join([*parts, *warnings_text(verdict.warnings)])
 
 
+def summary_text(verdict: Verdict) -> str:
+    """Return the verdict, the properties that do not hold, and the warnings, without a trace."""
+    instance = instance_text(verdict.spec, verdict.changed_parameters)
+    parts = [paragraph(instance, indent="  "), paragraph(headline(verdict), indent="  ")]
+    if others := [result for result in verdict.properties if result.outcome is not Outcome.HOLDS]:
+        parts += ["", properties_text(others)]
+    parts += [paragraph(verdict.little_checked)] if verdict.little_checked else []
+    parts += _left_out_text(verdict)
+    return "\n".join([*parts, *warnings_text(verdict.warnings)])
+
+
 def verdicts_text(properties: Sequence[PropertyVerdict], *, verbose: bool) -> list[str]:
     """Return a table of the undecided and the vacuous properties, and one line for those that hold."""
     if verbose:

@@ -37,6 +37,15 @@ def test_a_repr_is_short_except_that_of_a_cluster():
     assert "g29" in repr(CLUSTER)
 
 
+def test_a_printed_check_names_its_outcome_and_what_does_not_hold():
+    result = gangproof.check(gangproof.vary("gang", apps=3, size=3, quota=4).remove("timeout"))
+    text = str(result)
+    assert "apps=3" in text
+    assert "VIOLATED" in text
+    assert [each.name for each in result.properties if each.name in text] == ["deadlock_free"]
+    assert "HOLDS" in str(gangproof.check("gang"))
+
+
 def test_an_invalid_placement_has_no_negative_gap():
     result = gangproof.compare(CLUSTER, [lambda cluster: {(each.name, "w", "n"): 1 for each in GANGS}])
     assert [(each.gap, bool(each.refusals)) for each in result.comparison.policies] == [(0, True)]
