@@ -101,6 +101,8 @@ def comparison(result: ComparisonReport) -> Iterator[Block]:
     for policy in (each for each in shown if each.regrets.order):
         yield from regret_lines(policy, result.clusters.get(policy.name, result.cluster))
     regretted = {regret.gang for policy in shown for regret in policy.regrets.found}
+    if len(result.cluster.applications) == 1:
+        regretted.clear()  # the figure of a single gang shows its task groups
     if regretted:
         yield "A star marks these gangs and their nodes."
     placements = {each.name: each.placement for each in shown if not each.own_optimum}

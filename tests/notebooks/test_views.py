@@ -97,6 +97,18 @@ def test_both_placements_are_drawn_and_names_stay_text():
     assert expected <= texts(figures(html)[0])
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("has_one_gang", [False, True])
+def test_a_star_is_explained_only_if_it_is_drawn(has_one_gang):
+    groups = (TaskGroup("driver", 1, Resources(vcore=1000)), TaskGroup("worker", 1, Resources(vcore=3000)))
+    nodes = (Node("large", Resources(vcore=3000)), Node("small", Resources(vcore=2000)))
+    alone = replace(CLUSTER, nodes=nodes, applications=(Application("gang", "root.q", groups),))
+    result = gangproof.compare(alone if has_one_gang else CLUSTER, "kubernetes", witness=False)
+    assert result.comparison.policies[0].regrets.found
+    html = result._repr_html_()
+    assert ("A star" in html) == any(text.endswith(" *") for text in texts(figures(html)[0]))
+
+
 def test_many_nodes_are_drawn_by_their_usage():
     nodes = tuple(Node(f"n{i:03}", Resources(vcore=4000)) for i in range(200))
     (figure,) = figures(gangproof.schedule(replace(CLUSTER, nodes=nodes), "first-fit")._repr_html_())
