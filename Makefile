@@ -108,10 +108,11 @@ $(VENV)/.lab: $(RUNTIME)
 	@touch $@
 
 # The server's root is the repository, so that the notebooks' links to the manual work.
+# PATH lets its terminals and cells run `gangproof`.
 .PHONY: lab
 lab: $(VENV)/.lab
-	$(BIN)/python -m jupyterlab --ip=127.0.0.1 --ServerApp.root_dir=. $(if $(filter 0,$(shell id -u)),--allow-root) $(LAB_OPTIONS) \
-		notebooks/review_a_proposal.ipynb
+	PATH="$(abspath $(BIN)):$$PATH" $(BIN)/python -m jupyterlab --ip=127.0.0.1 --ServerApp.root_dir=. \
+		$(if $(filter 0,$(shell id -u)),--allow-root) $(LAB_OPTIONS) notebooks/review_a_proposal.ipynb
 
 review: $(RUNTIME)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html
