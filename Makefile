@@ -112,7 +112,7 @@ $(VENV)/.lab: $(RUNTIME)
 .PHONY: lab
 lab: $(VENV)/.lab
 	PATH="$(abspath $(BIN)):$$PATH" $(BIN)/python -m jupyterlab --ip=127.0.0.1 --ServerApp.root_dir=. \
-		$(if $(filter 0,$(shell id -u)),--allow-root) $(LAB_OPTIONS) notebooks/review_a_proposal.ipynb
+		$(if $(filter 0,$(shell id -u)),--allow-root) --LabApp.default_url=/lab/tree/notebooks/review_a_proposal.ipynb $(LAB_OPTIONS)
 
 review: $(RUNTIME)
 	$(BIN)/gangproof review examples/spark-gangs -o report.html
