@@ -31,7 +31,7 @@ WRITING = {"add", "append", "assign", "clear", "discard", "expire", "receive", "
 """The methods that change a set, a queue, a record, a channel or a timer."""
 
 _LOADS = ("LOAD_LOCAL", "LOAD_GLOBAL")
-_UNPACKING = ("STORE_LOCAL", "COPY", "SWAP", "UNPACK_SEQUENCE", "BUILD_TUPLE")
+_UNPACKING = ("UNPACK_SEQUENCE", "UNPACK_EX")
 _COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
 
 
@@ -49,9 +49,7 @@ def note_copy(
     frame = frames[0]
     code = frame.f_code
     value = frame.f_locals[name]
-    instructions = bytecode.instructions(code)
-    stores = _stores(code, name)
-    if any(instructions[_end_of_source(instructions, store)].opname == "FOR_ITER" for store in stores):
+    if _is_loop_variable(code, name):
         return  # in a loop over several variables, one of them is bound to meet itself
     is_written = variable.name in recording.written_later
     is_written |= any(update.variable is variable for update in recording.updates)
@@ -103,9 +101,36 @@ def _stores(code: CodeType, name: str) -> list[int]:
     return [i for i, each in enumerate(instructions) if each.opname == "STORE_LOCAL" and each.argval == name]
 
 
-def _end_of_source(instructions: list[Instruction], store: int) -> int:
-    """Return the index of the instruction that computes the right side of an assignment, or its last item."""
-    return next(i for i in reversed(range(store)) if instructions[i].opname not in _UNPACKING)
+def _right_side(instructions: list[Instruction], store: int) -> tuple[int, int]:
+    """Return the index after the right side of an assignment, and how many of its items follow the stored one.
+
+    ``left, taken = free, 0`` pushes both items, and may reorder them before it stores them.
+    """
+    stop = store
+    depth = 0
+    while True:
+        previous = instructions[stop - 1]
+        if previous.opname in ("STORE_LOCAL", "POP_TOP"):  # since 3.13, a store that is overwritten becomes a pop
+            depth += 1
+        elif previous.opname == "COPY":
+            depth = (depth or previous.argval) - 1
+        elif previous.opname == "SWAP":
+            depth = {0: previous.argval - 1, previous.argval - 1: 0}.get(depth, depth)
+        elif previous.opname == "UNPACK_SEQUENCE" and instructions[stop - 2].opname == "BUILD_TUPLE":
+            depth = previous.argval - 1 - depth if depth < previous.argval else depth
+            stop -= 1
+        else:
+            return stop, depth
+        stop -= 1
+
+
+def _is_loop_variable(code: CodeType, name: str) -> bool:
+    instructions = bytecode.instructions(code)
+    for store in _stores(code, name):
+        earlier = (each for each in reversed(instructions[:store]) if each.opname not in ("STORE_LOCAL", *_UNPACKING))
+        if next(earlier).opname == "FOR_ITER":
+            return True
+    return False
 
 
 def _is_plain(code: CodeType, name: str) -> bool:
@@ -114,15 +139,18 @@ def _is_plain(code: CodeType, name: str) -> bool:
     joins = {each.target for each in instructions}
     sources: set[object] = set()
     for store in _stores(code, name):
-        end = _end_of_source(instructions, store)
-        if end + 1 in joins or instructions[end + 1].opname == "UNPACK_SEQUENCE":
+        end, later_items = _right_side(instructions, store)
+        if instructions[end - 1].opname in _UNPACKING:
             return False
-        # The items of a tuple are stored one after the other.
-        is_item = any(instructions[store + side].opname in _UNPACKING for side in (-1, 1))
-        if not is_item and instructions[end].opname not in (*_LOADS, "LOAD_ATTR"):
+        stop = end
+        for _ in range(later_items):
+            stop = operand_before(instructions, stop).start
+        if not joins.isdisjoint(range(stop + 1, end + 1)):
+            sources.add(store)  # a branch in a later item hides this one, which may be a variable
+        elif stop in joins or instructions[stop - 1].opname not in (*_LOADS, "LOAD_ATTR"):
             return False
-        path = tuple(instructions[i].argval for i in operand_before(instructions, end + 1))
-        sources.add(store if is_item else path)
+        else:
+            sources.add(tuple(instructions[i].argval for i in operand_before(instructions, stop)))
     return len(sources) == 1
 
 
