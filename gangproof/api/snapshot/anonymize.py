@@ -67,7 +67,7 @@ _CONDITIONS: Final = frozenset(
     PodScheduled Initialized ContainersReady PodReadyToStartContainers PodResizePending DisruptionTarget
     Created Running Suspended Succeeded Complete Completed Failed SuccessCriteriaMet FailureTarget Available Progressing
     Scheduled Unschedulable PodGroupScheduled Active QuotaReserved Admitted Evicted Preempted Requeued PodsReady
-    Finished ReplicaFailure
+    Finished ReplicaFailure DisruptionAllowed
     """.split()  # noqa: SIM905 - a table of words
 )
 """The standard types of conditions, which include all that a reader looks for. Any controller can add others."""

@@ -73,11 +73,9 @@ def _selected(selector: Selector, pods: Iterable[Pod]) -> list[Pod]:
 
 
 def _status(budget: Object, selector: Selector, pods: Sequence[Pod]) -> _Status:
-    """Return the stated status. The controller is about to replace one that is older than the spec."""
+    """Return the stated status, or else the one that the controller is about to write."""
     allowed = budget.status.get("disruptionsAllowed")
-    generation = whole_number(budget.metadata.get("generation"), 0)
-    is_stale = whole_number(budget.status.get("observedGeneration"), generation) < generation
-    if allowed is None or is_stale:
+    if allowed is None or _awaits_controller(budget):
         return _computed(budget.spec, _selected(selector, pods))
     healthy = budget.status.get("currentHealthy")
     desired = budget.status.get("desiredHealthy")
@@ -88,6 +86,14 @@ def _status(budget: Object, selector: Selector, pods: Sequence[Pod]) -> _Status:
         healthy=whole_number(healthy, counted.healthy),
         desired=whole_number(desired, counted.desired),
     )
+
+
+def _awaits_controller(budget: Object) -> bool:
+    """A controller that cannot count the pods allows no disruption, and leaves the status older than the spec."""
+    if any(condition.get("reason") == "SyncFailed" for condition in budget.status.mappings_of("conditions")):
+        return False
+    generation = whole_number(budget.metadata.get("generation"), 0)
+    return whole_number(budget.status.get("observedGeneration"), generation) < generation
 
 
 def _computed(spec: Field, pods: Sequence[Pod]) -> _Status:

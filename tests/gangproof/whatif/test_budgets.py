@@ -97,6 +97,13 @@ def test_a_status_that_is_older_than_the_spec_is_computed_again(observed, expect
     assert drained(own, *web(ready=1)) == expected
 
 
+def test_a_budget_whose_controller_has_failed_allows_nothing(drained):
+    failed = {"type": "DisruptionAllowed", "status": "False", "reason": "SyncFailed"}
+    own = budget(WEB, status={"observedGeneration": 1, "conditions": [failed]}, maxUnavailable=1)
+    own["metadata"]["generation"] = 2
+    assert drained(own, *running("kubernetes", "web", "n1", 1, "RayCluster")) == REFUSES
+
+
 @pytest.mark.parametrize(("before", "after", "expected"), [(0, 1, NEITHER), (1, 0, REFUSES)])
 def test_a_patched_budget_gets_a_new_status(before, after, expected, drained, tmp_path):
     own = budget(WEB, status=counts(1, 1 - before), maxUnavailable=before)

@@ -108,6 +108,7 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
         status=only(
             "disruptionsAllowed currentHealthy desiredHealthy expectedPods observedGeneration",
             disruptedPods=Map(NAME, PRESENCE),
+            conditions=conditions(),
         ),
     ),
     **{kind: _HEADER.plus(spec=spec) for kind, spec in policies.SPECS.items()},
