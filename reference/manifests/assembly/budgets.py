@@ -17,8 +17,8 @@ from reference.manifests.core.templates import section, text_at
 from reference.parsing.document import Field
 
 BUDGET: Final = ("policy", "PodDisruptionBudget")
-_WITHOUT_SCALE: Final = ("Job", "DaemonSet")
-"""Controllers that are known to have no scale subresource. Volcano's Job has none either."""
+_WITH_SCALE: Final = ("ReplicaSet", "Deployment", "StatefulSet", "ReplicationController", "PyTorchJob")
+"""Controllers that are known to have a scale subresource. Jobs, DaemonSets and most custom resources have none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,7 +103,7 @@ def _computed(spec: Field, pods: Sequence[Pod]) -> _Status:
     is_relative = most is not None or (least is not None and isinstance(least.value, str))
     expected = sum(pod.count for pod in pods if not (is_relative and pod.is_bare))
     desired = max(expected - _scaled(most, expected), 0) if most else _scaled(least, expected)
-    lacks_scale = any(pod.owners[0][0] in _WITHOUT_SCALE for pod in pods if pod.owners)
+    lacks_scale = any(pod.owners[0][0] not in _WITH_SCALE for pod in pods if pod.owners)
     if not (expected and (most or least)) or (is_relative and lacks_scale):
         return _Status()
     healthy = sum(pod.is_bound and not pod.is_terminating and _is_ready(pod) for pod in pods)

@@ -83,6 +83,7 @@ def test_a_drain_names_the_budgets_in_its_way(budgets, node, phase, refusing, de
         ("Job", {"minAvailable": 0}, False),
         ("Job", {"maxUnavailable": 2}, True),
         ("Job", {"minAvailable": "0%"}, True),
+        ("RayCluster", {"maxUnavailable": 2}, True),
         ("", {"maxUnavailable": 2}, True),
     ],
 )
