@@ -151,8 +151,11 @@ class Cohort:
 
     def is_fair(self, q: Queue, t: Workload, r: Queue) -> Expr:
         """Whether a preemptor in ``q`` may add ``t`` of ``r`` to its targets."""
-        final = self.share_is_at_most(q, 0, r, -self.size[t])
-        initial = self.share_is_less(q, 0, r, 0)
+        return self._is_fair_with(q, 0, t, r)
+
+    def _is_fair_with(self, q: Queue, plus: Expr | int, t: Workload, r: Queue) -> Expr:
+        final = self.share_is_at_most(q, plus, r, -self.size[t])
+        initial = self.share_is_less(q, plus, r, 0)
         rule = {Strategy.FINAL: final, Strategy.INITIAL: initial, Strategy.BOTH: final | initial}
         return rule[self.strategy]
 
@@ -222,8 +225,21 @@ class Cohort:
         )
 
     def is_candidate(self, t: Workload) -> Expr:
-        """Whether a workload may become a target."""
-        return self.is_own_target(t) | (self.borrows(t) & self.is_fair_target(t))
+        """Whether Kueue makes a workload a target before it gives up, in whatever order it visits the workloads."""
+        is_missed = any_(
+            self.of(t, r) & self.is_preempting(q) & self._may_be_passed_over(q, t, r) for q in Queue for r in Queue
+        )
+        return self.is_own_target(t) | (self.borrows(t) & self.is_fair_target(t) & ~is_missed)
+
+    def _may_be_passed_over(self, q: Queue, t: Workload, r: Queue) -> Expr:
+        """Kueue judges ``t`` of ``r`` once, possibly before the targets in ``q`` have lowered the preemptor's share.
+
+        A second strategy then takes at most one more workload from each ClusterQueue.
+        """
+        was_unfair = (self.taken(q) > 0) & ~self._is_fair_with(q, self.taken(q), t, r)
+        if self.strategy is not Strategy.BOTH:
+            return was_unfair
+        return was_unfair & ((self.taken(r) > 0) | ~self.share_is_less(q, 0, r, 0))
 
     def borrows(self, t: Workload) -> Expr:
         """Whether the ClusterQueue of a workload borrows, in the simulation."""

@@ -174,6 +174,16 @@ def test_a_kueue_queue_of_weight_zero_that_does_not_borrow_has_no_share():
     assert {"give_up", "preempt"} <= set(covered(machine, KueueDriver, 1000))
 
 
+@pytest.mark.extended
+@pytest.mark.parametrize("strategy", ["final", "initial", "both"])
+def test_kueue_does_not_return_to_a_candidate_that_it_passed_over(strategy):
+    """The first queue's workloads are judged before the second queue's own target lowers its share."""
+    workloads = {"queue": (0, 0, 1, 1), "size": (2, 2, 4, 8), "priority": (0, 0, 0, 1)}
+    machine = partial(gangproof.machine, "kueue", nominal=(0, 8), strategy=strategy, **workloads)
+    assert "give_up" in covered(machine(), KueueDriver, 300)
+    assert "took give_up" in fuzz(machine(legacy=True), KueueDriver, 300).failure.message
+
+
 def test_a_fault_of_kueue_is_found(monkeypatch):
     monkeypatch.setattr("reference.schedulers.kueue.preemption.Preemption._is_fair", lambda *_: True)
     machine = gangproof.machine("kueue", nominal=(1, 3), queue=(1, 0), size=(4, 4), priority=(0, 0))

@@ -95,6 +95,7 @@ CORRECTIONS = [
     ("volcano *namespace_weight=2,1 quota_changes=1*", "g*", "the first session reset every weight to 1"),
     # kubernetes
     # the others
+    ("kueue *priority=1,1,0,0 strategy=*", "g*", "a preemptor could not give up after passing over a candidate"),
 ]
 
 
