@@ -236,11 +236,8 @@ def test_a_machine_that_is_resized_is_a_family() -> None:
     assert family_of(at_size(spec(2, 2)), {"size": 2}).sizes == {"size": ("Job", "Slot")}
 
 
-SHIPPED = [(gang, ()), (kubernetes_slice, ()), (volcano_slice, ()), (yunikorn_slice, ("nodes=1",))]
-
-
 @pytest.mark.slow
-@pytest.mark.parametrize(("build", "fewer"), SHIPPED, ids=[b.__name__ for b, _ in SHIPPED])
-def test_shipped_specs_are_families(build: Callable[..., Machine], fewer: tuple[str, ...]) -> None:
+@pytest.mark.parametrize("build", [gang, kubernetes_slice, volcano_slice, yunikorn_slice])
+def test_shipped_specs_are_families(build: Callable[..., Machine]) -> None:
     defaults = {n: p.default for n, p in inspect.signature(build).parameters.items()}
-    assert family_of(build, defaults).fewer == fewer
+    assert family_of(build, defaults).fewer == ()
