@@ -89,7 +89,9 @@ def run_tlc(module: Module, folder: Path, timeout: int = 300) -> Found:
 def run_spin(model: Model, folder: Path, timeout: int = 300, *, deadlocks: bool = True) -> Found:
     """Spin's exact search, breadth first, so that traces are shortest, on files that it writes to ``folder``.
     ``deadlocks``: whether a state without a step is an error."""
-    (folder / "model.pml").write_text(model.text, encoding="utf-8")
+    # Some models assert deadlock freedom themselves, which the option -E does not turn off.
+    text = model.text if deadlocks else model.text.replace("assert(holds_deadlock_free)", "holds_deadlock_free = true")
+    (folder / "model.pml").write_text(text, encoding="utf-8")
     said = _run(["spin", "-o2", "-a", "model.pml"], folder, timeout)
     options = ["-O0", "-w", "-DSAFETY", "-DNOFAIR", "-DNOREDUCE", "-DBFS", "-DVECTORSZ=8192"]
     said += _run(["gcc", *options, "-o", "pan", "pan.c"], folder, timeout)

@@ -122,6 +122,14 @@ def test_names_that_mean_something_to_the_verifier(tmp_path: Path) -> None:
 # ---- faults
 
 
+def ignoring_range_faults(text: str, claim: str) -> str:
+    """A step that leaves a range has no successor, so neither it nor any later step can violate ``claim``."""
+    text = text.replace("assert(holds_values_in_range)", "has_left_range = has_left_range || !holds_values_in_range")
+    flag = f"holds_{claim}"
+    text = text.replace(f"assert({flag})", f"{flag} = {flag} || has_left_range; assert({flag})")
+    return f"bool has_left_range;\n{text}"
+
+
 @pytest.mark.parametrize("name", some(MUTANTS))
 def test_spin_finds_a_mutant(name: str, tmp_path: Path) -> None:
     """Of all that it breaks only what it is meant to, and what every machine claims, is looked at. Where Spin cannot
@@ -137,7 +145,7 @@ def test_spin_finds_a_mutant(name: str, tmp_path: Path) -> None:
     if found.violated in BUILT_IN:
         # Spin stops at its first error, which hides the one that is meant.
         wanted.violated = {n: steps for n, steps in wanted.violated.items() if n == claim}
-        model = replace(model, text=model.text.replace("assert(holds_values_in_range)", "skip"))
+        model = replace(model, text=ignoring_range_faults(model.text, claim))
         found = run_spin(model, tmp_path, deadlocks=False)
         assert disagreement_of_spin(found, wanted) is None
     assert found.violated == (claim if claim in wanted.kinds else None)
