@@ -10,8 +10,7 @@ from gangproof.editing.source import Source
 from gangproof.whatif.groups import follow_group, pod_group_of
 from reference.cluster import Caveat, Effect
 from reference.manifests import volcano
-from reference.manifests.assembly.budgets import BUDGET
-from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.objects import BUDGET, Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import text_at
 from reference.manifests.kueue.management import QUEUE_NAME

@@ -92,7 +92,7 @@ def is_read(code: CodeType, offset: int, name: str, block: int | None = None) ->
     A name that a nested function captures counts as read: the function may be called on the way. That does not
     hold for a lambda below the line ``block``, such as a key: it can leave that block only through another name.
     """
-    nested = [c for c in code.co_consts if isinstance(c, CodeType) and c.co_name != "<genexpr>"]
+    nested = [constant for constant in code.co_consts if is_nested_function(constant)]
     if block is not None:
         nested = [c for c in nested if c.co_name != "<lambda>" or c.co_firstlineno <= block]
     if name in code.co_cellvars and any(name in c.co_freevars for c in nested):
@@ -111,6 +111,11 @@ def is_read(code: CodeType, offset: int, name: str, block: int | None = None) ->
         if not (each.argval == name and each.opname in ("STORE_LOCAL", "DELETE_LOCAL")):
             todo += _after(instructions, i)
     return False
+
+
+def is_nested_function(constant: object) -> bool:
+    """Return whether a constant of a function is code that it may call later, unlike a generator expression."""
+    return isinstance(constant, CodeType) and constant.co_name != "<genexpr>"
 
 
 def reachable(code: CodeType, offset: int) -> set[int]:

@@ -16,7 +16,7 @@ from reference.manifests.autoscalers import compute_classes, karpenter
 from reference.manifests.contents import Contents
 from reference.manifests.core.admission import note_node
 from reference.manifests.core.nodes import read_node
-from reference.manifests.core.objects import CORE, Object, is_stored, timestamp
+from reference.manifests.core.objects import BUDGET, CORE, Object, is_stored, timestamp
 from reference.manifests.core.templates import at, merged, text_at
 from reference.manifests.exports import export_of, exported_objects
 from reference.manifests.kueue.configuration import is_configuration as is_kueue_configuration
@@ -38,7 +38,7 @@ _CONFIGURATIONS: Final = {"partitions": {"queues", "placementrules", "nodesortpo
 _COMMON_KINDS: Final = (
     *((CORE, kind) for kind in ("Node", "Pod", "Namespace", "ConfigMap", "ResourceQuota")),
     ("scheduling.k8s.io", "PriorityClass"),
-    ("policy", "PodDisruptionBudget"),
+    BUDGET,
     karpenter.NODE_POOL,
     karpenter.NODE_CLAIM,
     (compute_classes.GROUP, compute_classes.KIND),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from reference.manifests.core.objects import CORE
+from reference.manifests.core.objects import BUDGET, CORE
 from reference.manifests.core.templates import patched
 from reference.parsing.document import Field
 from reference.parsing.pruning import prune
@@ -20,7 +20,7 @@ _LISTS: Final = {
     "persistentVolumeClaims": (CORE, "PersistentVolumeClaim"),
     "storageClasses": ("storage.k8s.io", "StorageClass"),
     "priorityClasses": ("scheduling.k8s.io", "PriorityClass"),
-    "podDisruptionBudgets": ("policy", "PodDisruptionBudget"),
+    "podDisruptionBudgets": BUDGET,
     "deviceClasses": ("resource.k8s.io", "DeviceClass"),
     "resourceSlices": ("resource.k8s.io", "ResourceSlice"),
     "resourceClaims": ("resource.k8s.io", "ResourceClaim"),

@@ -41,8 +41,9 @@ def note_aliases(recording: Recording, frame: FrameType) -> None:
             if (is_outer and not has_twin) or not (variables := list(finder.variables(value))):
                 continue
             if any(_targets(code, name, _depth(value))):
+                is_python_copy = finder.is_python_copy(value)
                 for variable in variables:
-                    working_copies.note_copy(recording, frames[depth:], name, variable, finder.is_python_copy(value))
+                    working_copies.note_copy(recording, frames[depth:], name, variable, is_python_copy)
             if is_outer or (finder.is_declared_as(name, value) and not has_twin):
                 continue
             found = finder.variables(_only_read(code, name, value))

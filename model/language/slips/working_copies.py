@@ -18,7 +18,7 @@ from types import CodeType, FrameType
 from typing import NamedTuple
 
 from model.language import bytecode
-from model.language.blocks import is_read, reachable
+from model.language.blocks import is_nested_function, is_read, reachable
 from model.language.bytecode import Instruction
 from model.language.errors import Location, definition
 from model.language.expressions import Const, Expr, Ite, Let, Lookup, Op, Quantified, Read, Symbol
@@ -166,13 +166,9 @@ def _is_read_later(frame: FrameType, name: str, value: object) -> bool:
         return False
     instructions = bytecode.instructions(code)
     # A helper that the function has defined earlier may be called later.
-    helpers = (i for i, each in enumerate(instructions) if _is_helper(each.argval))
+    helpers = (i for i, each in enumerate(instructions) if is_nested_function(each.argval))
     places = {*reachable(code, frame.f_lasti), *helpers}
     return _Mention((name,), is_write=False) in _mentions(code, places, {name: value}, value)
-
-
-def _is_helper(constant: object) -> bool:
-    return isinstance(constant, CodeType) and constant.co_name != "<genexpr>"
 
 
 def _uses_both(frame: FrameType, name: str, value: object) -> bool:

@@ -11,12 +11,11 @@ from reference.cluster import DisruptionBudget, Operator, Requirement
 from reference.cluster.neighbours import NAMESPACE, Selector
 from reference.manifests.assembly.builder import ClusterBuilder
 from reference.manifests.core.neighbours import read_label_selector
-from reference.manifests.core.objects import Object, whole_number
+from reference.manifests.core.objects import BUDGET, Object, whole_number
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.templates import section, text_at
 from reference.parsing.document import Field
 
-BUDGET: Final = ("policy", "PodDisruptionBudget")
 _WITH_SCALE: Final = ("ReplicaSet", "Deployment", "StatefulSet", "ReplicationController", "PyTorchJob")
 """Controllers that are known to have a scale subresource. Jobs, DaemonSets and most custom resources have none."""
 

@@ -16,6 +16,7 @@ from reference.parsing.document import Field
 
 CORE: Final = ""
 """The API group of ``apiVersion: v1``."""
+BUDGET: Final = ("policy", "PodDisruptionBudget")
 RUN_SUFFIX: Final = re.compile(r"-(\d+|(?=[a-z]*\d)[a-z0-9]{5,10})$")
 """What tells the names of the runs of one job apart: a number, a date or a hash."""
 _CLUSTER_SCOPED: Final = frozenset({

@@ -31,7 +31,7 @@ from reference.manifests.core.neighbours import (
     read_neighbours,
     selected_keys,
 )
-from reference.manifests.core.objects import CORE, texts
+from reference.manifests.core.objects import BUDGET, CORE, texts
 from reference.manifests.core.pods import Pod
 from reference.manifests.core.priorities import Priorities
 from reference.manifests.core.requests import container_statuses, effective_request, is_resize_infeasible
@@ -78,7 +78,7 @@ class Shapes:
         self.namespaces = {name: {NAMESPACE_NAME: name} for name in {pod.namespace for pod in pods}}
         for each in index.of(CORE, "Namespace"):
             self.namespaces[each.name] = {**each.labels().raw, NAMESPACE_NAME: each.name}
-        self._budgets = index.of("policy", "PodDisruptionBudget")
+        self._budgets = index.of(*BUDGET)
         self._shapes: dict[Pod, Shape] = {}
         self._keys: dict[Hashable, Shape] = {}
         self._requests: dict[bytes, tuple[Resources, tuple[HostPort, ...]]] = {}

@@ -35,7 +35,7 @@ from gangproof.api.snapshot.rules import (
     fields,
     only,
 )
-from reference.manifests.core.objects import CORE
+from reference.manifests.core.objects import BUDGET, CORE
 
 _HEADER: Final = only("kind", apiVersion=API_VERSION, metadata=UNLABELLED_METADATA)
 _LABELLED: Final = _HEADER.plus(metadata=METADATA)
@@ -103,7 +103,7 @@ KINDS: Final[dict[tuple[str, str], Struct]] = {
         overhead=fields(podFixed=AMOUNTS), scheduling=fields(nodeSelector=LABELS, tolerations=TOLERATION)
     ),
     **{kind: _HEADER.plus(**rule.members) for kind, rule in claims.KINDS.items()},
-    ("policy", "PodDisruptionBudget"): _HEADER.plus(
+    BUDGET: _HEADER.plus(
         spec=fields("minAvailable maxUnavailable unhealthyPodEvictionPolicy", selector=SELECTOR),
         status=only(
             "disruptionsAllowed currentHealthy desiredHealthy expectedPods observedGeneration",
