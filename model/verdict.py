@@ -15,7 +15,8 @@ from model.trace import Trace
 
 if TYPE_CHECKING:
     from model.coverage import Unseen
-    from model.language import Location
+    from model.language import Location, Machine
+    from model.language.components import Scope
     from model.vacuity import Vacuity
 
 
@@ -139,6 +140,15 @@ class Coverage:
 
 
 @dataclass(frozen=True, slots=True)
+class ScopeVerdict:
+    """The verdict of a spec in one of its scopes."""
+
+    scope: Scope
+    verdict: Verdict
+    machine: Machine = field(repr=False, compare=False)
+
+
+@dataclass(frozen=True, slots=True)
 class Verdict(Displayed):
     """The result for one machine. ``parameters`` are the spec function's, as JSON values.
 
@@ -166,6 +176,26 @@ class Verdict(Displayed):
     """The verdicts of the others, which do not count."""
     own_properties_hold: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
     """The properties of a variation, if they hold and only inherited parts are vacuous."""
+    scopes: tuple[ScopeVerdict, ...] = field(default=(), kw_only=True, repr=False)
+    """With the option ``scopes``, the verdicts of which this one is merged."""
+    unchecked_scopes: tuple[str, ...] = field(default=(), kw_only=True, repr=False)
+    """Without that option, the names of the scopes that the spec declares."""
+
+    def scope_of(self, result: PropertyVerdict | None) -> ScopeVerdict | None:
+        """Return the scope from which a merged verdict has taken ``result``."""
+        return next((part for part in self.scopes if any(result is own for own in part.verdict.properties)), None)
+
+    @property
+    def scope_rows(self) -> list[tuple[str, str, str, str]]:
+        """The name, verdict, number of states and purpose of each scope, as text."""
+        rows = []
+        for part in self.scopes:
+            outcome = part.verdict.outcome
+            # What one scope does not reach is no fault if another reaches it.
+            is_covered = outcome is Outcome.VACUOUS and self.outcome is not Outcome.VACUOUS
+            verdict = "no violation" if is_covered else outcome.value
+            rows.append((part.scope.name, verdict, f"{part.verdict.coverage.distinct_states:,}", part.scope.doc))
+        return rows
 
     @property
     def changed_parameters(self) -> dict[str, Any]:

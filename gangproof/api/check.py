@@ -3,26 +3,32 @@
 from __future__ import annotations
 
 import copy
+import functools
 import pkgutil
-from collections.abc import Callable, Sequence
+import time
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Any
 
 import model.explore
 from gangproof._notebook import short_repr
 from gangproof._progress import Status, shows_progress, states
 from gangproof.api.arguments import StrPath, bytes_of, fields_of
+from gangproof.api.scopes import in_scopes
 from gangproof.api.selection import holding_own_properties, restricted
-from gangproof.api.specs import Spec, check_properties, machine, source_files, takes_parameters
+from gangproof.api.specs import Instance, Spec, check_properties, machine, source_files, takes_parameters
 from gangproof.errors import UsageError
 from gangproof.files import check_empty_directory, check_file, write_text
 from gangproof.reproduction.result import Manifests
 from model.explore import Progress, Saving
 from model.explore.search.checkpoint import check_target, machine_to_resume
 from model.language import Machine
+from model.language.components import Scope
 from model.language.properties import BUILT_IN
+from model.merging import merged
 from model.simulation import Simulation
-from model.verdict import Outcome, PropertyVerdict, Verdict, is_true_with_warning
+from model.verdict import Outcome, PropertyVerdict, ScopeVerdict, Verdict, is_true_with_warning
 
 
 @dataclass(frozen=True, slots=True, kw_only=True, repr=False)
@@ -52,6 +58,7 @@ def check(
     /,
     *,
     only: str | Sequence[str] | None = None,
+    scopes: bool = False,
     max_states: int | None = None,
     max_memory: int | str | None = None,
     time_limit: float | None = None,
@@ -81,22 +88,28 @@ def check(
     ``coverage`` also reports unused values and blocked actions. ``saving`` applies if no checkpoint is asked for, and
     ``warn`` receives failures to write one. ``html`` is a file for a page that steps through the counterexamples.
     ``manifests`` is a new or empty directory for the manifests of one. ``manifests_for`` names its property.
+    ``scopes`` also checks each scope that the spec declares, and merges the verdicts. ``time_limit`` is for all.
     """
     if symmetry and vacuity:
         raise UsageError("`vacuity` cannot be combined with `symmetry`")
-    built, memory = machine(spec, **parameters), bytes_of(max_memory)
+    if scopes and (vacuity or strict or checkpoint or checkpoint_every or resume):
+        raise UsageError("`scopes` cannot be combined with `vacuity`, `strict`, `checkpoint` or `resume`")
+    built = machine(spec, **parameters)
+    by_scope = in_scopes(spec) if scopes else []
+    machines = [instance.machine for _, instance in by_scope]
+    memory = bytes_of(max_memory)
     built, notes = (built, ()) if resume is None else machine_to_resume(Path(resume), built)
     names = [name.strip() for name in only.split(",")] if isinstance(only, str) else only
     if names is not None:
         if not names:
             raise UsageError("`only` needs at least one property")
-        check_properties(built, names)
+        check_properties(built, names, *machines)
         if manifests_for not in (None, *names, *BUILT_IN):
             raise UsageError(f"`only` leaves out {manifests_for}")
     if html is not None:
         check_file(Path(html), [*source_files(built), *(Path(each) for each in (checkpoint, resume) if each)])
     if manifests is not None:
-        check_properties(built, [manifests_for])
+        check_properties(built, [manifests_for], *machines)
         check_empty_directory(Path(manifests), [Path(each) for each in (html, checkpoint, spill) if each])
     elif manifests_for is not None:
         raise UsageError("`manifests_for` needs `manifests`")
@@ -105,23 +118,24 @@ def check(
             raise UsageError("`checkpoint_every` needs `checkpoint`")
         check_target(Path(target))
         saving = Saving(Path(target), every=checkpoint_every, warn=warn)
-    verdict = model.explore.explore(
-        built,
+    explore = functools.partial(
+        _explore,
+        names=names,
         max_states=max_states,
         max_memory=memory,
-        time_limit=time_limit,
         stop_at_first=stop_at_first,
         threads=threads,
         symmetry=symmetry,
         progress=progress,
         coverage=coverage,
         stop=stop,
-        saving=saving,
-        resume=None if resume is None else Path(resume),
         spill=None if spill is None else Path(spill),
     )
-    if names is not None:
-        verdict = restricted(built, verdict, names)
+    if scopes:
+        verdict = merged(list(_explore_scopes(by_scope, explore, time_limit, stop_at_first)))
+    else:
+        verdict = explore(built, time_limit=time_limit, saving=saving, resume=None if resume is None else Path(resume))
+        verdict = replace(verdict, unchecked_scopes=tuple(scope.name for scope in built.scopes))
     # If the search had finished before the stop, the verdict must still list the mutants as untried.
     if vacuity and not (stop and stop() and verdict.outcome is Outcome.UNKNOWN):
         from model.explore.vacuity import vacuity as try_mutants
@@ -138,9 +152,7 @@ def check(
         )
         verdict = with_vacuity(verdict, found)
     written = saving.path if saving and saving.written is not None else None
-    verdict = replace(
-        verdict, strict=strict, warnings=(*verdict.warnings, *notes), properties=_explained(built, verdict.properties)
-    )
+    verdict = replace(verdict, strict=strict, warnings=(*verdict.warnings, *notes))
     verdict = replace(verdict, own_properties_hold=holding_own_properties(built, verdict))
     if html is not None:
         from gangproof.views.page import check_page
@@ -150,8 +162,34 @@ def check(
     if manifests is not None:
         from gangproof.reproduction.folder import write_manifests
 
-        folder = write_manifests(built, verdict, manifests_for, Path(manifests), time_limit)
+        part = verdict.scope_of(verdict[manifests_for] if manifests_for else verdict.first_violation)
+        source = (built, verdict) if part is None else (part.machine, part.verdict)
+        folder = write_manifests(*source, manifests_for, Path(manifests), time_limit)
     return Checked(**fields_of(verdict), checkpoint=written, manifests=folder)
+
+
+def _explore(built: Machine, names: Sequence[str] | None, **options: Any) -> Verdict:
+    verdict = model.explore.explore(built, **options)
+    if names is not None:
+        verdict = restricted(built, verdict, names)
+    return replace(verdict, properties=_explained(built, verdict.properties))
+
+
+def _explore_scopes(
+    by_scope: Sequence[tuple[Scope, Instance]],
+    explore: Callable[..., Verdict],
+    time_limit: float | None,
+    stop_at_first: bool,
+) -> Iterator[ScopeVerdict]:
+    deadline = None if time_limit is None else time.monotonic() + time_limit
+    is_stopped = False
+    for scope, instance in by_scope:
+        time_left = None if deadline is None else max(0.0, deadline - time.monotonic())
+        # A scope after the stop still gets a verdict, so that its properties are unknown and do not seem to hold.
+        limits = {"max_states": 1} if is_stopped else {}
+        verdict = explore(instance.machine, time_limit=time_left, **limits)
+        is_stopped |= stop_at_first and verdict.outcome is Outcome.VIOLATED
+        yield ScopeVerdict(scope, verdict, instance.machine)
 
 
 def _with_properties_of(verdict: Verdict, built: Machine) -> Machine:

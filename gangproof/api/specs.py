@@ -100,7 +100,7 @@ def takes_parameters(function: Callable[P, R]) -> Callable[P, R]:
         given: list[Any] = list(arguments)
         if given and not isinstance(spec := given[0], Machine | Instance):
             check_spec(spec)
-            source = find_function(spec) if isinstance(spec, str) else spec
+            source = find_function(spec)
             own = inspect.signature(source).parameters
             values = {name: keywords.pop(name) for name in list(keywords) if name in own or name not in options}
             texts = tuple(f"{name}={value_text(value)}" for name, value in values.items())
@@ -125,9 +125,10 @@ def instance_for(spec: Spec, purpose: str) -> Instance:
     return spec
 
 
-def check_properties(built: Machine, names: Iterable[str | None]) -> None:
+def check_properties(built: Machine, names: Iterable[str | None], *in_scopes: Machine) -> None:
     """Raise UnknownPropertyError for a name that is neither declared nor built in."""
-    known = [*(each.name for each in built.properties), *BUILT_IN]
+    declared = dict.fromkeys(claim.name for owner in (built, *in_scopes) for claim in owner.properties)
+    known = [*declared, *BUILT_IN]
     for name in names:
         if name is not None and name not in known:
             raise UnknownPropertyError(f"{built.name} has no property {name!r}; it has {', '.join(known)}")

@@ -55,7 +55,11 @@ def of_check(words: Sequence[str], machine: Machine, verdict: Verdict) -> Suite:
         tuple(idle) if idle and verdict.coverage.complete else (_declared(machine, "")[0],),
         seconds=verdict.coverage.seconds + verdict.coverage.compile_seconds,
     )
-    return Suite(" ".join(words), (*(_property(machine, p) for p in verdict.properties), whole))
+    cases = []
+    for result in verdict.properties:
+        part = verdict.scope_of(result)
+        cases.append(_property(part.machine if part else machine, result))
+    return Suite(" ".join(words), (*cases, whole))
 
 
 def of_diff(subject: str, found: Difference) -> Suite:

@@ -29,6 +29,7 @@ _OMITTED_ON_RESUME = ("resume", "checkpoint", "max_states", "max_memory", "time_
 @click.option(
     "--only", metavar="NAME,...", help="Let only these properties and the built-in checks decide the verdict."
 )
+@click.option("--scopes", is_flag=True, help="Also check each scope that SPEC declares, and merge the verdicts.")
 @click.option("--max-states", type=Count(), help="Stop with UNKNOWN after this many distinct states.")
 @click.option("--max-memory", metavar="SIZE", help="Stop with UNKNOWN at this memory use, such as 512M or 4G.")
 @click.option("--time-limit", type=Seconds(), help="Stop with UNKNOWN after this many seconds.")
@@ -84,6 +85,7 @@ def command(
 
     Exit status: 0 holds, 1 violated, 2 bad input, 3 unknown (a limit was reached), 4 vacuous.
     """
+    from gangproof.api.scopes import in_scopes
     from gangproof.api.specs import Instance, check_properties
     from model.explore import INTERRUPTED, Saving
     from model.explore.search.checkpoint import machine_to_resume
@@ -101,7 +103,8 @@ def command(
             check_empty_directory(options["manifests"], [trace_file])
     instance = Instance.parse(spec, parameters)
     machine = instance.machine if resume is None else machine_to_resume(resume, instance.machine)[0]
-    check_properties(machine, [shown])
+    by_scope = in_scopes(instance) if options["scopes"] and shown else []
+    check_properties(machine, [shown], *(scoped.machine for _, scoped in by_scope))
     if options["only"] is not None and shown is not None:
         options["only"] += f",{shown}"
     target = resume or Path(f"{machine.name}.checkpoint")
@@ -116,6 +119,8 @@ def command(
             warn=_warn,
             stop=interrupts.stop,
         )
+    if part := verdict.scope_of(verdict[shown] if shown else verdict.first_violation):
+        machine = part.machine
     if only_trace:
         from gangproof.render.verdict import headline
 

@@ -24,18 +24,19 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
 
     ``verbose`` adds all parameters and properties, how often each action fired, and the values that are never taken.
     """
-    parameters = verdict.parameters if verbose else verdict.changed_parameters
-    parts = [paragraph(instance_text(verdict.spec, parameters), indent="  "), paragraph(headline(verdict), indent="  ")]
+    parts = _opening(verdict, verdict.parameters if verbose else verdict.changed_parameters)
     if own := verdict.own_properties_hold:
         advice = f"To check only those, add --only {','.join(own)}"
         parts.append(paragraph(f"Your own properties hold. What is vacuous is inherited. {advice}", indent="  "))
     told = verdict[shown] if shown else verdict.first_violation
+    if part := verdict.scope_of(told):
+        sizes = instance_text(f"In the scope {part.scope.name}:", part.verdict.changed_parameters)
+        parts += ["", paragraph(sizes.removesuffix(":") + ".", indent="  ")]
     if told is not None:
         parts += ["", *trace_text(machine, told)]
     parts += also_violated(verdict.properties, told)
-    parts += verdicts_text(verdict.properties, verbose=verbose)
-    parts += [paragraph(verdict.little_checked)] if verdict.little_checked else []
-    parts += _left_out_text(verdict)
+    parts += verdicts_text(verdict.properties, verbose=verbose, selected=verdict.selected)
+    parts += _cautions(verdict)
     if verbose:
         fired = [(name, f"{count:,}") for name, count in verdict.coverage.actions.items()]
         parts += ["", table(["action", "fired"], fired)]
@@ -49,16 +50,30 @@ def verdict_text(machine: Machine, verdict: Verdict, shown: str | None = None, *
 
 def summary_text(verdict: Verdict) -> str:
     """Return the verdict, the properties that do not hold, and the warnings, without a trace."""
-    instance = instance_text(verdict.spec, verdict.changed_parameters)
-    parts = [paragraph(instance, indent="  "), paragraph(headline(verdict), indent="  ")]
+    parts = _opening(verdict, verdict.changed_parameters)
     if others := [result for result in verdict.properties if result.outcome is not Outcome.HOLDS]:
         parts += ["", properties_text(others)]
-    parts += [paragraph(verdict.little_checked)] if verdict.little_checked else []
+    return "\n".join([*parts, *_cautions(verdict), *warnings_text(verdict.warnings)])
+
+
+def _opening(verdict: Verdict, parameters: Mapping[str, object]) -> list[str]:
+    parts = [paragraph(instance_text(verdict.spec, parameters), indent="  "), paragraph(headline(verdict), indent="  ")]
+    if verdict.scopes:
+        parts += ["", table(["scope", "verdict", "states", "what it tests"], verdict.scope_rows)]
+    return parts
+
+
+def _cautions(verdict: Verdict) -> list[str]:
+    """Say what the verdict does not cover."""
+    parts = [paragraph(verdict.little_checked)] if verdict.little_checked else []
     parts += _left_out_text(verdict)
-    return "\n".join([*parts, *warnings_text(verdict.warnings)])
+    if verdict.unchecked_scopes and verdict.outcome is Outcome.HOLDS:
+        others = counted(len(verdict.unchecked_scopes), "other scope")
+        parts.append(f"This covers one set of sizes; --scopes also checks {others}.")
+    return parts
 
 
-def verdicts_text(properties: Sequence[PropertyVerdict], *, verbose: bool) -> list[str]:
+def verdicts_text(properties: Sequence[PropertyVerdict], *, verbose: bool, selected: Sequence[str] = ()) -> list[str]:
     """Return a table of the undecided and the vacuous properties, and one line for those that hold."""
     if verbose:
         return ["", properties_text(properties)]
@@ -69,8 +84,15 @@ def verdicts_text(properties: Sequence[PropertyVerdict], *, verbose: bool) -> li
     parts = ["", properties_text(listed)] if listed else []
     for reason in common:
         parts += ["", paragraph(f"{reasons[reason]} properties are unknown: {reason}.", indent="  ")]
-    if holding := sum(result.outcome is Outcome.HOLDS for result in properties):
-        parts += ["", f"{counted(holding, 'property holds', 'properties hold')}; --verbose lists them all."]
+    holding = [result.name for result in properties if result.outcome is Outcome.HOLDS]
+    if holding and selected:
+        asked = sum(name in selected for name in holding)
+        sentences = [f"{counted(asked, 'selected property holds', 'selected properties hold')}."] if asked else []
+        if built_in := [name for name in holding if name not in selected]:
+            sentences.append(f"These built-in checks pass: {', '.join(built_in)}.")
+        parts += ["", paragraph(" ".join(sentences))]
+    elif holding:
+        parts += ["", f"{counted(len(holding), 'property holds', 'properties hold')}; --verbose lists them all."]
     return parts
 
 
@@ -112,6 +134,8 @@ def headline(verdict: Verdict) -> str:
     up_to = f" up to symmetry of {c.symmetry}" if c.symmetry else ""
     states, transitions = counted(c.distinct_states, "distinct state"), counted(c.transitions, "transition")
     covered = f"{states}{up_to}, {transitions}, depth {c.depth}"
+    if verdict.scopes:
+        covered = f"{states}{up_to} in {counted(len(verdict.scopes), 'scope')}"
     cost = f"{c.seconds:.2f} s, compiled in {c.compile_seconds:.2f} s"
     if c.distinct_states >= WORTH_BYTES:
         cost += f", {c.bytes_per_state:.0f} bytes per state"

@@ -70,7 +70,8 @@ def sweep(
     machine is unchanged. Raises SpecLoadError, FileError or SweepError.
     """
     options = Options(**exploration)
-    function, name = (find_function(spec), spec) if isinstance(spec, str) else (spec, spec.__name__)
+    function = find_function(spec)
+    name = spec if isinstance(spec, str) else spec.__name__
     try:
         grid = read_grid(parameters_of(function), assignments)
     except ParameterError as error:

@@ -44,11 +44,12 @@ class _Run:
 def check_page(machine: Machine, verdict: Verdict) -> str:
     """Return the page of a verdict."""
     violated = [each for each in verdict.properties if each.outcome is Outcome.VIOLATED]
-    runs = [
-        _Run(f"A run that violates {each.name}", each.trace, machine, each.name, each.note or "")
-        for each in sorted(violated, key=lambda each: each is not verdict.first_violation)
-        if each.trace is not None
-    ]
+    runs = []
+    for result in sorted(violated, key=lambda result: result is not verdict.first_violation):
+        if result.trace is not None:
+            part = verdict.scope_of(result)
+            title = f"A run that violates {result.name}" + (f", in the scope {part.scope.name}" if part else "")
+            runs.append(_Run(title, result.trace, part.machine if part else machine, result.name, result.note or ""))
     reason = reason_of(verdict) or holding_text(verdict)
     return _page("check.html.j2", runs, it=verdict, title=verdict.spec, reason=reason)
 

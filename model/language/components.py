@@ -1,9 +1,9 @@
-"""What a `Machine` holds besides its variables and properties: sorts, actions and cells."""
+"""What a `Machine` holds besides its variables and properties: sorts, actions, cells and scopes."""
 
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field, replace
 
 from model.language.definitions import Definition
@@ -13,6 +13,18 @@ from model.language.sorts import Sort
 from model.language.tracing import Block, Guard, Stage, Update
 from model.language.variables import VariableBase
 from model.language.walking import conjunction
+
+
+@dataclass(frozen=True, slots=True)
+class Scope:
+    """Values for some parameters of a spec. ``doc`` says what they test."""
+
+    name: str
+    doc: str
+    parameters: Mapping[str, object]
+
+
+DEFAULT_SCOPE = Scope("defaults", "The default sizes.", {})
 
 
 @dataclass(frozen=True, slots=True)

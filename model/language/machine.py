@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Self, TypeVar, cast, overload
 from model.language import checks, enabling, liveness, partial
 from model.language.amendments import Amendments, is_rerun, reader
 from model.language.carrying import carry_values
-from model.language.components import Action, Cell, SortDeclaration
+from model.language.components import DEFAULT_SCOPE, Action, Cell, Scope, SortDeclaration
 from model.language.data.declarations import DataDeclarations
 from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Expr, Symbol
@@ -64,6 +64,9 @@ class Machine(DataDeclarations, Displayed):
     auxiliaries: list[Property] = field(default_factory=list, init=False)
     omitted_goals: list[Property] = field(default_factory=list, init=False)
     """The ``sometimes`` properties that are excused."""
+    scopes: list[Scope] = field(default_factory=list, init=False)
+    sized_by: functools.partial[Machine] | None = field(default=None, init=False)
+    """The outermost call with checked parameters behind this machine. It has only keywords."""
     picture_function: Callable[[Any, Scene], object] | None = field(default=None, init=False)
     _attached: dict[type, object] = field(default_factory=dict, init=False)
     _former_states: list[object] = field(default_factory=list, init=False)
@@ -202,6 +205,21 @@ class Machine(DataDeclarations, Displayed):
             body.__gangproof_declared__ = True  # type: ignore[attr-defined]
         self.picture_function = body
         return body
+
+    def scope(self, name: str, doc: str, /, **parameters: object) -> None:
+        """Declare other values of the spec's parameters for ``--scopes``, with a sentence on what they test.
+
+        Parameters that are left out keep their defaults. A scope replaces an inherited one of the same name.
+        """
+        closed("a scope")
+        if not (isinstance(name, str) and name.isidentifier() and isinstance(doc, str) and parameters):
+            example = 'm.scope("tight_quota", "The quota is the tightest limit.", quota=2)'
+            raise SpecError(f"a scope has a name, a sentence and parameters, as in {example}", where())
+        inherited = getattr(getattr(self, "base", None), "scopes", ())
+        if any(scope.name == name and scope not in inherited for scope in (DEFAULT_SCOPE, *self.scopes)):
+            raise SpecError(f"two scopes are named {name}", where())
+        self.scopes = [scope for scope in self.scopes if scope.name != name]
+        self.scopes.append(Scope(name, doc, parameters))
 
     def rename(self, sort: type[Sort], names: Sequence[str]) -> None:
         """Name the elements of ``sort``. The names must be distinct."""

@@ -35,9 +35,22 @@ def checked_parameters(spec: Callable[P, R]) -> Callable[P, R]:
     def build(*arguments: P.args, **keywords: P.kwargs) -> R:
         call = inspect.signature(spec).bind(*arguments, **keywords)
         call.arguments.update(converted_arguments(spec, call.arguments))
-        return spec(*call.args, **call.kwargs)
+        machine = spec(*call.args, **call.kwargs)
+        note_call(machine, spec, call.arguments)
+        return machine
 
     return build
+
+
+def note_call(machine: object, spec: Callable[..., object], arguments: Mapping[str, Any]) -> None:
+    """Set ``sized_by``, from which a function with ``**sizes`` learns its parameters."""
+    if hasattr(machine, "sized_by") and not takes_any_keyword(spec):
+        machine.sized_by = functools.partial(spec, **arguments)
+
+
+def takes_any_keyword(spec: Callable[..., object]) -> bool:
+    """Return whether ``spec`` has a parameter such as ``**sizes``."""
+    return any(parameter.kind is parameter.VAR_KEYWORD for parameter in inspect.signature(spec).parameters.values())
 
 
 def converted_arguments(spec: Callable[..., object], given: Mapping[str, Any]) -> dict[str, Any]:
@@ -46,6 +59,8 @@ def converted_arguments(spec: Callable[..., object], given: Mapping[str, Any]) -
     hints = hints_of(spec)
     found = dict(given)
     for name, value in given.items():
+        if declared[name].kind is inspect.Parameter.VAR_KEYWORD:
+            continue
         if value is not declared[name].default and (kinds := kinds_of(hints[name])):
             found[name] = converted(name, kinds, value)
     return found

@@ -22,9 +22,10 @@ from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation
 from model.language.errors import explained
 from model.language.marks import BUNDLED
-from model.language.parameters import converted_arguments
+from model.language.parameters import converted_arguments, note_call, takes_any_keyword
 from model.language.variation import UNNAMED
 from specs._support.editions import EDITION, of_edition
+from specs._support.forwarding import with_forwarded_parameters
 from specs._support.legacy import LEGACY, has_legacy, rebuild
 from specs._support.parameters import ParameterError, check_known, parameters_of, parse_assignments, shown
 from specs.registry import SHIPPED, SLICED, slice_of, spec_function
@@ -48,7 +49,8 @@ def load_spec(spec: str, assignments: Sequence[str] = ()) -> Machine:
 
 def spec_builder(spec: str | Callable[..., Machine], assignments: Sequence[str] = ()) -> Callable[[], Machine]:
     """Return a function that builds a new machine on each call. The spec's file is read once."""
-    function, spec = (find_function(spec), spec) if isinstance(spec, str) else (spec, spec.__name__)
+    function = find_function(spec)
+    spec = spec if isinstance(spec, str) else spec.__name__
     try:
         values = parse_assignments(parameters_of(function), assignments)
     except ParameterError as error:
@@ -58,7 +60,7 @@ def spec_builder(spec: str | Callable[..., Machine], assignments: Sequence[str] 
 
 def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
     """Build ``spec`` from Python values. A string is parsed as on the command line."""
-    function = find_function(spec) if isinstance(spec, str) else spec
+    function = find_function(spec)
     name = spec if isinstance(spec, str) else function.__name__
     try:
         known = {p.name: p for p in parameters_of(function)}
@@ -70,8 +72,16 @@ def build_spec(spec: str | Callable[..., Machine], values: Mapping[str, Any]) ->
     return _call(name, function, values)
 
 
-def find_function(spec: str) -> Callable[..., Machine]:
-    """Return the function that ``spec`` names."""
+def find_function(spec: str | Callable[..., Machine]) -> Callable[..., Machine]:
+    """Return the function that ``spec`` names. Its signature lists the parameters that ``**sizes`` stands for."""
+    function = _named_function(spec) if isinstance(spec, str) else spec
+    if not takes_any_keyword(function):
+        return function
+    name = spec if isinstance(spec, str) else spec.__name__
+    return with_forwarded_parameters(function, _run(name, function, {}))
+
+
+def _named_function(spec: str) -> Callable[..., Machine]:
     if spec in SHIPPED:
         return spec_function(spec)
     sliced = spec.removesuffix(_SLICE)
@@ -164,7 +174,7 @@ def _load_file(path: Path) -> ModuleType:
     return module
 
 
-def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
+def _run(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
     try:
         with redirected("stdout", sys.stderr):  # stdout is for the answer
             machine = function(**values)
@@ -180,6 +190,12 @@ def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]
         raise SpecLoadError(
             f"{spec}: the function returns {type(machine).__name__}, expected a Machine (is 'return m' missing?)"
         )
+    return machine
+
+
+def _call(spec: str, function: Callable[..., Machine], values: Mapping[str, Any]) -> Machine:
+    machine = _run(spec, function, values)
+    note_call(machine, function, values)
     written = inspect.unwrap(function)
     machine.note_spec(written)
     if machine.rebuild and inspect.isfunction(written) and not written.__code__.co_filename.startswith(BUNDLED):

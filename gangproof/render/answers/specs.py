@@ -40,25 +40,40 @@ def steps_json(trace: Trace | None) -> list[StepJson]:
     return [] if trace is None else trace.to_json()
 
 
+class ScopeJson(VerdictJson):
+    """The answer in one scope. description says what the scope tests."""
+
+    name: str
+    description: str
+
+
 class CheckAnswer(VerdictJson):
     """transitions counts the enabled steps of all states, and depth is the distance to the farthest state.
 
     trace is the shortest counterexample; a lasso repeats the steps after loop_start. checkpoint is the file that this
     run wrote for --resume. manifests is the result of --manifests. left_out has the properties that --only excludes.
+    With --scopes, the answer is merged from scopes, the counts are sums, and trace_scope names the scope of trace.
     """
 
     checkpoint: str | None
     manifests: NotRequired[ManifestsJson | None]
     left_out: NotRequired[list[PropertyJson]]
+    scopes: NotRequired[list[ScopeJson]]
+    trace_scope: NotRequired[str | None]
 
 
 def check_answer(result: Checked, shown: str | None = None) -> CheckAnswer:
     """Write the answer of ``check``."""
+    traced = result.scope_of(result[shown] if shown else result.first_violation)
     return {
         **result.to_json(shown),
         "checkpoint": None if result.checkpoint is None else str(result.checkpoint),
         "manifests": None if result.manifests is None else result.manifests.to_json(),
         "left_out": properties_json(result.left_out),
+        "scopes": [
+            {"name": part.scope.name, "description": part.scope.doc, **part.verdict.to_json()} for part in result.scopes
+        ],
+        "trace_scope": None if traced is None else traced.scope.name,
     }
 
 

@@ -1,0 +1,54 @@
+"""Gives a spec function with ``**sizes`` the parameters of the spec to which it passes them."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Callable
+from typing import Any
+
+from model.language import Machine, SpecError
+from model.language.errors import definition
+from model.language.parameters import hints_of
+from specs._support.parameters import shown
+
+
+def with_forwarded_parameters(function: Callable[..., Machine], default: Machine) -> Callable[..., Machine]:
+    """Return ``function`` with a signature that lists every parameter. ``default`` is its result without arguments."""
+    at = definition(inspect.unwrap(function).__code__)
+    *own, rest = inspect.signature(function).parameters.values()
+    call = default.sized_by
+    if call is None:
+        advice = f"call gangproof.vary(SPEC, **{rest.name}), or decorate that spec with @checked_parameters"
+        raise SpecError(f"{function.__name__}: the spec that gets **{rest.name} is not known; {advice}", at)
+    # The values that the function chooses itself become the defaults.
+    forwarded = {
+        name: parameter.replace(kind=parameter.KEYWORD_ONLY, default=call.keywords.get(name, parameter.default))
+        for name, parameter in inspect.signature(call.func).parameters.items()
+        if all(name != declared.name for declared in own)
+    }
+
+    @functools.wraps(function)
+    def build(*arguments: Any, **keywords: Any) -> Machine:
+        # Repeating a default would collide with the keyword in design(quota=2, **sizes).
+        given = {name: value for name, value in keywords.items() if not _is_default(forwarded.get(name), value)}
+        machine = function(*arguments, **given)
+        passed = machine.sized_by.keywords if machine.sized_by else {}
+        for name, value in given.items():
+            if name in forwarded and not _is_same(passed.get(name), value):
+                advice = f"pass **{rest.name} on unchanged, or declare {name} as a parameter of its own"
+                raise SpecError(f"{function.__name__} does not pass {name} to its spec; {advice}", at)
+        return machine
+
+    build.__signature__ = inspect.Signature([*own, *forwarded.values()])  # type: ignore[attr-defined]
+    build.__annotations__ = hints_of(call.func) | hints_of(function)
+    return build
+
+
+def _is_default(parameter: inspect.Parameter | None, value: object) -> bool:
+    return parameter is not None and _is_same(parameter.default, value)
+
+
+def _is_same(first: object, second: object) -> bool:
+    """Types are compared by name, because a file that is read again has new enums. A symbolic size is not compared."""
+    return first is second or (type(first).__name__ == type(second).__name__ and shown(first) == shown(second))

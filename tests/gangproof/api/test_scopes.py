@@ -1,0 +1,141 @@
+"""``check --scopes``, and spec functions that pass ``**sizes`` on."""
+
+import enum
+
+import pytest
+
+import gangproof
+from gangproof import Outcome
+from gangproof.errors import UserError
+from gangproof.render.answers import to_json
+from model.language import Machine, SpecError, checked_parameters, implies, require, when
+
+
+class Order(enum.Enum):
+    FIFO = "fifo"
+    FAIR = "fair"
+
+
+@checked_parameters
+def pool(capacity: int = 2, quota: int = 3, order: Order = Order.FIFO) -> Machine:
+    m = Machine("pool")
+    m.scope("tight_quota", "The quota is <b>tight</b>.", capacity=4, quota=3)
+    used = m.scalar("used", range(6), init=0)
+    warned = m.scalar("warned", bool, init=False)
+
+    @m.action
+    def take():
+        require(has_room=used < capacity)
+        require(within_quota=used < quota)
+        used.next += 1
+        with when(used == 2):
+            warned.next = True
+
+    @m.action
+    def clear():
+        require(warned)
+        used.next = 0
+        warned.next = False
+
+    @m.terminal
+    def is_full():
+        return used >= min(capacity, quota)
+
+    @m.always
+    def quota_never_exceeded():
+        return used <= quota
+
+    @m.always
+    def warns_only_when_busy():
+        return implies(warned, used > 2)
+
+    return m
+
+
+def without_quota(**sizes) -> Machine:
+    return gangproof.vary(pool(**sizes)).drop_guard("take", "within_quota")
+
+
+def test_an_action_a_block_and_a_premise_need_only_one_scope():
+    alone = gangproof.check(pool)
+    assert alone.never_fired == ("clear",)
+    assert alone.never_entered
+    assert alone["warns_only_when_busy"].outcome is Outcome.VACUOUS
+    result = gangproof.check(pool, scopes=True)
+    assert result.outcome is Outcome.HOLDS
+    assert result.warnings == ()
+
+
+def test_a_variation_is_violated_in_an_inherited_scope(tmp_path):
+    assert gangproof.check(without_quota)["quota_never_exceeded"].outcome is Outcome.HOLDS
+    result = gangproof.check(without_quota, scopes=True, html=tmp_path / "page.html")
+    direct = gangproof.check(without_quota, capacity=4)
+    assert result.first_violation == direct.first_violation
+    answer = to_json(result)
+    assert (answer["verdict"], answer["trace_scope"]) == ("violated", "tight_quota")
+    assert [scope["verdict"] for scope in answer["scopes"]] == ["vacuous", "violated"]
+    for page in (result._repr_html_(), (tmp_path / "page.html").read_text()):
+        assert "&lt;b&gt;tight" in page
+
+
+def test_an_explicit_parameter_overrides_every_scope():
+    result = gangproof.check(pool, scopes=True, quota=1, order="fair")
+    assert [part.verdict.parameters for part in result.scopes] == [
+        {"capacity": 2, "quota": 1, "order": "fair"},
+        {"capacity": 4, "quota": 1, "order": "fair"},
+    ]
+    assert result.outcome is Outcome.VACUOUS
+    assert result.never_fired == ("clear",)
+    assert result.never_entered
+
+
+def test_one_unfinished_scope_makes_a_property_unknown():
+    result = gangproof.check(pool, scopes=True, max_states=3)
+    assert result.scopes[0].verdict["quota_never_exceeded"].outcome is Outcome.HOLDS
+    assert result["quota_never_exceeded"].outcome is result.outcome is Outcome.UNKNOWN
+
+
+def test_an_excuse_in_one_scope_does_not_hide_vacuity_in_another():
+    def excused(capacity: int = 2, **sizes) -> Machine:
+        return pool(capacity, **sizes).excuse("warns_only_when_busy", unless=capacity > 2)
+
+    assert gangproof.check(excused, scopes=True, quota=1)["warns_only_when_busy"].outcome is Outcome.VACUOUS
+
+
+def test_a_plain_holds_names_the_option():
+    assert "--scopes" in str(gangproof.check(pool, capacity=4))
+    assert "--scopes" not in str(gangproof.check(pool, scopes=True))
+
+
+def test_a_value_that_the_function_chooses_is_its_default():
+    def fair(**sizes) -> Machine:
+        return gangproof.vary(pool, order="fair", **sizes)
+
+    assert gangproof.machine(fair, quota="2").parameters == {"capacity": 2, "quota": 2, "order": "fair"}
+    assert [point.verdict for point in gangproof.sweep(fair, capacity=[2, 4]).points] == ["vacuous", "holds"]
+
+
+def ignores_sizes(**sizes) -> Machine:
+    return pool()
+
+
+def takes_no_sizes() -> Machine:
+    return pool()
+
+
+@pytest.mark.parametrize(
+    ("spec", "cause"),
+    [(ignores_sizes, "does not pass capacity"), (takes_no_sizes, r"\*\*sizes"), ("coscheduling", "no scopes")],
+)
+def test_scopes_that_cannot_be_checked_are_an_error(spec, cause):
+    with pytest.raises(UserError, match=cause):
+        gangproof.check(spec, scopes=True)
+
+
+def test_only_a_variation_may_replace_a_scope():
+    new = gangproof.vary(pool)
+    new.scope("tight_quota", "Larger.", capacity=5)
+    assert [scope.parameters for scope in new.scopes] == [{"capacity": 5}]
+    assert new.base.scopes == pool().scopes
+    with pytest.raises(SpecError, match="two scopes"):
+        new.scope("tight_quota", "Again.", capacity=3)
