@@ -13,12 +13,13 @@ from pathlib import Path
 from typing import Any, Final
 
 from gangproof._notebook import Viewed
+from gangproof.api.scopes import in_scopes
 from gangproof.api.specs import Instance, Spec, machine, takes_parameters
 from gangproof.errors import UsageError
-from model.mutants.judging import Judge
+from model.language import Machine
+from model.mutants.judging import Jury
 from model.mutants.result import JudgedMutant, MutantFate, MutationKind
 from model.verdict import Outcome
-from specs._support.loading import load_spec
 from specs._support.trials import end_with
 
 _SECONDS_ALONE: Final = 2.0
@@ -36,6 +37,10 @@ class MutationReport(Viewed):
     """The properties that are violated or vacuous even without a mutation. They catch nothing."""
     warnings: tuple[str, ...]
     seconds: float
+    scopes: tuple[str, ...] = ()
+    """With the option ``scopes``, their names."""
+    caught_nothing: tuple[str, ...] = ()
+    """The other properties that no mutant violated. The search of a mutant ends soon after any check notices it."""
 
     def with_fate(self, fate: MutantFate) -> tuple[JudgedMutant, ...]:
         """Return the mutants that have this fate."""
@@ -65,6 +70,7 @@ def try_generated_mutants(
     spec: Spec,
     /,
     *,
+    scopes: bool = False,
     workers: int | None = None,
     time_limit: float | None = None,
     progress: Callable[[int, int], None] | None = None,
@@ -74,34 +80,46 @@ def try_generated_mutants(
     started = time.time()
     deadline = None if time_limit is None else started + time_limit
     built = machine(spec, **parameters)
-    judge = Judge(built, deadline, workers)
+    machines = _machines(spec, scopes)
+    jury = Jury(machines, deadline, workers)
+    # Only a spec with a name can be loaded by other processes.
+    task = None
+    if isinstance(spec, Instance) and isinstance(spec.spec, str):
+        task = _Task(tuple(spec.words), scopes, Path.cwd(), deadline)
     judged: list[JudgedMutant] = []
-    for mutant in _judged(judge, spec, deadline, workers or os.cpu_count() or 1):
+    for mutant in _judged(jury, task, deadline, workers or os.cpu_count() or 1):
         judged.append(mutant)
         if progress is not None:
-            progress(len(judged), len(judge.mutants))
-    failing = (Outcome.VIOLATED, Outcome.VACUOUS)
+            progress(len(judged), len(jury.mutations))
+    can_catch = {name for judge in jury.judges for name in judge.catchers}
+    have_caught = {name for mutant in judged for name in mutant.caught_by}
+    results = [result for judge in jury.judges for result in judge.verdict.properties]
+    failing = [result.name for result in results if result.outcome in (Outcome.VIOLATED, Outcome.VACUOUS)]
+    declared = [claim.name for scoped in machines.values() for claim in scoped.properties if not claim.is_generated]
     return MutationReport(
         built.name,
         dict(built.parameters),
         tuple(judged),
-        tuple(result.name for result in judge.verdict.properties if result.outcome in failing),
-        judge.verdict.warnings,
-        time.time() - started,
+        failing=tuple(name for name in dict.fromkeys(failing) if name not in can_catch),
+        warnings=jury.judges[0].verdict.warnings,
+        seconds=time.time() - started,
+        scopes=tuple(machines) if scopes else (),
+        caught_nothing=tuple(name for name in dict.fromkeys(declared) if name in can_catch - have_caught),
     )
 
 
-def _judged(judge: Judge, spec: Spec, deadline: float | None, workers: int) -> Iterator[JudgedMutant]:
-    """Only a spec with a name can be loaded by other processes."""
-    can_share = workers > 1 and isinstance(spec, Instance) and isinstance(spec.spec, str)
+def _machines(spec: Spec, scopes: bool) -> dict[str, Machine]:
+    return {scope.name: instance.machine for scope, instance in in_scopes(spec)} if scopes else {"": machine(spec)}
+
+
+def _judged(jury: Jury, task: _Task | None, deadline: float | None, workers: int) -> Iterator[JudgedMutant]:
     started = time.monotonic()
-    for number in range(len(judge.mutants)):
+    for number in range(len(jury.mutations)):
         is_late = deadline is not None and time.time() > deadline - _SECONDS_ALONE
-        if can_share and not is_late and time.monotonic() - started > _SECONDS_ALONE:
-            assert isinstance(spec, Instance)
-            yield from _judged_by_workers(judge, _Task(tuple(spec.words), Path.cwd(), deadline), number, workers)
+        if task is not None and workers > 1 and not is_late and time.monotonic() - started > _SECONDS_ALONE:
+            yield from _judged_by_workers(jury, task, number, workers)
             return
-        yield judge.judge(number)
+        yield jury.judge(number)
 
 
 @dataclass(frozen=True, slots=True)
@@ -109,17 +127,18 @@ class _Task:
     """What a worker needs to generate the same mutants. Workers outlive a call, so each task is distinct."""
 
     words: tuple[str, ...]
+    scopes: bool
     folder: Path
     deadline: float | None
     token: uuid.UUID = field(default_factory=uuid.uuid4)
 
 
-def _judged_by_workers(judge: Judge, task: _Task, first: int, workers: int) -> Iterator[JudgedMutant]:
+def _judged_by_workers(jury: Jury, task: _Task, first: int, workers: int) -> Iterator[JudgedMutant]:
     from joblib import Parallel, delayed, parallel_config
 
     calls = (
-        delayed(_judge_in_worker)(task, number, judge.mutants[number].mutation.name)
-        for number in range(first, len(judge.mutants))
+        delayed(_judge_in_worker)(task, number, jury.mutations[number].name)
+        for number in range(first, len(jury.mutations))
     )
     try:
         with parallel_config("loky", n_jobs=workers, initializer=end_with, initargs=(os.getpid(),)):
@@ -129,13 +148,14 @@ def _judged_by_workers(judge: Judge, task: _Task, first: int, workers: int) -> I
 
 
 def _judge_in_worker(task: _Task, number: int, name: str) -> JudgedMutant:
-    judge = _judge_of(task)
-    if number >= len(judge.mutants) or judge.mutants[number].mutation.name != name:
+    jury = _jury_of(task)
+    if number >= len(jury.mutations) or jury.mutations[number].name != name:
         raise UsageError(f"{task.words[0]} has changed while its mutants were checked")
-    return judge.judge(number)
+    return jury.judge(number)
 
 
 @functools.lru_cache(maxsize=1)
-def _judge_of(task: _Task) -> Judge:
+def _jury_of(task: _Task) -> Jury:
     os.chdir(task.folder)
-    return Judge(load_spec(task.words[0], task.words[1:]), task.deadline, threads=1)
+    spec, *assignments = task.words
+    return Jury(_machines(Instance.parse(spec, assignments), task.scopes), task.deadline, threads=1)

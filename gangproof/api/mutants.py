@@ -56,6 +56,7 @@ def mutants(
     spec: Spec,
     *,
     generated: Literal[True],
+    scopes: bool | None = None,
     workers: int | None = None,
     time_limit: float | None = None,
     progress: Callable[[int, int], None] | None = None,
@@ -77,6 +78,7 @@ def mutants(
     spec: Spec | None = None,
     *,
     generated: bool = False,
+    scopes: bool | None = None,
     mutant: str | None = None,
     reported: bool = False,
     workers: int | None = None,
@@ -87,15 +89,18 @@ def mutants(
     """Check that the properties of a spec, by default of every bundled one, catch its mutants.
 
     The mutants of a function are the entries of ``MUTANTS`` in its file or notebook that build it. ``reported`` is
-    ``--reports``. With ``generated``, the mutants are made from the spec's guards, writes, comparisons and constants.
+    ``--reports``. With ``generated``, the mutants are made from the spec's guards, writes, comparisons, constants,
+    variables and helpers. With ``scopes``, such a mutant survives only if it survives in every scope of the spec.
     The spec then takes ``parameters`` or may be a machine, and ``time_limit`` is for all mutants together.
     """
     if generated:
         if spec is None or mutant is not None or reported:
             raise UsageError("`generated` needs a spec, and cannot be combined with `mutant` or `reported`")
-        options: dict[str, Any] = {"workers": workers, "time_limit": time_limit, "progress": progress}
+        options: dict[str, Any] = {"scopes": scopes, "workers": workers, "time_limit": time_limit, "progress": progress}
         given = {name: value for name, value in options.items() if value is not None}
         return try_generated_mutants(spec, **given, **parameters)
+    if scopes:
+        raise UsageError("`scopes` needs `generated`; a listed mutant has its own parameters")
     if isinstance(spec, Machine | Instance):
         raise UsageError("the listed mutants need a spec's name or function, not a machine; add generated=True")
     if parameters:

@@ -17,6 +17,7 @@ from gangproof.commands.terminal import Bar, print_answer
 @click.argument("spec", required=False)
 @click.argument("parameters", nargs=-1, metavar="[NAME=VALUE]...")
 @click.option("--generated", is_flag=True, help="Generate the mutants from the source of SPEC.")
+@click.option("--scopes", is_flag=True, help="With --generated, also try each scope that SPEC declares.")
 @click.option("--mutant", metavar="NAME", help="Run only the mutants of this name, and show their traces.")
 @click.option("--reports", "reported", is_flag=True, help="Run only the mutants that reproduce reported bugs.")
 @click.option("--list", "only_list", is_flag=True, help="List the mutants without running them.")
@@ -41,8 +42,9 @@ def command(
 
     SPEC is a name from `gangproof list`, or FILE.py:FUNCTION.
 
-    With --generated, each mutant drops a guard or a write of SPEC, or changes a comparison or a constant. A mutant
-    survives if it has other runs than SPEC, and no property fails. It shows what your properties leave unchecked.
+    With --generated, each mutant drops a guard or a write of SPEC, changes a comparison or a constant, or confuses two
+    variables or helpers. A mutant survives if it has other runs than SPEC, and no property fails. It shows what your
+    properties leave unchecked.
 
     Otherwise the mutants are those that the file lists in MUTANTS. Such a mutant is caught if the property that it
     names holds without the fault and is violated with it. A mutant that reproduces a reported bug may violate only the
@@ -56,7 +58,7 @@ def command(
     if generated:
         if spec is None or only_list or options["mutant"] or options["reported"]:
             raise click.UsageError("--generated needs SPEC, and cannot be combined with --list, --mutant or --reports")
-        return _generated(spec, parameters, as_json, reports, options["workers"], options["time_limit"])
+        return _generated(spec, parameters, as_json, reports, options)
     if parameters:
         raise click.UsageError(f"{parameters[0]} needs --generated; a listed mutant has its own parameters")
     if only_list:
@@ -80,9 +82,7 @@ def command(
     return 1 if Fate.SURVIVES in fates else 3 if Fate.UNKNOWN in fates else 0
 
 
-def _generated(
-    spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, workers: int | None, limit: float | None
-) -> int:
+def _generated(spec: str, parameters: tuple[str, ...], as_json: bool, reports: Reports, options: dict[str, Any]) -> int:
     from gangproof.api.specs import Instance
     from gangproof.render.generated_mutants import report_text
 
@@ -90,8 +90,9 @@ def _generated(
         result = gangproof.mutants(
             Instance.parse(spec, parameters),
             generated=True,
-            workers=workers,
-            time_limit=limit,
+            scopes=options["scopes"],
+            workers=options["workers"],
+            time_limit=options["time_limit"],
             progress=lambda done, of: bar.show(f"{done:,} of {of:,} mutants"),
         )
     if as_json:

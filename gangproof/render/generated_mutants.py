@@ -43,7 +43,8 @@ def summary(report: MutationReport) -> str:
     undecided = len(report.with_fate(MutantFate.UNDECIDED))
     verb = "survives" if len(report.survivors) == 1 else "survive"
     rest = f", and {undecided:,} {'is' if undecided == 1 else 'are'} undecided" if undecided else ""
-    return f"{len(report.survivors):,} of {total} {verb}{rest} ({report.seconds:.2f} s)."
+    scopes = f" in {counted(len(report.scopes), 'scope')}" if report.scopes else ""
+    return f"{len(report.survivors):,} of {total} {verb}{scopes}{rest} ({report.seconds:.2f} s)."
 
 
 def counts(report: MutationReport) -> list[tuple[str, str]]:
@@ -57,6 +58,9 @@ def remarks(report: MutationReport) -> list[str]:
     found = [f"Undecided: {reason}." for reason in reasons]
     if report.failing:
         found.append(f"These fail without a mutation, so they catch nothing: {', '.join(report.failing)}.")
+    if report.caught_nothing:
+        names = ", ".join(report.caught_nothing)
+        found.append(f"These properties caught no mutant, or another check noticed it first: {names}.")
     return found
 
 
@@ -70,7 +74,8 @@ def survivor_text(survivor: JudgedMutant) -> str:
     assert survivor.trace is not None
     owner = "mutant" if survivor.adds_runs else "spec"
     calls = ", ".join(step.call for step in survivor.trace.steps)
-    run = f"Only the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
+    opening = f"In the scope {survivor.scope}, only" if survivor.scope else "Only"
+    run = f"{opening} the {owner} has this run of {in_steps(len(survivor.trace))}: {calls}."
     return "\n".join(map(_indented, (survivor.mutation.name, run, *survivor.why.splitlines())))
 
 

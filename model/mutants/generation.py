@@ -1,4 +1,4 @@
-"""Generates a mutant for each guard, write, comparison and constant that the actions of a spec use.
+"""Generates a mutant for each guard, write, comparison, constant, variable and helper that the actions of a spec use.
 
 Every expression records the instruction of the source that built it. A mutant changes all that one instruction built.
 """
@@ -9,22 +9,25 @@ import ast
 import copy
 import enum
 from collections import Counter, defaultdict
-from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from types import CodeType
 from typing import Final, TypeAlias
 
+from model.language.components import Action
 from model.language.definitions import as_written, stage_of
 from model.language.errors import Location
 from model.language.expressions import Const, Expr, Lookup, Op, Read
 from model.language.guards import guard_text
 from model.language.machine import Machine
-from model.language.origins import Site
+from model.language.origins import Call, Site
 from model.language.relinking import Relinker
 from model.language.source import source_of
 from model.language.types import EnumType
+from model.language.variables import VariableBase
 from model.language.walking import children, in_text
+from model.mutants.confusions import Confusions
 from model.mutants.result import Mutation, MutationKind
 
 Change: TypeAlias = Callable[[Expr], Expr]
@@ -45,6 +48,8 @@ class Mutant:
     """Guards and writes."""
     changes: Mapping[int, Change] = field(default_factory=dict)
     """Expressions."""
+    key: Hashable = None
+    """Identifies the edit of the source. Unlike the name, it does not depend on the sizes."""
 
     def applied_to(self, machine: Machine) -> Machine:
         """Return a mutated copy of ``machine``, which must be the one that this mutant was generated from."""
@@ -76,15 +81,30 @@ class _Rewriter(Relinker):
 
 def generate(machine: Machine) -> list[Mutant]:
     """Return the mutants of ``machine`` in the order of the source. Their names are distinct."""
-    mutants = [*_dropped_guards(machine), *_dropped_writes(machine), *_changed_expressions(machine)]
-    mutants.sort(key=lambda mutant: (mutant.mutation.file, mutant.mutation.line))
+    return [by_scope[0] for by_scope in generate_in_scopes([machine])]
+
+
+def generate_in_scopes(machines: Sequence[Machine]) -> list[dict[int, Mutant]]:
+    """For each edit of the source, return its mutant of each machine that it changes, by the machine's position.
+
+    The machines are one spec at several sizes. The first that an edit changes gives it its name.
+    """
+    chosen: dict[Hashable, str] = {}
+    edits: dict[Hashable, dict[int, Mutant]] = defaultdict(dict)
+    mutations: dict[Hashable, Mutation] = {}
+    for position, machine in enumerate(machines):
+        for mutant in (*_dropped_guards(machine), *_dropped_writes(machine), *_changed_expressions(machine, chosen)):
+            edits[mutant.key][position] = mutant
+            mutations.setdefault(mutant.key, mutant.mutation)
+    found = []
     seen = Counter[str]()
-    for position, mutant in enumerate(mutants):
-        mutation = mutant.mutation
+    for key in sorted(mutations, key=lambda key: (mutations[key].file, mutations[key].line)):
+        mutation = mutations[key]
         seen[mutation.name] += 1
         if (number := seen[mutation.name]) > 1:
-            mutants[position] = replace(mutant, mutation=replace(mutation, change=f"{mutation.change} ({number})"))
-    return mutants
+            mutation = replace(mutation, change=f"{mutation.change} ({number})")
+        found.append({position: replace(mutant, mutation=mutation) for position, mutant in edits[key].items()})
+    return found
 
 
 # ---- guards and writes
@@ -97,25 +117,29 @@ def _dropped_guards(machine: Machine) -> Iterator[Mutant]:
             if guard.origin is None or not guard.origin.is_construct:  # a channel's own guards are not the user's
                 text = guard.name or guard_text(guard)
                 same_source[_instruction(guard.origin) or action.name, text].append((action, guard))
-    for (_, text), uses in same_source.items():
+    seen = Counter[Hashable]()
+    for (place, text), uses in same_source.items():
         action, guard = uses[0]
         function = _function(guard.origin, action.name)
         mutation = _mutation(MutationKind.GUARD, function, f"drop the guard `{text}`", guard.at)
-        yield Mutant(mutation, frozenset(id(guard) for _, guard in uses))
+        seen[place] += 1  # the text of a guard without a name may contain a size
+        yield Mutant(
+            mutation, frozenset(id(guard) for _, guard in uses), key=(place, guard.name or seen[place], "guard")
+        )
 
 
 def _dropped_writes(machine: Machine) -> Iterator[Mutant]:
     same_source = defaultdict(list)
     for action in machine.actions:
-        for update in action.updates:
+        for position, update in enumerate(action.updates):
             if not update.variable.is_generated:
-                same_source[_instruction(update.origin) or id(update)].append((action, update))
-    for uses in same_source.values():
+                same_source[_instruction(update.origin) or (action.name, position)].append((action, update))
+    for place, uses in same_source.items():
         action, update = uses[0]
         text = _source_text(update.origin) or update.variable.label
         function = _function(update.origin, action.name)
         mutation = _mutation(MutationKind.WRITE, function, f"drop the write `{text}`", update.at)
-        yield Mutant(mutation, frozenset(id(update) for _, update in uses))
+        yield Mutant(mutation, frozenset(id(update) for _, update in uses), key=(place, "write"))
 
 
 # ---- expressions
@@ -130,29 +154,46 @@ class _Slip:
     description: str
     expr: Expr
     change: Change
+    call: Call | None = None
+    """If the slip is in the name of a helper, the call that returned ``expr``."""
 
 
-def _changed_expressions(machine: Machine) -> Iterator[Mutant]:
+def _changed_expressions(machine: Machine, chosen: dict[Hashable, str]) -> Iterator[Mutant]:
     in_actions: dict[Hashable, Mutation] = {}
     changes: dict[Hashable, dict[int, Change]] = defaultdict(dict)
-    for action in machine.actions:
-        roots = [as_written(guard.condition) for guard in action.guards]
-        for update in action.updates:
-            if not update.variable.is_generated:
-                roots.append(update.value)
-                roots += [] if isinstance(update.condition, Const) else [update.condition]
-        for slip in _slips_below(roots):
-            function = _function(slip.expr.origin, action.name)
-            in_actions.setdefault(slip.key, _mutation(slip.kind, function, slip.description, slip.expr.at))
-            changes[slip.key][id(slip.expr)] = slip.change
     claims = [claim for name in _CLAIMS for claim in getattr(machine, name)]
-    for slip in _slips_below(part for claim in claims for part in (claim.trigger, claim.condition) if part is not None):
+    in_claims = [part for claim in claims for part in (claim.trigger, claim.condition) if part is not None]
+    roots = [root for action in machine.actions for root in _expressions_of(action)]
+    confusions = Confusions(machine, [*roots, *in_claims], chosen)
+    for action in machine.actions:
+        for slip in _slips_below(_expressions_of(action), confusions):
+            in_actions.setdefault(slip.key, _mutation_of(slip, action.name))
+            changes[slip.key][id(slip.expr)] = slip.change
+    for slip in _slips_below(in_claims, confusions):
         changes[slip.key][id(slip.expr)] = slip.change
     for key, mutation in in_actions.items():
-        yield Mutant(mutation, changes=changes[key])
+        yield Mutant(mutation, changes=changes[key], key=key)
 
 
-def _slips_below(roots: Iterable[Expr]) -> Iterator[_Slip]:
+def _expressions_of(action: Action) -> Iterator[Expr]:
+    yield from (as_written(guard.condition) for guard in action.guards)
+    for update in action.updates:
+        if not update.variable.is_generated:
+            yield update.value
+            if not isinstance(update.condition, Const):
+                yield update.condition
+
+
+def _mutation_of(slip: _Slip, action: str) -> Mutation:
+    if slip.call is None or slip.call.caller is None:
+        return _mutation(slip.kind, _function(slip.expr.origin, action), slip.description, slip.expr.at)
+    caller = slip.call.caller
+    line = next(line for start, end, line in caller.code.co_lines() if start <= slip.call.offset < end)
+    at = Location(caller.code.co_filename, line or caller.code.co_firstlineno)
+    return _mutation(slip.kind, _enclosing_helper(caller) or action, slip.description, at)
+
+
+def _slips_below(roots: Iterable[Expr], confusions: Confusions) -> Iterator[_Slip]:
     todo: list[tuple[Expr, Expr | None]] = [(root, None) for root in reversed(list(roots))]
     seen: set[int] = set()
     while todo:
@@ -161,8 +202,11 @@ def _slips_below(roots: Iterable[Expr]) -> Iterator[_Slip]:
         if id(expr) in seen or expr.stands_for is not None:
             continue
         seen.add(id(expr))
+        yield from _other_helpers(expr, confusions)
         if isinstance(expr, Const):
             yield from _other_constants(expr, parent)
+        elif isinstance(expr, Read):
+            yield from _other_variables(expr, confusions)
         elif isinstance(expr, Op) and (parent is None or expr.origin is None or expr.origin is not parent.origin):
             yield from _other_operations(expr)
         todo += [(child, expr) for child in reversed(_operands(expr))]
@@ -179,7 +223,7 @@ def _operands(expr: Expr) -> tuple[Expr, ...]:
 
 def _other_operations(expr: Op) -> Iterator[_Slip]:
     node = _node(expr.origin)
-    place = _instruction(expr.origin) or id(expr)
+    place = _instruction(expr.origin) or (expr.at, in_text(expr))
     is_unknown = node is None and not (expr.origin and expr.origin.is_construct)
     text = in_text(expr) if node is None else ast.unparse(node)
     if expr.op in _OTHER_OPERATOR and (isinstance(node, ast.Compare) or is_unknown):
@@ -194,6 +238,22 @@ def _other_operations(expr: Op) -> Iterator[_Slip]:
                 dropped = in_text(expr.args[side]) if operand is None else ast.unparse(operand)
                 change = partial(_operand, 1 - side)
                 yield _Slip((place, side), MutationKind.CONDITION, f"drop the condition `{dropped}`", expr, change)
+
+
+def _other_variables(read: Read, confusions: Confusions) -> Iterator[_Slip]:
+    other = confusions.other_variable(read.variable)
+    if other is not None and read.origin is not None and not read.origin.is_construct:
+        key = _instruction(read.origin), "variable", read.variable.name
+        description = f"`{other.name}` for `{read.variable.name}` in `{_source_text(read.origin) or in_text(read)}`"
+        yield _Slip(key, MutationKind.VARIABLE, description, read, partial(_with_variable, other))
+
+
+def _other_helpers(result: Expr, confusions: Confusions) -> Iterator[_Slip]:
+    for use in confusions.calls.get(id(result), ()):
+        if use.call.caller is not None and (other := confusions.other_helper(use)) is not None:
+            key = (use.call.caller.code, use.call.offset), "helper", use.name
+            description = f"call `{other.name}` for `{use.name}`"
+            yield _Slip(key, MutationKind.HELPER, description, result, partial(other.in_place_of, use), use.call)
 
 
 def _other_constants(constant: Const, parent: Expr | None) -> Iterator[_Slip]:
@@ -241,6 +301,13 @@ def _with_other_operator(comparison: Expr) -> Expr:
     return other
 
 
+def _with_variable(variable: VariableBase, read: Expr) -> Expr:
+    assert isinstance(read, Read)
+    other = copy.copy(read)
+    other.variable = variable
+    return other
+
+
 def _operand(side: int, conjunction: Expr) -> Expr:
     return children(conjunction)[side]
 
@@ -258,8 +325,11 @@ def _instruction(site: Site | None) -> tuple[CodeType, int] | None:
 
 def _function(site: Site | None, action: str) -> str:
     """The name of the helper in which ``site`` stands, or else ``action``."""
-    helpers = () if site is None else (call for call in site.call.stack() if call.is_helper)
-    return next((call.code.co_name for call in helpers), action)
+    return action if site is None else _enclosing_helper(site.call) or action
+
+
+def _enclosing_helper(innermost: Call) -> str | None:
+    return next((call.code.co_name for call in innermost.stack() if call.is_helper), None)
 
 
 def _node(site: Site | None) -> ast.AST | None:

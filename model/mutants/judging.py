@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import functools
 import time
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Final
 
 from model.difference.comparing import MAX_PAIRS, Runs
@@ -11,7 +14,7 @@ from model.difference.observing import observer
 from model.explore import Exploration
 from model.language import Machine, PropertyKind, SpecError
 from model.language.properties import NO_FAULT
-from model.mutants.generation import generate
+from model.mutants.generation import Mutant, generate, generate_in_scopes
 from model.mutants.result import JudgedMutant, MutantFate, Mutation
 from model.verdict import AS_WRITTEN, Outcome, PropertyVerdict, Verdict
 
@@ -21,6 +24,8 @@ _FACTOR: Final = 20
 _EXTRA_STATES: Final = 2_000_000
 """With `_FACTOR`, the budget of a mutant. Such a search takes a few seconds."""
 _OUT_OF_TIME: Final = "the time limit ran out"
+_UNNOTICED: Final = (MutantFate.UNDECIDED, MutantFate.SURVIVES, MutantFate.UNCHANGED)
+"""If the scopes give several of these fates, the first counts."""
 
 
 class Judge:
@@ -30,15 +35,22 @@ class Judge:
         self._machine = machine
         self._deadline = deadline
         self._threads = threads
-        self.mutants = generate(machine)
         self._original = self._explore(machine, None)
         self.verdict = self._original.verdict
         self.catchers = [result.name for result in self.verdict.properties if _holds(result)]
         """The properties that can catch a mutant. The others fail even without one."""
 
+    @functools.cached_property
+    def mutants(self) -> list[Mutant]:
+        """The mutants of the machine."""
+        return generate(self._machine)
+
     def judge(self, number: int) -> JudgedMutant:
         """Return the fate of the mutant with this position in `mutants`."""
-        mutant = self.mutants[number]
+        return self.fate_of(self.mutants[number])
+
+    def fate_of(self, mutant: Mutant) -> JudgedMutant:
+        """Return the fate of a mutant of the machine."""
         if self._time_left() == 0:
             return JudgedMutant(mutant.mutation, MutantFate.UNDECIDED, why=_OUT_OF_TIME)
         if undecided := _limit_of(self.verdict):
@@ -114,6 +126,26 @@ class Judge:
 
     def _time_left(self) -> float | None:
         return None if self._deadline is None else max(0.0, self._deadline - time.time())
+
+
+class Jury:
+    """The mutants of a spec in its scopes. ``machines`` has the machine of each scope, by name."""
+
+    def __init__(self, machines: Mapping[str, Machine], deadline: float | None, threads: int | None) -> None:
+        self._scopes = list(machines)
+        self.judges = [Judge(machine, deadline, threads) for machine in machines.values()]
+        self._mutants = generate_in_scopes(list(machines.values()))
+        self.mutations = [next(iter(by_scope.values())).mutation for by_scope in self._mutants]
+
+    def judge(self, number: int) -> JudgedMutant:
+        """Return the fate of the mutation with this position. The first scope that notices it decides."""
+        unnoticed = []
+        for position, mutant in self._mutants[number].items():
+            judged = replace(self.judges[position].fate_of(mutant), scope=self._scopes[position])
+            if judged.fate not in _UNNOTICED:
+                return judged
+            unnoticed.append(judged)
+        return min(unnoticed, key=lambda judged: (_UNNOTICED.index(judged.fate), not judged.adds_runs))
 
 
 def _holds(result: PropertyVerdict) -> bool:

@@ -16,6 +16,8 @@ class MutationKind(enum.Enum):
     WRITE = "write"
     COMPARISON = "comparison"
     CONSTANT = "constant"
+    VARIABLE = "variable"
+    HELPER = "helper"
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,3 +64,5 @@ class JudgedMutant:
     trace: Trace | None = None
     adds_runs: bool = False
     """Whether ``trace`` is a run of the mutant, and not of the spec."""
+    scope: str = ""
+    """With several scopes, the one that decided the fate."""

@@ -29,8 +29,8 @@ def explained(page):
 def test_the_page_explains_exactly_the_survivors(path, monkeypatch):
     monkeypatch.chdir(ROOT)
     page = path.read_text(encoding="utf-8")
-    (command,) = re.findall(r"^    gangproof mutants (.+) --generated$", page, re.MULTILINE)
+    ((command, scopes),) = re.findall(r"^    gangproof mutants (.+) --generated( --scopes)?$", page, re.MULTILINE)
     spec, *assignments = command.split()
-    report = gangproof.mutants(Instance.parse(spec, assignments), generated=True, workers=1)
+    report = gangproof.mutants(Instance.parse(spec, assignments), generated=True, scopes=bool(scopes), workers=1)
     assert report.with_fate(MutantFate.UNDECIDED) == ()
     assert sorted(survivor.mutation.name for survivor in report.survivors) == sorted(explained(page))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any, TypedDict
+from typing import TYPE_CHECKING, Any, NotRequired, TypedDict
 
 from gangproof.render.answers.specs import steps_json
 from model.json_types import StepJson
@@ -22,6 +22,7 @@ class GeneratedMutantJson(TypedDict):
     fate: MutantFate
     caught_by: list[str]
     why: str | None
+    scope: NotRequired[str | None]
 
 
 class SurvivorJson(GeneratedMutantJson):
@@ -32,7 +33,10 @@ class SurvivorJson(GeneratedMutantJson):
 
 
 class GeneratedMutantsAnswer(TypedDict):
-    """The fate of each generated mutant. failing names the properties that fail even without a mutation."""
+    """The fate of each generated mutant. failing names the properties that fail even without a mutation.
+
+    caught_nothing names the other properties that caught no mutant. scopes has the names of those of --scopes.
+    """
 
     spec: str
     parameters: dict[str, Any]
@@ -43,6 +47,8 @@ class GeneratedMutantsAnswer(TypedDict):
     failing: list[str]
     warnings: list[str]
     seconds: float
+    scopes: NotRequired[list[str]]
+    caught_nothing: NotRequired[list[str]]
 
 
 def generated_mutants_answer(report: MutationReport) -> GeneratedMutantsAnswer:
@@ -60,6 +66,8 @@ def generated_mutants_answer(report: MutationReport) -> GeneratedMutantsAnswer:
         "failing": list(report.failing),
         "warnings": list(report.warnings),
         "seconds": round(report.seconds, 3),
+        "scopes": list(report.scopes),
+        "caught_nothing": list(report.caught_nothing),
     }
 
 
@@ -72,4 +80,5 @@ def _mutant(mutant: JudgedMutant) -> GeneratedMutantJson:
         "fate": mutant.fate,
         "caught_by": list(mutant.caught_by),
         "why": mutant.why or None,
+        "scope": mutant.scope or None,
     }

@@ -27,9 +27,9 @@ def pool(capacity: int = 2, quota: int = 3, order: Order = Order.FIFO) -> Machin
     def take():
         require(has_room=used < capacity)
         require(within_quota=used < quota)
-        used.next += 1
         with when(used == 2):
             warned.next = True
+        used.next += 1
 
     @m.action
     def clear():

@@ -170,3 +170,70 @@ def test_workers_give_the_same_fates(tmp_path, monkeypatch):
     monkeypatch.setattr("gangproof.api.generated_mutants._SECONDS_ALONE", 0)
     alone, shared = (gangproof.mutants(saved(tmp_path, POOL), generated=True, workers=n, jobs=3) for n in (1, 2))
     assert alone.mutants == shared.mutants
+
+
+def test_a_mutant_survives_only_if_it_survives_every_scope(tmp_path):
+    scoped = DIRECT.replace("quota: int = 3", "quota: int = 4").replace(
+        "    m.sort(", '    m.scope("tight", "The quota decides.", quota=3)\n    m.sort('
+    )
+    alone, both = (gangproof.mutants(saved(tmp_path, scoped), generated=True, scopes=flag) for flag in (False, True))
+    assert fates(alone).keys() == fates(both).keys()
+    name = "fits: 5 for 4 in `sum_((held[j] for j in Job)) + more <= quota`"
+    assert (fates(alone)[name], fates(both)[name]) == (MutantFate.UNCHANGED, MutantFate.CAUGHT)
+    assert fates(both)["take: drop the condition `~done[j]`"] is MutantFate.SURVIVES
+    assert (alone.caught_nothing, both.caught_nothing) == (("quota_never_exceeded",), ())
+
+
+NAMES = '''
+from model.language import Machine, Sort, require, sum_
+
+
+class Job(Sort):
+    """A job."""
+
+
+def pool() -> Machine:
+    m = Machine("pool")
+    m.sort(Job, 2)
+    held = m.variable("held", Job, range(3), init=0)
+    asks = m.variable("asks", Job, range(3), init=2)
+
+    def owned(job):
+        return held[job]
+
+    def missing(k):
+        return asks[k]
+
+    def total(i):
+        return owned(i) + 1
+
+    def grant(j):
+        held[j] += 1
+
+    @m.action
+    def take(j: Job):
+        require(missing(j) > 0, sum_(total(other) for other in Job) < 5)
+        asks[j] -= 1
+        grant(j)
+
+    return m
+'''
+CONFUSIONS = {
+    "owned: `asks` for `held` in `held[job]`": ("held[job]", "asks[job]"),
+    "missing: `held` for `asks` in `asks[k]`": ("asks[k]", "held[k]"),
+    "total: call `missing` for `owned`": ("owned(i)", "missing(i)"),
+    "take: call `owned` for `missing`": ("missing(j)", "owned(j)"),
+    "take: call `missing` for `total`": ("total(other)", "missing(other)"),
+}
+
+
+def test_a_confused_name_equals_the_edited_source(tmp_path):
+    spec = gangproof.machine(saved(tmp_path, NAMES))
+    confused = [mutant for mutant in generate(spec) if mutant.mutation.kind.value in ("variable", "helper")]
+    assert {mutant.mutation.name for mutant in confused} == CONFUSIONS.keys()
+    for number, mutant in enumerate(confused):
+        old, new = CONFUSIONS[mutant.mutation.name]
+        assert old in NAMES.splitlines()[mutant.mutation.line - 1]
+        edited = gangproof.machine(saved(tmp_path, NAMES.replace(old, new), f"edited{number}.py"))
+        found = difference(edited, mutant.applied_to(spec))
+        assert (found.only_old.trace, found.only_new.trace) == (None, None)
