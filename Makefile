@@ -3,10 +3,11 @@
 #   lab              Install JupyterLab, and open the first notebook
 #   review           Review examples/spark-gangs and write report.html
 #   test             Run the quick tests, in about three minutes
-#   test-all         Run test, test-extended, test-verdicts, test-newest, test-peers, test-page and test-upstream
+#   test-all         Run test, test-extended, test-verdicts, test-samples, test-newest, test-peers, test-page, test-upstream
 #   test-extended    Run the tests marked `extended`
 #   coverage         Run the quick and the extended tests, and check their coverage
 #   test-verdicts    Run the slow tests that check verdicts, fixes and real logs
+#   test-samples     Run the large generated samples of verdicts and mutants; PART=3/12 selects a part
 #   false-answers    Compare the answers about CLUSTERS small clusters of SYSTEM with an exhaustive search
 #   test-slow        Run all slow tests, with more random examples; PART=3/8 selects a part
 #   test-part        Run the part of the slow tests that this commit selects, or PART
@@ -68,7 +69,7 @@ NEWEST       ?= $(call first_python,$(VERSIONED) $(PYTHON))
 .PHONY: crosswise help venv review test test-slow test-peers test-page notebooks peer-ray features-ray mutants bench bench-explore bench-prove bench-specs \
 	bench-schedule bench-place small-scope lint docs format clean
 .PHONY: coverage test-all test-extended test-part test-newest test-lowest test-clusters test-reports drills
-.PHONY: test-snapshot test-verdicts bench-load bench-review generated
+.PHONY: test-snapshot test-verdicts test-samples bench-load bench-review generated
 .DELETE_ON_ERROR:
 
 help:
@@ -126,7 +127,7 @@ coverage:
 test-extended: $(READY)
 	$(PYTEST) --suite extended
 
-test-all: test test-extended test-verdicts test-newest test-peers test-page test-upstream
+test-all: test test-extended test-verdicts test-samples test-newest test-peers test-page test-upstream
 
 version_of = $(shell $(1) -c 'import sys; print(sys.implementation.cache_tag)')
 
@@ -150,6 +151,9 @@ test-lowest: $(RUNTIME)
 
 test-verdicts: $(READY)
 	$(PYTEST) --suite verdicts
+
+test-samples: $(READY)
+	$(PYTEST) --suite samples --part $(or $(PART),0/1)
 
 test-slow: $(READY) $(TLC_JAR)
 	TLC_JAR=$(TLC_JAR) GANGPROOF_PEERS=present HYPOTHESIS_PROFILE=thorough $(PYTEST) -m slow --part $(or $(PART),0/1) --timeout=3600

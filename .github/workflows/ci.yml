@@ -26,6 +26,19 @@ jobs:
           cache-dependency-path: examples/real-yunikorn/go.sum
       - run: sudo apt-get update && sudo apt-get install -y spin
       - run: .ci/run
+  samples:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [0, 1, 2]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.11"
+      - run: make test-samples PART=${{ matrix.part }}/3
   macos:
     runs-on: macos-15 # Arm
     timeout-minutes: 45

@@ -6,13 +6,13 @@ import zlib
 
 import pytest
 
-SUITES = ("quick", "extended", "verdicts", "peers", "browser", "slow", "sweeps", "upstream")
+SUITES = ("quick", "extended", "verdicts", "samples", "peers", "browser", "slow", "sweeps", "upstream")
 
 
 def suite_of(item: pytest.Item) -> str:
     """Return the suite that a test's markers select. pyproject.toml describes the markers."""
     if item.get_closest_marker("slow"):
-        candidates = ("sweeps", "verdicts")
+        candidates = ("sweeps", "samples", "verdicts")
         default = "slow"
     else:
         candidates = ("upstream", "peers", "browser", "extended")

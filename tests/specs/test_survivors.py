@@ -4,12 +4,15 @@ import re
 
 import pytest
 
-import gangproof
+from gangproof.api.scopes import in_scopes
 from gangproof.api.specs import Instance
+from model.mutants.judging import Jury
 from model.mutants.result import MutantFate
 from tests.helpers.paths import ROOT
 
 PAGES = sorted((ROOT / "specs").glob("*/survivors.md"))
+PARTS = 8
+"""A design has hundreds of mutants. One part of them takes under a minute."""
 
 
 def explained(page):
@@ -23,14 +26,21 @@ def explained(page):
 
 
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 @pytest.mark.timeout(1800)
+@pytest.mark.parametrize("part", range(PARTS))
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.parent.name)
-def test_the_page_explains_exactly_the_survivors(path, monkeypatch):
+def test_the_page_explains_exactly_the_survivors(path, part, monkeypatch):
     monkeypatch.chdir(ROOT)
     page = path.read_text(encoding="utf-8")
-    ((command, scopes),) = re.findall(r"^    gangproof mutants (.+) --generated( --scopes)?$", page, re.MULTILINE)
+    ((command, has_scopes),) = re.findall(r"^    gangproof mutants (.+) --generated( --scopes)?$", page, re.MULTILINE)
     spec, *assignments = command.split()
-    report = gangproof.mutants(Instance.parse(spec, assignments), generated=True, scopes=bool(scopes), workers=1)
-    assert report.with_fate(MutantFate.UNDECIDED) == ()
-    assert sorted(survivor.mutation.name for survivor in report.survivors) == sorted(explained(page))
+    instance = Instance.parse(spec, assignments)
+    instances = {scope.name: scoped for scope, scoped in in_scopes(instance)} if has_scopes else {"": instance}
+    jury = Jury({name: scoped.machine for name, scoped in instances.items()}, deadline=None, threads=1)
+    names = [mutation.name for mutation in jury.mutations]
+    fates = {names[number]: jury.judge(number).fate for number in range(part, len(names), PARTS)}
+    assert MutantFate.UNDECIDED not in fates.values()
+    survivors = [name for name, fate in fates.items() if fate is MutantFate.SURVIVES]
+    listed = [name for name in explained(page) if name in fates or name not in names]
+    assert sorted(survivors) == sorted(listed), f"Strengthen a property, or edit {path.relative_to(ROOT)}."

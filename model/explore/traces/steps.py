@@ -41,11 +41,6 @@ class Batch:
         """The source of each step."""
         return self.states[self.rows]
 
-    def by_row(self) -> Batch:
-        """The batch sorted by source."""
-        order = np.argsort(self.rows, kind="stable")
-        return Batch(self.states, self.rows[order], self.targets[order], self.instances[order])
-
     def only(self, chosen: NDArray[np.bool_]) -> Batch:
         """The steps that the mask ``chosen`` selects."""
         return Batch(self.states, self.rows[chosen], self.targets[chosen], self.instances[chosen])

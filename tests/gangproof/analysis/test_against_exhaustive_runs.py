@@ -34,7 +34,7 @@ def test_a_sample(system: str) -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("count", [pytest.param(200, marks=pytest.mark.timeout(1800)), THOUSAND])
 @pytest.mark.parametrize("system", SEARCHES)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_many_clusters(system: str, count: int) -> None:
     compared = checked(system, range(count), "plain")
     found = [tuple(each.verdicts.values()) for each in compared if each.verdicts]
@@ -53,7 +53,7 @@ def test_many_clusters(system: str, count: int) -> None:
 @pytest.mark.parametrize("count", [pytest.param(40, marks=pytest.mark.timeout(3600)), THOUSAND])
 @pytest.mark.parametrize("family", ["evictions", "controllers"])
 @pytest.mark.parametrize("system", SEARCHES)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_clusters_of_a_family(system: str, family: str, count: int) -> None:
     found = checked(system, range(count), family, time_limit=3)  # one in ten would use up any limit
     assert {each.verdicts.get(Question.DEADLOCK) for each in found} >= {Verdict.HOLDS, Verdict.VIOLATED}

@@ -182,7 +182,7 @@ def test_the_answers_agree(tmp_path_factory, system, seed, operators):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "system", [pytest.param(system, marks=() if system == "kueue" else pytest.mark.verdicts) for system in SYSTEMS]
+    "system", [pytest.param(system, marks=() if system == "kueue" else pytest.mark.samples) for system in SYSTEMS]
 )
 @settings(
     max_examples=example_count(20), derandomize=True, deadline=None, phases=[Phase.generate]

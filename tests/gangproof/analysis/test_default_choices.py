@@ -27,7 +27,7 @@ def successors(runs, states):
 @pytest.mark.extended
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("seeds", [range(8), pytest.param([*range(8, 60), 286], marks=pytest.mark.slow)])
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_the_successors_are_the_same_without_watching(system, seeds, tmp_path, monkeypatch):
     for seed in seeds:
         found = drawn(system, seed, seed % 2 == 1, tmp_path)

@@ -97,7 +97,7 @@ def test_kept_tables_change_no_decision(system, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_kept_tables_change_no_decision_in_many_walks(system, tmp_path):
     assert check(system, range(2, 30), tmp_path)

@@ -29,7 +29,7 @@ def test_a_thousand_random_clusters():
 
 
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 @pytest.mark.no_cover
 def test_clusters_with_more_quota_than_nodes():
     found = [each for each in checked("kueue", range(60), "oversold") if not each.unchecked]
@@ -38,7 +38,7 @@ def test_clusters_with_more_quota_than_nodes():
 
 
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 @pytest.mark.no_cover
 def test_clusters_with_a_resource_quota():
     found = [each for each in checked("kueue", range(60), "controllers") if not each.unchecked]

@@ -57,7 +57,7 @@ def test_stopping_at_any_check_changes_no_answer(system, seed, monkeypatch):
 
 
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 @pytest.mark.timeout(1800)
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
 def test_stopping_changes_no_answer_on_more_clusters(system, monkeypatch):

@@ -121,7 +121,7 @@ def check_against_the_model(cluster, workload, kind):
 @pytest.mark.extended
 @pytest.mark.parametrize("seeds", [range(6), pytest.param(range(6, 60), marks=pytest.mark.slow)], ids=["few", "many"])
 @pytest.mark.parametrize("kind", WorkloadKind)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_the_adapter_agrees_with_the_model_on_several_queues_and_kinds(tmp_path, kind, seeds):
     metrics = [check_against_the_model(*mixed(tmp_path, seed), kind) for seed in seeds]
     assert sum(each.wait.largest > 0 for each in metrics) > len(seeds) / 2

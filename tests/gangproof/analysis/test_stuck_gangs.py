@@ -96,7 +96,7 @@ def test_a_gang_that_no_choice_of_nodes_fits_never_starts_among_many_jobs(sizes)
 
 @pytest.mark.parametrize("system", ["yunikorn", "volcano", "kubernetes"])
 @pytest.mark.slow
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_no_order_starts_a_gang_that_an_impasse_blocks(system):
     blocked = 0
     for seed in range(300):

@@ -33,7 +33,7 @@ def outlooks(found):
 @pytest.mark.extended
 @counts(25, 400)
 @pytest.mark.parametrize("system", ["kubernetes", "volcano"])
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_a_gang_that_is_proved_by_priority_starts_in_every_run(system, count):
     proofs = 0
     for seed in range(count):
@@ -51,7 +51,7 @@ def test_a_gang_that_is_proved_by_priority_starts_in_every_run(system, count):
     ("system", "family"),
     [("kubernetes", "evictions"), ("volcano", "evictions"), ("yunikorn", "evictions"), ("kueue", "cohort")],
 )
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_a_gang_starts_in_every_run_that_meets_its_conditions(system, family, count):
     proofs, budget = 0, Budget(600, 10**6)
     for seed in range(count):
@@ -66,7 +66,7 @@ def test_a_gang_starts_in_every_run_that_meets_its_conditions(system, family, co
 
 @pytest.mark.extended
 @counts(12, 150)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_a_cohort_that_cannot_begin_to_preempt_evicts_in_no_run(count):
     seen = []
     for seed in range(count):
@@ -83,7 +83,7 @@ def test_a_cohort_that_cannot_begin_to_preempt_evicts_in_no_run(count):
 @pytest.mark.extended
 @counts(2, 40)
 @pytest.mark.parametrize(("system", "family"), [("kueue", "cohort"), ("volcano", "wide"), ("kubernetes", "wide")])
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_the_answers_about_cohorts_and_wide_jobs_are_true(system, family, count):
     assert any(each.outlooks for each in checked(system, range(count), family, time_limit=3))
 

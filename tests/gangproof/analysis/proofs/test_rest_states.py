@@ -97,7 +97,7 @@ def check_frozen(cluster: Cluster, seed: int) -> int:
 @pytest.mark.extended
 @pytest.mark.parametrize("count", [8, pytest.param(200, marks=[pytest.mark.slow, pytest.mark.timeout(900)])])
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_no_run_comes_to_rest_in_a_state_that_is_ruled_out(system: str, count: int) -> None:
     found = sum((check_runs(larger_cluster(system, seed), seed, 3) for seed in range(count)), Counter())
     assert min(found["proved"], found["stuck"]) > 0
@@ -106,6 +106,6 @@ def test_no_run_comes_to_rest_in_a_state_that_is_ruled_out(system: str, count: i
 @pytest.mark.extended
 @pytest.mark.parametrize("count", [5, pytest.param(100, marks=[pytest.mark.slow, pytest.mark.timeout(900)])])
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.verdicts
+@pytest.mark.samples
 def test_no_gang_is_proved_that_waits_for_work_which_never_ends(system: str, count: int) -> None:
     assert sum(check_frozen(larger_cluster(system, seed), seed) for seed in range(count)) > count
