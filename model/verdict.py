@@ -105,6 +105,11 @@ def typed(value: object) -> str:
     return ",".join(map(str, value)) if isinstance(value, list) else str(value)
 
 
+def assignment(name: str, value: object) -> str:
+    """``NAME=VALUE`` for people. JSON and stored files keep ``seed``, the first name of the edition ``design``."""
+    return "edition=design" if (name, value) == ("edition", "seed") else f"{name}={typed(value)}"
+
+
 def changed(parameters: Mapping[str, Any], defaults: Mapping[str, Any]) -> dict[str, Any]:
     """The ``parameters`` that differ from their ``defaults``."""
     return {name: value for name, value in parameters.items() if name not in defaults or defaults[name] != value}

@@ -10,7 +10,7 @@ from gangproof.render.coverage import unseen_text, vacuity_text
 from gangproof.render.text import WIDTH, counted, paragraph, table
 from model.language import Machine
 from model.trace import Trace, in_steps
-from model.verdict import AS_WRITTEN, CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict, typed
+from model.verdict import AS_WRITTEN, CHECKS_NOTHING, Outcome, PropertyVerdict, Verdict, assignment
 from specs._support.design_rules import cited_rules, is_bundled
 
 WORTH_BYTES = 10_000
@@ -107,7 +107,7 @@ def _left_out_text(verdict: Verdict) -> list[str]:
 
 def instance_text(spec: str, parameters: Mapping[str, object]) -> str:
     """Return ``SPEC NAME=VALUE ...``, as on a command line."""
-    return " ".join([spec, *(f"{name}={typed(value)}" for name, value in parameters.items())])
+    return " ".join([spec, *(assignment(name, value) for name, value in parameters.items())])
 
 
 def properties_text(properties: Iterable[PropertyVerdict]) -> str:

@@ -21,7 +21,7 @@ from jinja2.bccache import Bucket
 
 from model.display.charts import bars, gantt, sequence
 from model.trace import Trace, Value, show, summary
-from model.verdict import Verdict, typed
+from model.verdict import Verdict, assignment, typed
 
 if TYPE_CHECKING:
     from model.language import Machine
@@ -71,7 +71,9 @@ def environment(*packages: str) -> Environment:
         bytecode_cache=_CompiledTemplates(),
     )
     found.globals.update(bars=bars, gantt=gantt, sequence=sequence)
-    found.filters.update(value=show, summary=summary, typed=typed, counted=counted, domain=_domain)
+    found.filters.update(
+        value=show, summary=summary, typed=typed, assignment=assignment, counted=counted, domain=_domain
+    )
     found.filters.update(shown_changes=_shown_changes, data_uri=data_uri)
     return found
 

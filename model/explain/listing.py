@@ -18,7 +18,7 @@ from model.language.types import describe_domain
 from model.language.variables import BooleanTable
 from model.notebook import Displayed
 from model.trace import show
-from model.verdict import typed
+from model.verdict import assignment
 
 _INDENT = "  "
 
@@ -50,7 +50,7 @@ class Listing(Displayed):
     def text(self, width: int = 80) -> str:
         """Return the listing within ``width`` columns."""
         lines = wrapped(
-            " ".join([self.spec, *(f"{name}={typed(each)}" for name, each in self.parameters.items())]), width
+            " ".join([self.spec, *(assignment(name, value) for name, value in self.parameters.items())]), width
         )
         before = ""
         for part in self.parts:

@@ -264,9 +264,6 @@ class Recording:
         own = self.updates[self._first_update :]
         self.updates[self._first_update :] = [replace(each, stage=self.stage) for each in own]
 
-    def note_carried(self, exprs: object, at: Location) -> None:
-        """Deprecated: a value keeps its meaning across a loop, so its use needs no check."""
-
     def finish(self) -> None:
         """Settle the pending writes, and raise the errors that show only at the end of the body."""
         self._end_stage()
