@@ -18,8 +18,8 @@ from model.explain.guards import Enabling, explain_call
 from model.explain.scenes import illustrated
 from model.export.itf import trace_of_itf
 from model.language import Machine
-from model.language.history import earlier_versions
-from model.language.versions import earlier_spec_warning
+from model.language.released.history import earlier_versions
+from model.language.released.versions import earlier_spec_warning
 from model.replay import Replayed, replay_itf
 from model.semantics import Semantics
 

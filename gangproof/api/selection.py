@@ -6,7 +6,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from model.language import Machine
-from model.language.inheritance import Inheritance
+from model.language.variations.inheritance import Inheritance
 from model.verdict import Outcome, Verdict
 
 

@@ -15,7 +15,7 @@ from gangproof.errors import UsageError
 from model import language
 from model.language import Machine, Variation
 from model.language.properties import BUILT_IN
-from model.language.variation import UNNAMED
+from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, editions
 from specs._support.loading import build_spec, find_function, load_spec, spec_builder
 from specs._support.parameters import Parameter, parameters_of

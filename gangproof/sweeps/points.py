@@ -15,9 +15,9 @@ from model.explore import Exploration, explore
 from model.explore.coverage.audit import passes_audit
 from model.language import Machine, SpecError
 from model.language.digest import accepted_digests
-from model.language.history import earlier_versions
 from model.language.lineage import changes_digest
-from model.language.versions import Release
+from model.language.released.history import earlier_versions
+from model.language.released.versions import Release
 from model.lowering.trivial import is_audited
 from model.verdict import Outcome
 from specs._support.loading import SpecLoadError

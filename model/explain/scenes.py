@@ -11,7 +11,7 @@ from typing import Any, Final
 
 from model.language import Machine, Read, SpecError
 from model.language.data.shown import BagText, QueueText, SetText
-from model.language.inheritance import Inheritance
+from model.language.variations.inheritance import Inheritance
 from model.language.walking import children
 from model.scene import Illustration, Scene
 from model.trace import NamedState, Trace, Value, summary

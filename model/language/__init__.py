@@ -12,7 +12,6 @@ source text, it is also available under ``exec`` and for standard input. `byteco
 Python versions. `slips` finds code that is only probably a mistake.
 """
 
-from model.language.combining import combine
 from model.language.data import Delivery, Message, Order, Record, RecordType, record
 from model.language.data.subsets import choose_subset
 from model.language.errors import Location, SpecError
@@ -45,7 +44,8 @@ from model.language.statements import after, choose, require, when
 from model.language.tracing import Guard, Update
 from model.language.values import let, local
 from model.language.variables import Scalar, Table, Variable, VariableBase, one_of
-from model.language.variation import Variation
+from model.language.variations.combining import combine
+from model.language.variations.variation import Variation
 
 __all__ = [
     "Action",

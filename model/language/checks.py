@@ -15,12 +15,12 @@ from model.language.data.base import Handle
 from model.language.errors import Location, SpecError, definition, user_frame, where
 from model.language.expressions import Const, Expr, Let, Lookup, Op, Quantified, Read, Symbol, lift
 from model.language.properties import BUILT_IN
+from model.language.released.versions import is_recent
 from model.language.sizes import Size, names_of, within
 from model.language.sorts import Sort, is_sort
 from model.language.tracing import Update, closed
 from model.language.types import BOOL, LARGEST, SortType, describe_domain, domain_type
 from model.language.variables import Table, VariableBase
-from model.language.versions import is_recent
 from model.language.walking import children, free_symbols
 
 if TYPE_CHECKING:

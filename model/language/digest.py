@@ -19,12 +19,12 @@ def digest(machine: Machine, prefix: str = "") -> str:
 def accepted_digests(machine: Machine, prefix: str = "") -> Iterator[str]:
     """Yield the digest, and those that the first release wrote for the same machine.
 
-    That release also hashed the docstrings. ``released_docstrings.json`` has those that the bundled specs had then: for
+    That release also hashed the docstrings. ``released/docstrings.json`` has those that the bundled specs had then: for
     each spec a mapping, followed by the differences for other editions and parameters.
     """
     yield digest(machine, prefix)
     yield _hash(machine, prefix, None)
-    variants = json.loads(Path(__file__).with_name("released_docstrings.json").read_bytes()).get(machine.name, ())
+    variants = json.loads((Path(__file__).parent / "released/docstrings.json").read_bytes()).get(machine.name, ())
     for each in variants:
         yield _hash(machine, prefix, variants[0] | each)
 

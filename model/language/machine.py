@@ -24,6 +24,7 @@ from model.language.fairness import Fairness
 from model.language.marks import is_property_marked
 from model.language.per_element import ActionState
 from model.language.properties import Property, PropertyKind, premises
+from model.language.released.versions import Release, is_recent
 from model.language.relinking import Unlinker
 from model.language.slips import Audit, aliases
 from model.language.sorts import Sort, is_sort
@@ -31,7 +32,6 @@ from model.language.tracing import Kind, Recording, closed, record
 from model.language.traps import check_code
 from model.language.types import LARGEST, Domain, EnumType, SortType, describe_domain, domain_type
 from model.language.variables import BooleanTable, Initial, OneOf, Scalar, Table, Value, Variable, VariableBase
-from model.language.versions import Release, is_recent
 from model.notebook import Displayed
 from model.scene import Scene
 

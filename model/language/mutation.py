@@ -25,12 +25,12 @@ from model.language.amendments import is_rerun, redirected_helpers
 from model.language.definitions import as_written, expressions_of, stage_of
 from model.language.errors import SpecError, definition, where
 from model.language.expressions import Const, Expr, Operand, Read, boolean, lift
-from model.language.guards import Place, split_at
 from model.language.partial import definedness
 from model.language.per_element import ActionState
 from model.language.printing.statements import printed_write, wording_of_listing
 from model.language.tracing import Guard, Kind, Recording, Update, record
 from model.language.types import domain_type
+from model.language.variations.guards import Place, split_at
 from model.language.walking import walk
 
 if TYPE_CHECKING:
@@ -69,7 +69,7 @@ class Edit:
 
 def mutated(build: Callable[[], Machine], *edits: Edit) -> Machine:
     """Build a machine, and return a variation of it with ``edits``. Raises SpecError if an edit matches nothing."""
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
     return Variation(build()).apply(*edits)
 

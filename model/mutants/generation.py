@@ -19,13 +19,13 @@ from model.language.components import Action
 from model.language.definitions import as_written, stage_of
 from model.language.errors import Location
 from model.language.expressions import Const, Expr, Lookup, Op, Read
-from model.language.guards import guard_text
 from model.language.machine import Machine
 from model.language.origins import Call, Site
 from model.language.relinking import Relinker
 from model.language.source import source_of
 from model.language.types import EnumType
 from model.language.variables import VariableBase
+from model.language.variations.guards import guard_text
 from model.language.walking import children, in_text
 from model.mutants.confusions import Confusions
 from model.mutants.result import Mutation, MutationKind

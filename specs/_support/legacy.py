@@ -12,8 +12,8 @@ from typing import Any, Final, ParamSpec
 from gangproof.errors import UserError
 from model.language import Machine, SpecError, Variation, checked_parameters
 from model.language.lineage import Bundled
+from model.language.released.versions import Release
 from model.language.sizes import Size, number_of
-from model.language.versions import Release
 from specs._released import frozen_function
 from specs._support.parameters import shown
 

@@ -23,7 +23,7 @@ from model.language import Machine, SpecError, Variation
 from model.language.errors import explained
 from model.language.marks import BUNDLED
 from model.language.parameters import converted_arguments, note_call, takes_any_keyword
-from model.language.variation import UNNAMED
+from model.language.variations.variation import UNNAMED
 from specs._support.editions import EDITION, of_edition
 from specs._support.forwarding import with_forwarded_parameters
 from specs._support.legacy import LEGACY, has_legacy, rebuild

@@ -9,7 +9,7 @@ from types import SimpleNamespace
 from typing import Any, Final
 
 from model.language import Expr, Machine, Scalar, Table, Variable, Variation, ite, min_, sum_
-from model.language.former import FormerGuards, excuse_added, keep_former
+from model.language.released.former import FormerGuards, excuse_added, keep_former
 from specs.kubernetes.design import Condition, Misfit, Node, PodGroup, Queue
 from specs.kubernetes.parameters import Scope
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any, Final
 
 from model.language import Machine, Variation
-from model.language.former import excuse_added, keep_former
+from model.language.released.former import excuse_added, keep_former
 
 _ADDED_PROPERTIES: Final = ("the_cache_answers_by_key", "errors_are_stored_by_key")
 _NAMES: Final = """

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from model.language import Machine, Variation, require
-from model.language.former import FormerGuards, excuse_added, keep_former
+from model.language.released.former import FormerGuards, excuse_added, keep_former
 from specs.ray.design import Instance
 from specs.ray.parameters import Scope
 from specs.ray.state import Phases, State

@@ -6,7 +6,15 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Machine, count_, require
-from model.language.mutation import Edit, disabled, drop_guard, rewritten, with_action, with_update, without_update
+from model.language.mutation import (
+    Edit,
+    disabled,
+    drop_guard,
+    rewritten,
+    with_action,
+    with_update,
+    without_update,
+)
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
 from specs.ray.machine import ray

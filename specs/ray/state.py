@@ -7,7 +7,7 @@ from importlib import import_module
 from typing import Any
 
 from model.language import Expr, Machine, Variation, count_
-from model.language.former import call_helper
+from model.language.released.former import call_helper
 from specs.ray.design import Instance as Instance
 from specs.ray.design import Loop as Loop
 from specs.ray.design import Node as Node

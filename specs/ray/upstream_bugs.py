@@ -9,7 +9,15 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Machine, among, count_, ite, require
-from model.language.mutation import Write, disabled, drop_guard, rewritten, with_action, with_update, without_update
+from model.language.mutation import (
+    Write,
+    disabled,
+    drop_guard,
+    rewritten,
+    with_action,
+    with_update,
+    without_update,
+)
 from specs.mutant import Faults
 from specs.ray.design import Instance, Loop, Node, Order, Status
 from specs.ray.machine import Phases, ray

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from model.language import Expr, Machine, Variation, all_, any_, implies, ite, sum_
 from model.language.expressions import lift
-from model.language.former import FormerGuards, excuse_added, keep_former
+from model.language.released.former import FormerGuards, excuse_added, keep_former
 from specs.volcano.design import Job, Namespace, Queue
 from specs.volcano.parameters import Edition, Events, Scope
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final
 
 from model.language import Expr, Machine, Table, Variable, Variation, any_, ite, sum_
-from model.language.former import FormerGuards, excuse_added, keep_former
+from model.language.released.former import FormerGuards, excuse_added, keep_former
 from specs.yunikorn.design import App, AppState, Node, Policy
 from specs.yunikorn.parameters import Gate, Queues, Scope, Timers
 

@@ -130,24 +130,26 @@ LANGUAGE_LAYERS = {
     "terms": "amendments blocks bytecode components definitions discarded enabling errors expressions fairness "
     "indexing leaving marks order origins parameters partial per_element properties quantifiers ranking refused shares "
     "sizes sorts source statements tracing types variables walking",
-    "machine": "carrying checks data liveness machine passes relinking slips stages traps values versions",
+    "machine": "carrying checks data liveness machine passes relinking slips stages traps values released.versions",
     "printing": "describe digest lineage printing serializing",
-    "variations": "changes closures combining enums former generic_mutants guards history inheritance lookup mutation "
-    "removing rerunning variation weakening",
+    "variations": "mutation released variations",
 }
 
 
 def against_language_layers(root: Path) -> Iterator[str]:
     rank = {name: number for number, names in enumerate(LANGUAGE_LAYERS.values()) for name in names.split()}
+
+    def rank_of(module: str) -> int:
+        return rank.get(module, rank.get(module.partition(".")[0], len(rank)))
+
     for path, text in modules(root, "model"):
         if path.parts[1] != "language" or path.parts[2] == "__init__.py":
             continue
-        own = rank[path.parts[2].removesuffix(".py")]
+        own = rank_of(".".join(path.with_suffix("").parts[2:]))
+        assert own < len(rank), f"add {path} to LANGUAGE_LAYERS"
         at_run_time = re.sub(r"^if TYPE_CHECKING:\n(    .*\n)+", "", text, flags=re.MULTILINE)
-        for names in re.findall(
-            r"^ *from model\.language(?:\.| import )([\w, ]+?)(?:\.| import |$)", at_run_time, re.M
-        ):
-            yield from (f"{path} imports {name}" for name in names.split(", ") if rank.get(name, len(rank)) > own)
+        for names in re.findall(r"^ *from model\.language(?:\.| import )([\w., ]+?)(?: import |$)", at_run_time, re.M):
+            yield from (f"{path} imports {name}" for name in names.split(", ") if rank_of(name) > own)
 
 
 def test_the_layers_of_the_language_form_no_cycle() -> None:
@@ -157,7 +159,7 @@ def test_the_layers_of_the_language_form_no_cycle() -> None:
 @pytest.mark.parametrize(
     ("code", "found"),
     [
-        ("def f():\n    from model.language.variation import Variation\n", 1),
+        ("def f():\n    from model.language.variations.variation import Variation\n", 1),
         ("from model.language import errors, machine\n", 1),
         ("from model.language import Expr\n", 1),
         ("if TYPE_CHECKING:\n    from model.language.machine import Machine\n", 0),

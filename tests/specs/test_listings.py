@@ -5,7 +5,7 @@ import re
 import pytest
 
 import gangproof
-from model.language.guards import selector, split_at
+from model.language.variations.guards import selector, split_at
 from specs._support.editions import editions
 from specs._support.loading import find_function
 from specs.registry import SHIPPED

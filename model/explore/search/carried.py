@@ -8,8 +8,8 @@ import zlib
 from typing import Final, TypedDict
 
 from model.language import Machine, SpecError
-from model.language.history import with_warnings_of
 from model.language.lineage import changes_digest
+from model.language.released.history import with_warnings_of
 from model.language.serializing import from_nodes, to_nodes
 
 _MAX_BYTES: Final = 1 << 30

@@ -40,8 +40,8 @@ from model.explore.search.search import Found, Occurrence, Search
 from model.explore.search.shard import Block, Rows
 from model.language import Machine
 from model.language import digest as digests
-from model.language.history import earlier_versions
-from model.language.versions import earlier_spec_warning
+from model.language.released.history import earlier_versions
+from model.language.released.versions import earlier_spec_warning
 
 with explain_platform("the model checker"):
     import fcntl

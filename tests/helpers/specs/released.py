@@ -12,9 +12,9 @@ from model.explore.traces.steps import Steps
 from model.language import Expr, SpecError, Variation, any_
 from model.language.components import Action
 from model.language.digest import digest
-from model.language.guards import guard_text
 from model.language.sorts import SortMeta
 from model.language.variables import Table, VariableBase
+from model.language.variations.guards import guard_text
 from model.semantics import Semantics
 from specs._released import frozen_function
 from specs._support.loading import find_function, load_spec, spec_builder

@@ -14,8 +14,8 @@ import pytest
 from model.explore import explore
 from model.explore.vacuity import vacuity, with_vacuity
 from model.language import Expr, Machine, Sort, all_, choose, implies, require, sum_
-from model.language.generic_mutants import generic_mutants, paired_guards
 from model.language.mutation import mutated
+from model.language.variations.generic_mutants import generic_mutants, paired_guards
 from model.semantics import explore as slowly
 from model.vacuity import Vacuity
 from model.verdict import Outcome, Verdict

@@ -12,7 +12,7 @@ from model.export.promela import promela
 from model.export.tla import tla
 from model.language import Machine, Sort, Variation, all_, choose, in_order, let, require, then, when
 from model.language.digest import digest
-from model.language.generic_mutants import generic_mutants
+from model.language.variations.generic_mutants import generic_mutants
 from model.prove.any_size.prover import prove_any_size
 from model.verdict import Outcome
 from tests.helpers.model.peers_agreement import disagreement_of_bounded, expected

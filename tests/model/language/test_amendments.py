@@ -27,7 +27,7 @@ from model.language import (
     when,
 )
 from model.language.digest import digest
-from model.language.former import keep_former
+from model.language.released.former import keep_former
 from model.verdict import Outcome
 
 

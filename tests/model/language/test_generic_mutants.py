@@ -9,8 +9,15 @@ from collections import Counter
 import pytest
 
 from model.language import Expr, Machine, Sort, SpecError, all_, ite, require, sum_, when
-from model.language.generic_mutants import Fault, GenericMutant, generic_mutants, paired_guards, places, replaced
 from model.language.mutation import disabled, mutated
+from model.language.variations.generic_mutants import (
+    Fault,
+    GenericMutant,
+    generic_mutants,
+    paired_guards,
+    places,
+    replaced,
+)
 from model.semantics import explore
 from specs.registry import SHIPPED, spec_function
 

@@ -10,7 +10,7 @@ from typing import Final
 from gangproof.api.arguments import value_text
 from gangproof.errors import UsageError
 from model.language import Machine
-from model.language.variation import UNNAMED
+from model.language.variations.variation import UNNAMED
 from model.verdict import changed
 
 REFERENCE: Final = "reference"

@@ -6,10 +6,10 @@ import itertools
 from collections.abc import Callable
 from typing import NamedTuple
 
-from model.language.changes import Change
 from model.language.errors import SpecError, where
 from model.language.machine import Machine
-from model.language.variation import Variation
+from model.language.variations.changes import Change
+from model.language.variations.variation import Variation
 
 
 class _Proposal(NamedTuple):

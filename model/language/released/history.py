@@ -15,16 +15,16 @@ from dataclasses import dataclass, field, replace
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from model.language.closures import held, identity, restored
 from model.language.digest import digest
 from model.language.errors import SpecError
 from model.language.marks import BUNDLED, is_bundled
-from model.language.versions import Release
+from model.language.released.closures import held, identity, restored
+from model.language.released.versions import Release
 
 if TYPE_CHECKING:
     from model.language.fairness import Fairness
     from model.language.machine import Machine
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
 C = TypeVar("C", bound=type)
 
@@ -69,7 +69,7 @@ def with_warnings_of(machine: Machine, old: Machine) -> Machine:
 
 def _called_again(machine: Machine, release: Release | None) -> Machine | None:
     """Call the spec's function, and add the parts that ``machine`` has gained since that returned."""
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
     if machine.rebuild is None or (today := machine.rebuild(None)) is None:
         return None
@@ -96,7 +96,7 @@ def _edited_again(machine: Machine, release: Release | None) -> Machine | None:
 @contextlib.contextmanager
 def _rewound(machine: Machine, release: Release | None) -> Iterator[Machine]:
     """Make a variation and its bases what they are on ``release``. The functions of their edits refer to them."""
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
     if not isinstance(machine, Variation) or machine._history is None:
         if (old := _called_again(machine, release)) is None:
@@ -127,7 +127,7 @@ def _rewound(machine: Machine, release: Release | None) -> Iterator[Machine]:
 
 def _names_in_state(machine: Machine) -> dict[str, object]:
     """Return the helpers and the attached objects, which a user's function may hold under names of its own."""
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
     state = Variation(machine).state
     values = {name: getattr(state, name, None) for name in dir(state)}

@@ -6,7 +6,7 @@ from model.language.components import Action
 from model.language.errors import Location
 from model.language.machine import Machine
 from model.language.marks import is_bundled
-from model.language.variation import Variation
+from model.language.variations.variation import Variation
 
 
 class Inheritance:

@@ -12,25 +12,25 @@ from typing import Any, Self, TypeAlias, TypeVar, overload
 
 from model.language import checks, mutation, partial
 from model.language.amendments import AMENDING, Amendments, amending, copy_of, plain_function
-from model.language.changes import Change
-from model.language.enums import widen, with_members
 from model.language.errors import Location, SpecError, definition, where
 from model.language.expressions import Expr, Operand
 from model.language.fairness import Fairness, check_fairness
-from model.language.guards import selector
-from model.language.history import History, keeps_history
-from model.language.lookup import State, helper_named, helpers_of
 from model.language.machine import Action, Machine
 from model.language.mutation import Edit
 from model.language.properties import Property
+from model.language.released.history import History, keeps_history
 from model.language.relinking import Relinker
-from model.language.removing import data_names, remove_data
-from model.language.rerunning import Calls, check_is_current, edited, in_place_of, run_again
 from model.language.sorts import Sort
 from model.language.tracing import closed
 from model.language.types import check_value_domain, describe_domain, domain_type
 from model.language.variables import Initial, VariableBase, _frozen
-from model.language.weakening import weakened, with_fairness
+from model.language.variations.changes import Change
+from model.language.variations.enums import widen, with_members
+from model.language.variations.guards import selector
+from model.language.variations.lookup import State, helper_named, helpers_of
+from model.language.variations.removing import data_names, remove_data
+from model.language.variations.rerunning import Calls, check_is_current, edited, in_place_of, run_again
+from model.language.variations.weakening import weakened, with_fairness
 
 F = TypeVar("F", bound=Callable[..., Any])
 T = TypeVar("T")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from model.language.components import Action
-from model.language.guards import conditions_of, guard_text
+from model.language.variations.guards import conditions_of, guard_text
 
 
 @dataclass(frozen=True, slots=True)

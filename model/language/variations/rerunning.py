@@ -23,7 +23,7 @@ from model.language.variables import VariableBase
 from model.language.walking import children, walk
 
 if TYPE_CHECKING:
-    from model.language.variation import Variation
+    from model.language.variations.variation import Variation
 
 Part = TypeVar("Part", Action, Property)
 

@@ -10,8 +10,8 @@ from typing import Any, TypeAlias
 from model.language.amendments import AMENDING, amending
 from model.language.machine import Action, Machine
 from model.language.relinking import Relinker
-from model.language.rerunning import edited
 from model.language.tracing import OPEN, Kind, record
+from model.language.variations.rerunning import edited
 
 FormerGuards: TypeAlias = Mapping[str, str | tuple[str, ...]]
 """For each former source text or name of a guard, the names of the guards that have taken its place."""

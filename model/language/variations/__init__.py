@@ -1,0 +1,1 @@
+"""Specs that are derived from other specs. Start at `variation`."""
